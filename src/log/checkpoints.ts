@@ -117,12 +117,10 @@ export class Checkpoints {
     const entries: CheckpointEntry[] = []
     for (const log of this.#options.logs()) {
       if (log.failure !== undefined || path.dirname(log.dir) !== dir.path) continue
-      if (checkpoint === 'topicId') {
-        if (log.topicId !== ZERO_UUID) entries.push(topicIdEntry(log))
-        continue
-      }
-      const offset = OFFSETS[checkpoint](log)
+      const offset = checkpoint === 'topicId' ? undefined : OFFSETS[checkpoint](log)
       if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })
+      const needsId = checkpoint === 'topicId' || (checkpoint === 'logStart' && (offset ?? 0) > 0)
+      if (needsId && log.topicId !== ZERO_UUID) entries.push(topicIdEntry(log))
     }
     return entries
   }

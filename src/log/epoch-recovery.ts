@@ -21,6 +21,28 @@ export function lacksEpochs(
 }
 
 /**
+ * Returns whether the cache lacks the epochs of the newest records below `end`, as an earlier copy of its file does. The
+ * replica would seem to have diverged. One batch is no proof, since its checksum omits the epoch.
+ */
+export function lacksLatestEpochs({ latest }: LeaderEpochs, segments: Segments, end: number): boolean {
+  const filled = segments.all.filter(({ baseOffset, sizeBytes }) => baseOffset < end && sizeBytes > 0).slice(-2)
+  let lastTwo: number[] = []
+  const read = (segment: Segment, position: number) =>
+    segment.readSync(
+      segment.find(Math.max(0, position), ({ partitionLeaderEpoch }) => {
+        lastTwo = [...lastTwo.slice(-1), partitionLeaderEpoch]
+        return false
+      }),
+    )
+  const last = filled.at(-1)
+  if (last !== undefined) read(last, last.offsetIndex.last().position)
+  if (lastTwo.some((epoch) => epoch <= latest)) return false
+  lastTwo = []
+  for (const segment of filled) read(segment, 0)
+  return lastTwo.length === 2 && lastTwo.every((epoch) => epoch > latest)
+}
+
+/**
  * Rebuilds the leader epoch cache from batch headers. If two consecutive segments begin in the same epoch, the first
  * one contains no epoch change and need not be scanned.
  */

@@ -19,6 +19,8 @@ export const SEGMENT_GAP_FILE = 'segment-gap-checkpoint'
 export const DAMAGE_FILE = 'damage-checkpoint'
 /** Has the offsets that only tiered storage holds, in the format of the gaps. Apache Kafka ignores it too. */
 export const REMOTE_RANGE_FILE = 'remote-range-checkpoint'
+/** Has the checksums of the transaction indexes, and exists only in a log that has had aborts. */
+export const TXN_CHECKSUM_FILE = 'txn-index-checkpoint'
 
 /** The suffixes of the files that make up a segment. The suffix of the log file comes first. */
 export const SEGMENT_SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const

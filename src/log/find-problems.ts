@@ -6,6 +6,7 @@ import { decodePartitionMetadata } from '../../protocol/checkpoint/partition-met
 import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { decodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
 import { decodeSegmentGaps } from '../../protocol/checkpoint/segment-gaps.ts'
+import { decodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
 import {
@@ -17,11 +18,14 @@ import {
   OFFSET_INDEX_SUFFIX,
   offsetOfFile,
   PARTITION_METADATA_FILE,
+  REMOTE_RANGE_FILE,
+  SALVAGED_SUFFIX,
   SEGMENT_GAP_FILE,
   SEGMENT_SUFFIXES,
   SNAPSHOT_SUFFIX,
   SWAP_SUFFIX,
   segmentFile,
+  TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
 import { AbortChecks } from './indexes/abort-checks.ts'
@@ -39,7 +43,10 @@ const LEFTOVERS: readonly [suffix: string, what: string][] = [
   [DELETED_SUFFIX, 'it was removed from the log, and is deleted later or at the next start'],
   [CLEANED_SUFFIX, 'an interrupted compaction has left it; the next start deletes it'],
   [SWAP_SUFFIX, 'an interrupted compaction has left it; the next start completes the compaction'],
+  [SALVAGED_SUFFIX, 'an interrupted start has left it; the next start needs it'],
 ]
+
+const SIDE_FILES = [LEADER_EPOCH_FILE, PARTITION_METADATA_FILE, SEGMENT_GAP_FILE, REMOTE_RANGE_FILE, TXN_CHECKSUM_FILE]
 
 /** Files that may be in a log's directory although they belong to no segment. */
 const OTHERS = /^(quorum-(state|progress|abstain)|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
@@ -99,16 +106,15 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     return names.includes(log) || names.includes(log + SWAP_SUFFIX) ? undefined : `its segment ${log} is missing`
   }
   const isKnown = (offset !== undefined && name.endsWith(SNAPSHOT_SUFFIX)) || OTHERS.test(name)
-  return isKnown || [LEADER_EPOCH_FILE, PARTITION_METADATA_FILE, SEGMENT_GAP_FILE].includes(name)
-    ? undefined
-    : 'it does not belong to a log; move it elsewhere'
+  return isKnown || SIDE_FILES.includes(name) ? undefined : 'it does not belong to a log; move it elsewhere'
 }
 
 const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown][] = [
   [/^\d{20}\.snapshot$/, decodeProducerSnapshot],
   [/^leader-epoch-checkpoint$/, (bytes) => decodeLeaderEpochCheckpoint(bytes.toString())],
   [/^partition\.metadata$/, (bytes) => decodePartitionMetadata(bytes.toString())],
-  [/^segment-gap-checkpoint$/, (bytes) => decodeSegmentGaps(bytes.toString())],
+  [/^txn-index-checkpoint$/, (bytes) => decodeTxnIndexChecksums(bytes.toString())],
+  [/^(segment-gap|remote-range)-checkpoint$/, (bytes) => decodeSegmentGaps(bytes.toString())],
   [/^quorum-state$/, (bytes) => decodeQuorumState(bytes.toString())],
   [/-offset-checkpoint$/, (bytes) => decodeOffsetCheckpoint(bytes.toString())],
   [/^meta\.properties$/, decodeIdentity],

@@ -8,7 +8,7 @@ import type { LogParts } from './damage/check-segment.ts'
 import { LogDamage } from './damage/log-damage.ts'
 import { scanSegment } from './damage/scan-segment.ts'
 import type { LogEnvironment } from './environment.ts'
-import { lacksEpochs, rebuildEpochs } from './epoch-recovery.ts'
+import { lacksEpochs, lacksLatestEpochs, rebuildEpochs } from './epoch-recovery.ts'
 import {
   CLEANED_SUFFIX,
   DAMAGE_FILE,
@@ -24,8 +24,10 @@ import {
   SEGMENT_SUFFIXES,
   SWAP_SUFFIX,
   segmentFile,
+  TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
+import { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import { SnapshotFiles } from './producers/producer-snapshots.ts'
 import { ProducerState } from './producers/producer-state.ts'
@@ -67,6 +69,7 @@ export interface LoadedLog {
   /** True if the directory did not exist. */
   isNew: boolean
   gaps: SegmentGaps
+  txnChecksums: TxnIndexChecksums
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
@@ -94,6 +97,7 @@ class Loader {
   readonly #snapshots: SnapshotFiles
   readonly #producers: ProducerState
   readonly #gaps: SegmentGaps
+  readonly #txnChecksums = new TxnIndexChecksums()
   readonly #damage: LogDamage
   readonly #parts: LogParts
   #names = new Set<string>()
@@ -164,6 +168,7 @@ class Loader {
       recoveryPoint: this.#isClean ? endOffset : Math.min(recoveryPoint, endOffset),
       isNew: this.#isNew,
       gaps: this.#gaps,
+      txnChecksums: this.#txnChecksums,
       damage: this.#damage,
       isIncomplete: this.#damage.ranges.length > 0 || recovery.hasCutRecords || endOffset < recoveryPoint,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
@@ -187,12 +192,14 @@ class Loader {
   #restoreEpochs(problem: string | undefined): void {
     const { recoveryPoint, logStartOffset } = this.#options
     const unread = this.#isClean ? Number.POSITIVE_INFINITY : (this.#segments.holding(recoveryPoint)?.baseOffset ?? 0)
-    if (!lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })) return
+    const lacksOldest = lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })
+    if (!lacksOldest && !lacksLatestEpochs(this.#epochs, this.#segments, unread)) return
     rebuildEpochs(this.#epochs, this.#segments)
     this.#environment.logger.warn('leader epochs were missing and have been restored from the log', {
       dir: this.#dir,
       epochs: this.#epochs.entries.length,
-      reason: problem ?? 'the log has records older than the first known epoch',
+      reason:
+        problem ?? `the log has records ${lacksOldest ? 'older than the first' : 'newer than the last'} known epoch`,
     })
   }
 
@@ -336,12 +343,18 @@ class Loader {
     return listed
   }
 
-  /** Returns whether a crash has come between the renames that remove or replace the files of a segment. */
+  /** Returns whether a crash has come between the renames that remove the files of the oldest segment. */
   #isHalfRemoved(): boolean {
-    const removedLog = LOG_SUFFIX + DELETED_SUFFIX
-    const hasIndexLeft = (name: string) => !this.#names.has(name.replace(LOG_SUFFIX, OFFSET_INDEX_SUFFIX))
-    return [...this.#names].some(
-      (name) => name.endsWith(SWAP_SUFFIX) || (name.endsWith(removedLog) && hasIndexLeft(name)),
+    const oldest = this.#lowestOffset(OFFSET_INDEX_SUFFIX)
+    const isDeleted = (suffix: string) =>
+      this.#names.has(path.basename(segmentFile('', oldest, suffix + DELETED_SUFFIX)))
+    return isDeleted(LOG_SUFFIX) && !isDeleted(OFFSET_INDEX_SUFFIX)
+  }
+
+  #lowestOffset(suffix: string): number {
+    return [...this.#names].reduce(
+      (low, name) => (name.endsWith(suffix) ? Math.min(low, offsetOfFile(name) ?? low) : low),
+      NONE,
     )
   }
 
@@ -351,16 +364,11 @@ class Loader {
    * shutdown so does the first leader epoch. A tiered log has noted where its segments begin.
    */
   #markLostStart(): void {
-    const lowest = (suffix: string) =>
-      [...this.#names].reduce(
-        (low, name) => (name.endsWith(suffix) ? Math.min(low, offsetOfFile(name) ?? low) : low),
-        NONE,
-      )
-    const first = lowest(LOG_SUFFIX)
+    const first = this.#lowestOffset(LOG_SUFFIX)
     const firstEpoch =
       this.#isClean && this.#remoteRange === undefined ? this.#epochs.entries[0]?.startOffset : undefined
     const noted = this.#remoteRange?.to ?? NONE
-    const start = noted < NONE ? noted : Math.min(lowest(OFFSET_INDEX_SUFFIX), firstEpoch ?? NONE)
+    const start = noted < NONE ? noted : Math.min(this.#lowestOffset(OFFSET_INDEX_SUFFIX), firstEpoch ?? NONE)
     if (first === NONE || Math.max(start, this.#options.logStartOffset) >= first) return
     const file = segmentFile(this.#dir, start, LOG_SUFFIX)
     this.#environment.disk.open(file, { create: true }).close()
@@ -416,6 +424,7 @@ class Loader {
       .filter((offset) => offset !== undefined)
       .sort((a, b) => a - b)
     const damaged = new Set<Segment>()
+    if (this.#names.has(TXN_CHECKSUM_FILE)) this.#txnChecksums.load(this.#environment.disk, this.#dir)
     for (const base of bases) {
       const segment = this.#segment(base, false)
       segment.openExisting()
@@ -423,7 +432,8 @@ class Loader {
       this.#distrustEmptyTxnIndex(segment)
       const hasIndex = this.#names.has(path.basename(segmentFile('', base, OFFSET_INDEX_SUFFIX)))
       const hasTxnIndex = this.#names.has(path.basename(segmentFile('', base, TXN_INDEX_SUFFIX)))
-      if (!hasIndex || (hasTxnIndex && !segment.txnIndex.isSane(base))) damaged.add(segment)
+      const isSane = hasIndex && (!hasTxnIndex || segment.txnIndex.isSane(base))
+      if (!isSane || !this.#txnChecksums.agrees(segment)) damaged.add(segment)
     }
     const active = this.#segments.all.at(-1)
     if (this.#isClean && active !== undefined && !(active.indexesFit && this.#endsAsClosed(active))) damaged.add(active)

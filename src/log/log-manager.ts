@@ -15,7 +15,7 @@ import type { LogConfig } from './log-config.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
-import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import { isMovedOriginal, RetiredLogs, whenNotBusy } from './retired-logs.ts'
 import type { SetAsideReason } from './set-aside.ts'
 import { DirLimit } from './space/dir-limit.ts'
 import { writerOf } from './space/volume.ts'
@@ -257,7 +257,7 @@ export class LogManager {
       onMissing: () => {
         this.#hasLostRecords = true
       },
-      onDeleted: (dir) => this.#retired.removeLater(dir),
+      onDeleted: (dir, open) => this.#retired.removeLater(dir, isMovedOriginal(dir) ? open() : undefined),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
   }
@@ -448,7 +448,7 @@ export class LogManager {
     const target = fileIn(path.dirname(future.dir), name)
     this.#ensureNameFree(target)
     future.inherit(current)
-    current.relocate(this.#retired.pathFor(current, 'delete'))
+    current.relocate(this.#retired.pathFor(current, 'delete', { isMoved: true }))
     try {
       future.relocate(target)
     } catch (error) {

@@ -3,6 +3,7 @@ import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import type { LogEnvironment } from './environment.ts'
+import type { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './loader.ts'
 import type { ProducerState } from './producers/producer-state.ts'
@@ -35,6 +36,7 @@ export class LogState {
   readonly epochs: LeaderEpochs
   readonly producers: ProducerState
   readonly gaps: SegmentGaps
+  readonly txnChecksums: TxnIndexChecksums
   readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
@@ -82,6 +84,7 @@ export class LogState {
     this.logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
     this.gaps = loaded.gaps
+    this.txnChecksums = loaded.txnChecksums
     this.remoteRange = loaded.remoteRange
     this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }

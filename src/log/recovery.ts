@@ -166,7 +166,10 @@ export class Recovery {
     copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition })
     disk.syncDir(dir)
     setAside.keep(dir, { start: endOffset, end, reason: 'damaged' }, [{ file, baseOffset }])
-    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
+    if (disk.exists(file)) {
+      disk.remove(file + SALVAGED_SUFFIX)
+      throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
+    }
     disk.rename(file + SALVAGED_SUFFIX, file)
   }
 

@@ -6,6 +6,7 @@ import { parseDirName, partitionDirName } from './file-names.ts'
 import { Log, type LogOptions } from './log.ts'
 import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
+import { isOfOtherTopic, recordedTopicIds } from './topic-ids.ts'
 
 /** Apache Kafka creates this in one log directory if it runs with tiered storage. */
 const KAFKA_TIERING_DIR = 'remote-log-index-cache'
@@ -30,7 +31,7 @@ export interface StoredLogsOptions {
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
-  onDeleted(dir: string): void
+  onDeleted(dir: string, open: () => Log): void
   onFailure(dir: LogDir, error: DiskError): void
 }
 
@@ -89,7 +90,8 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   const { environment, optionsOf, onDeleted } = options
   environment.setAside.load(dir.path)
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
-  const logStarts = dir.readCheckpoint('logStart')
+  const logStarts = new Map(dir.readCheckpoint('logStart'))
+  const startIds = recordedTopicIds(logStarts.size > 0 ? dir.linesOf('logStart') : [])
   const highWatermarks = dir.readCheckpoint('highWatermark')
   const compactions = dir.readCheckpoint('compaction')
   const found: LogOptions[] = []
@@ -100,14 +102,18 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     if (parsed === undefined) {
       throw new LogDirError(`${full} is not a partition directory; move it out of the log directory`)
     }
-    if (parsed.kind === 'delete') onDeleted(full)
-    if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
+    if (parsed.kind === 'stray') continue
+    const { topic, partition } = parsed
+    const basics = { ...optionsOf(full, topic), topic, partition, topicId: ZERO_UUID }
+    if (parsed.kind === 'delete') {
+      onDeleted(full, () => Log.open({ ...basics, clean: true }))
+      continue
+    }
     const key = partitionDirName(parsed)
+    // An earlier copy of the checkpoint may have the start of a deleted topic, which all followers would take over.
+    if (isOfOtherTopic(environment.disk, full, startIds.get(key))) logStarts.delete(key)
     found.push({
-      ...optionsOf(full, parsed.topic),
-      topic: parsed.topic,
-      partition: parsed.partition,
-      topicId: ZERO_UUID,
+      ...basics,
       clean: dir.clean,
       recoveryPoint: recoveryPoints.get(key) ?? 0,
       logStartOffset: logStarts.get(key) ?? 0,

@@ -1,8 +1,11 @@
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { Logger } from '../base/logger.ts'
-import { partitionDirName } from './file-names.ts'
+import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
+import { type Logger, silentLogger } from '../base/logger.ts'
+import { PARTITION_METADATA_FILE, partitionDirName } from './file-names.ts'
 import type { Log } from './log.ts'
 import type { LogDir } from './log-dir.ts'
+import { TopicIdFile } from './topic-id-file.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */
 const MAX_DAMAGED_CHARACTERS = 4
@@ -62,18 +65,29 @@ function hasDamagedId({ topicId }: Log, recorded: string | undefined, assigned: 
   const known = topicId === ZERO_UUID ? recorded : topicId
   // A topic cannot be created anew while the broker of its only replica is down.
   if (known === undefined) return assigned.isOnlyReplica
-  return [...known].filter((character, at) => character !== assigned.topicId[at]).length <= MAX_DAMAGED_CHARACTERS
+  return areAlike(known, assigned.topicId)
 }
 
-/** topic-id-checkpoint has the format of an offset checkpoint, with `id:topic` in place of the topic. */
+const areAlike = (one: string, other: string): boolean =>
+  [...one].filter((character, at) => character !== other[at]).length <= MAX_DAMAGED_CHARACTERS
+
+/** Returns true if the log in `dir` has a readable topic id, and that is not the recorded one. */
+export function isOfOtherTopic(disk: Disk, dir: string, recorded: string | undefined): boolean {
+  if (recorded === undefined || !disk.exists(fileIn(dir, PARTITION_METADATA_FILE))) return false
+  const file = new TopicIdFile(disk, dir)
+  file.read(silentLogger)
+  return file.topicId !== ZERO_UUID && !areAlike(file.topicId, recorded)
+}
+
+/** Notes a topic id in the format of an offset checkpoint, with `id:topic` in place of the topic. */
 export const topicIdEntry = ({ topicId, topic, partition }: Log) => ({
   topic: `${topicId}:${topic}`,
   partition,
   offset: 0,
 })
 
-/** Returns the ids in topic-id-checkpoint by `topic-partition`. No damage makes up a right id, so each line counts. */
-function recordedTopicIds(lines: readonly string[]): Map<string, string> {
+/** Returns the ids in a checkpoint by `topic-partition`. No damage makes up a right id, so each line counts. */
+export function recordedTopicIds(lines: readonly string[]): Map<string, string> {
   const entries = lines.map((line) => /^([\w-]{22}):(\S+) (\d+) /.exec(line)).filter((entry) => entry !== null)
   return new Map(entries.map(([, id, topic, partition]) => [`${topic}-${partition}`, id!]))
 }

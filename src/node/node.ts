@@ -460,7 +460,7 @@ export class Node {
     if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
       this.#separateDir?.identify(this.nodeId, clusterId, (cause) => this.#fatal(cause)) ?? shared!.id!
-    logs.restoreTopicIds(() => storedTopicIds(logs.environment.disk, dir))
+    logs.restoreTopicIds(() => storedTopicIds(logs.environment.disk, dir, this.nodeId))
     const config = this.#setup.config.values
     return MetadataQuorum.open({
       environment: {

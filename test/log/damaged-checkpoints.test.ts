@@ -74,6 +74,13 @@ t.test('the log of a deleted topic does not get the id of a new topic with its n
   }
 })
 
+t.test('the start offset of a deleted topic does not apply to a new topic with its name', async (t) => {
+  const disk = await stopped()
+  t.equal((await start(disk.copy())).get('t', 0)!.logStartOffset, 2)
+  disk.replaceFile(ID_FILE, `${disk.readFile(ID_FILE)}`.replace(TOPIC_ID, OTHER_ID))
+  t.equal((await start(disk)).get('t', 0)!.logStartOffset, 0)
+})
+
 t.test('the only replica keeps its log even if both copies of the topic id are lost', async (t) => {
   const disk = await stopped(ID_FILE, '/a/topic-id-checkpoint')
   await start(disk, { topicId: TOPIC_ID, isOnlyReplica: true })

@@ -148,7 +148,7 @@ t.test(
     create(manager, 'u', 4)
     await manager.shutdown(42n)
     t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
-    t.equal(w.checkpoint('/a/log-start-offset-checkpoint'), '0\n1\nt 0 2\n')
+    t.equal(w.checkpoint('/a/log-start-offset-checkpoint'), `0\n2\nt 0 2\n${TOPIC_ID}:t 0 0\n`)
     t.equal(w.checkpoint('/a/replication-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
     t.equal(w.text('/a/.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":42}')
     t.notOk(w.names('/a').includes('.lock'))

@@ -163,7 +163,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       },
       {
         file: 'src/log/loader.ts',
-        find: 'if (!lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })) return',
+        find: 'if (!lacksOldest && !lacksLatestEpochs(this.#epochs, this.#segments, unread)) return',
         replace: 'if (problem === undefined) return',
       },
     ],

@@ -175,6 +175,36 @@ t.test('a replica that is reassigned away keeps its records for a while, and a d
   t.strictSame(setAside(c, 1), [])
 })
 
+for (const restarts of [false, true]) {
+  t.test(
+    `the original of a log that has moved to another directory is set aside${restarts ? ' after a restart' : ''}`,
+    async (t) => {
+      const c = await filled(t, { config: { 'log.dirs': '/data,/more', 'log.segment.delete.delay.ms': '5000' } })
+      const path = c.replica(1).log.dir.startsWith('/data') ? '/more' : '/data'
+      await c.ask(
+        1,
+        API_KEY.ALTER_REPLICA_LOG_DIRS,
+        { dirs: [{ path, topics: [{ name: 't', partitions: [0] }] }] },
+        { version: 2 },
+      )
+      await c.until(() => c.replica(1).log.dir.startsWith(path), 'the log has moved')
+      if (restarts) {
+        await kill(c, [1])
+        await c.boot(1)
+      }
+      await c.until(
+        () =>
+          !c
+            .node(1)
+            .disk.paths()
+            .some((file) => file.includes('-delete')),
+        'the original is gone',
+      )
+      t.match(setAside(c, 1), [{ start: 0, end: 3, reason: 'reassigned', bytes: c.replica(1).log.sizeBytes }])
+    },
+  )
+}
+
 t.test('a cleanly stopped last leader with a wrong topic id and log start keeps all records', async (t) => {
   const c = await filled(t)
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 1 }] }]
@@ -226,6 +256,25 @@ t.test('a log without a topic id does not join a topic that was created anew in 
   await createAnew(c)
   await bootAndRead(c, [1])
   t.strictSame([valuesOf(c.node(1).disk.readFile(SEGMENT)), setAside(c, 1)], [['new'], []])
+})
+
+t.test('a log without a topic id does not get one from a snapshot that its broker has never applied', async (t) => {
+  const c = await filled(t, { config: { 'metadata.log.max.record.bytes.between.snapshots': '100' } })
+  await kill(c, [1])
+  await createAnew(c)
+  const { disk } = c.node(1)
+  let killedEarly: MemoryDisk | undefined
+  disk.hook = ({ kind, path }) => {
+    if (kind === 'rename' && path.startsWith('/data/t-0') && !path.includes('/t-0/')) killedEarly ??= disk.copy()
+    return undefined
+  }
+  await c.boot(1)
+  await kill(c, [1])
+  c.node(1).disk = killedEarly!
+  loseTopicIds(c, 1)
+  await bootAndRead(c, [1])
+  t.strictSame(valuesOf(c.node(1).disk.readFile(SEGMENT)), ['new'])
+  t.match(setAside(c, 1), [{ reason: 'unidentified' }])
 })
 
 const UNIDENTIFIABLE: Record<string, (c: ScenarioCluster) => Promise<void>> = {

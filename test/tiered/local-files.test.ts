@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
+import { findProblems } from '../../src/log/find-problems.ts'
 import { resolveConfig } from '../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../src/node/storage/accept-storage-loss.ts'
 import { numbered, tiered } from './harness.ts'
@@ -203,4 +204,18 @@ t.test('a disk that has filled during an outage of the store is freed by the upl
   await topic.rounds(10)
   await topic.write([values[end]!])
   t.same(await topic.read(), values.slice(0, end + 1))
+})
+
+t.test('a new log keeps its records in the store if it loses its range file in a crash', async (t) => {
+  const topic = await tiered(t)
+  const { disk } = topic.cluster.node(1)
+  await topic.fill()
+  t.notOk(
+    [...findProblems(disk, DIR)].some(({ file }) => RANGE_FILE.endsWith(file)),
+    'the file belongs to the log',
+  )
+  await topic.cluster.outcome(topic.log.flush())
+  await topic.restart('power failure', () => disk.remove(RANGE_FILE))
+  await topic.rounds(10)
+  t.same(await topic.read(), numbered(0, 10))
 })

@@ -1,3 +1,4 @@
+import { crc32c } from '../../../protocol/checksum.ts'
 import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
 import type { Disk } from '../../base/disk.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
@@ -24,6 +25,8 @@ export interface AbortedTxn {
  */
 export class TxnIndex {
   path: string
+  /** The CRC-32C of the file as it was read or last written. It is undefined for a file without entries. */
+  checksum: number | undefined
   readonly #disk: Disk
   #entries: AbortedTxn[] | undefined
   #persisted = 0
@@ -85,16 +88,17 @@ export class TxnIndex {
   /** Writes the entries that are not in the index file yet. */
   persist(): void {
     const entries = this.#entries
-    if (entries === undefined || (entries.length === 0 && !this.#disk.exists(this.path))) return
+    if (entries === undefined) return
+    const bytes = encodeTxnIndex(entries)
+    this.checksum = checksumOf(bytes)
+    if (entries.length === 0 && !this.#disk.exists(this.path)) return
     const file = this.#disk.open(this.path, { create: true })
     try {
-      const size = entries.length * TXN_ENTRY_BYTES
+      const size = bytes.length
       if (this.#persisted === entries.length && file.size() === size) return
       if (file.size() < this.#persisted * TXN_ENTRY_BYTES) this.#persisted = 0
-      const bytes = Buffer.allocUnsafe(size - this.#persisted * TXN_ENTRY_BYTES)
-      for (let i = this.#persisted, at = 0; i < entries.length; i++, at += TXN_ENTRY_BYTES)
-        encode(entries[i]!, bytes, at)
-      if (bytes.length > 0) file.write(this.#persisted * TXN_ENTRY_BYTES, [bytes])
+      const from = this.#persisted * TXN_ENTRY_BYTES
+      if (from < size) file.write(from, [bytes.subarray(from)])
       file.truncate(size)
       this.#persisted = entries.length
       this.#unsynced = size > 0
@@ -128,10 +132,19 @@ export class TxnIndex {
 
   #take(bytes: Buffer): AbortedTxn[] {
     const entries = decodeTxnIndex(bytes)
+    this.checksum = checksumOf(bytes)
     this.#entries = entries
     this.#persisted = entries.length
     return entries
   }
+}
+
+const checksumOf = (bytes: Buffer): number | undefined => (bytes.length > 0 ? crc32c(bytes) : undefined)
+
+function encodeTxnIndex(entries: readonly AbortedTxn[]): Buffer {
+  const bytes = Buffer.allocUnsafe(entries.length * TXN_ENTRY_BYTES)
+  for (const [i, entry] of entries.entries()) encode(entry, bytes, i * TXN_ENTRY_BYTES)
+  return bytes
 }
 
 export function decodeTxnIndex(bytes: Buffer): AbortedTxn[] {

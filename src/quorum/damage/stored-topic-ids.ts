@@ -3,26 +3,35 @@ import type { Disk } from '../../base/disk.ts'
 import { decodeBatches } from '../batches.ts'
 import { metadataLogDir } from '../metadata-log.ts'
 import { decodeSnapshot, recordsOf } from '../snapshot.ts'
-import { readPart, surveyLog } from './survey.ts'
+import { readPart, type Survey, surveyLog } from './survey.ts'
 
 /**
- * Returns the topic ids by name that are intact in a node's own metadata. Call it before the quorum opens that
- * directory. A name that has had several ids is left out: the node may have stopped before it deleted the earlier log.
+ * Returns the topic ids by name that are intact in a broker's own metadata. Call it before the quorum opens that
+ * directory. A name that has had several ids is left out: the broker may have stopped before it deleted the earlier log.
  */
-export function storedTopicIds(disk: Disk, metadataDir: string): Map<string, string> {
+export function storedTopicIds(disk: Disk, metadataDir: string, brokerId: number): Map<string, string> {
+  const survey = surveyLog(disk, metadataLogDir(metadataDir), { epoch: 0, endOffset: 0 })
   const ids = new Map<string, string>()
   const reused = new Set<string>()
-  for (const { type, value } of intactRecords(disk, metadataLogDir(metadataDir))) {
-    if (type !== 'TopicRecord') continue
-    if (ids.has(value.name)) reused.add(value.name)
-    ids.set(value.name, value.topicId)
+  // A snapshot hides earlier topics. A broker removes their logs before it is unfenced.
+  let mayHaveEarlierLogs = survey.snapshot.endOffset > 0
+  for (const record of intactRecords(disk, survey)) {
+    if (unfencedBy(record) === brokerId) mayHaveEarlierLogs = false
+    if (record.type !== 'TopicRecord') continue
+    const { name, topicId } = record.value
+    if (ids.has(name)) reused.add(name)
+    ids.set(name, topicId)
   }
-  for (const name of reused) ids.delete(name)
-  return ids
+  return new Map([...ids].filter(([name]) => !mayHaveEarlierLogs && !reused.has(name)))
 }
 
-function* intactRecords(disk: Disk, dir: string): Generator<MetadataRecord> {
-  const { snapshot, runs } = surveyLog(disk, dir, { epoch: 0, endOffset: 0 })
+function unfencedBy({ type, value }: MetadataRecord): number | undefined {
+  if (type === 'UnfenceBrokerRecord') return value.id
+  if (type === 'RegisterBrokerRecord' && !value.fenced) return value.brokerId
+  return type === 'BrokerRegistrationChangeRecord' && value.fenced === -1 ? value.brokerId : undefined
+}
+
+function* intactRecords(disk: Disk, { snapshot, runs }: Survey): Generator<MetadataRecord> {
   if (snapshot.endOffset > 0) yield* recordsOf(decodeSnapshot(disk.readFile(snapshot.file!)))
   for (const { segment, from, to, endOffset } of runs) {
     if (endOffset <= snapshot.endOffset) continue

@@ -4,6 +4,7 @@ import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
+import { CompactionCancelled } from '../../../src/log/cleaner/batch-reader.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { LogWorld } from '../world.ts'
 
@@ -137,7 +138,9 @@ class Workload {
         maxBytesPerSecond: Number.MAX_VALUE,
       })
     } catch (error) {
-      if ((error as Error).message !== 'killed') throw error
+      // A kill that hits a flush in the background cancels the compaction.
+      const isCancelled = error instanceof CompactionCancelled && operations > killAfter
+      if ((error as Error).message !== 'killed' && !isCancelled) throw error
     }
     this.disk.hook = undefined
     if (operations > killAfter) this.#reopen()

@@ -120,6 +120,27 @@ t.test('after a crash, a lost oldest segment is a hole although a repair has lef
   t.match(w.reopenUnclean(), { logStartOffset: 0, damage: { ranges: [{ start: 0, end: 4 }] } })
 })
 
+t.test('after a crash, a lost oldest segment is a hole although a later one was being replaced', async (t) => {
+  const { w } = await filled()
+  w.disk.replaceFile(fileOf(4, '.log.swap'), w.disk.peek(fileOf(4)))
+  w.disk.rename(fileOf(4), fileOf(4, '.log.deleted'))
+  w.disk.lose(fileOf(0))
+  t.match(w.reopenUnclean(), { logStartOffset: 0, damage: { ranges: [{ start: 0, end: 4 }] } })
+})
+
+t.test('a start finds the leader epochs that an earlier copy of their file lacks', async (t) => {
+  const { w } = await filled()
+  const earlier = w.file('leader-epoch-checkpoint')
+  for (let i = 0; i < 5; i++) w.append(batchOf(BATCH_BYTES), { leaderEpoch: 6 })
+  w.log.roll()
+  await w.log.close()
+  w.disk.tamper(`${DIR}/leader-epoch-checkpoint`, earlier)
+  for (const clean of [true, false]) {
+    const { log } = new LogWorld(CONFIG, { disk: w.disk.copy(), clean, recoveryPoint: 17 })
+    t.same(log.epochs.entries.at(-1), { epoch: 6, startOffset: 12 })
+  }
+})
+
 t.test('a bad block that a read or a start meets is damage, and the log stays online', async (t) => {
   for (const restarts of [false, true]) {
     const { w, original } = await filled()
@@ -243,6 +264,63 @@ t.test('an accepted loss leaves an empty batch, and sets the damaged bytes aside
   await acceptLoss(w.log)
   t.match(BatchView.at([...w.reopenUnclean().batches()][11]!), { baseOffset: 11, recordCount: 0 })
   t.match(w.environment.setAside.list(), [{ start: 11, end: 12, bytes: BATCH_BYTES }])
+})
+
+t.test('the retry of a batch whose loss was accepted is not acknowledged as a duplicate', async (t) => {
+  const sent = (baseSequence: number) => batchOf(BATCH_BYTES, { producerId: 7, producerEpoch: 0, baseSequence })
+  for (const restarts of [false, true]) {
+    const w = new LogWorld(CONFIG)
+    for (let i = 0; i < 9; i++) w.append(i < 2 ? sent(i) : batchOf(BATCH_BYTES))
+    await w.log.flush()
+    flip(w, fileOf(0), BATCH_BYTES + 100)
+    await acceptLoss(w.reopenUnclean())
+    if (restarts) w.reopenUnclean()
+    t.throws(() => w.append(sent(1)), { code: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER })
+  }
+})
+
+t.test('a damaged segment does not expire with old timestamps in the next one', async (t) => {
+  const w = new LogWorld({ ...CONFIG, 'retention.ms': 1000 })
+  for (let i = 0; i < 6; i++) w.append(batchOf(BATCH_BYTES, { timestamp: i === 1 ? NOW_MS : NOW_MS - 5000 }))
+  await w.log.flush()
+  flip(w, fileOf(0), BATCH_BYTES + 100, 0)
+  w.reopenUnclean().highWatermark = 6
+  t.equal(w.log.applyRetention(8), 0)
+  w.time.advance(1001)
+  w.log.applyRetention(8)
+  t.equal(w.log.logStartOffset, 6)
+})
+
+t.test('a start rebuilds a transaction index that is flipped, cut or lost, of any segment', async (t) => {
+  const w = new LogWorld(CONFIG)
+  const producer = { producerId: 7, producerEpoch: 0 }
+  for (let i = 0; i < 6; i++) {
+    w.append(batch({ ...producer, baseSequence: i, isTransactional: true }))
+    w.append(buildMarker({ ...producer, isCommit: i % 3 === 0, coordinatorEpoch: 0, timestamp: NOW_MS }), {
+      origin: 'coordinator',
+    })
+  }
+  await w.log.close()
+  const abortsOf = ({ log }: LogWorld) =>
+    log.segments
+      .map(({ txnIndex }) => txnIndex.entries().map((one) => `${one.producerId}: ${one.firstOffset}-${one.lastOffset}`))
+      .join(' | ')
+  const found = new Set<string>()
+  for (const file of [fileOf(0, '.txnindex'), fileOf(6, '.txnindex')]) {
+    const bytes = w.disk.peek(file)
+    const flipped = Array.from(bytes, (byte, at) => Buffer.from(bytes.with(at, byte ^ 2)))
+    for (const damaged of [undefined, bytes.subarray(0, 34), ...flipped]) {
+      const disk = w.disk.copy()
+      if (damaged) disk.tamper(file, damaged)
+      else disk.lose(file)
+      found.add(abortsOf(new LogWorld(CONFIG, { disk, clean: true })))
+    }
+  }
+  t.same([...found], ['7: 2-3,7: 4-5 | 7: 8-9,7: 10-11'])
+  t.notOk(
+    w.open({ clean: true }).segments.some(({ isRecovered }) => isRecovered),
+    'intact indexes are kept',
+  )
 })
 
 t.test('a damaged time index does not make retention remove a segment', async (t) => {

@@ -105,8 +105,9 @@ t.test('the transaction index of the active segment is written whole again if it
 
 t.test('a kill at any step of rebuilding a transaction index leaves a log that the next round mends', async (t) => {
   const w = await filled()
-  lose(w.disk, fileOf(4, '.txnindex'))
-  await w.reopenClean({ highWatermark: 12 })
+  await w.log.close()
+  for (const file of [fileOf(4, '.txnindex'), `${DIR}/txn-index-checkpoint`]) lose(w.disk, file)
+  w.open({ clean: true, highWatermark: 12 })
   t.same(await abortedFrom(w, 2), [])
   const disks: MemoryDisk[] = []
   w.disk.observer = () => disks.push(w.disk.copy())

@@ -1,4 +1,5 @@
 import { BatchField } from '../../../protocol/records/batch.ts'
+import { TXN_CHECKSUM_FILE } from '../../../src/log/file-names.ts'
 import type { CrashKind, MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { SimNode } from '../sim-node.ts'
@@ -50,6 +51,9 @@ export class Damage {
   readonly #backups = new Map<SimNode, MemoryDisk[]>()
   /** The boot count at which each node's PROGRESS_FILE was last damaged or set back. */
   readonly #lostNotes = new Map<SimNode, number>()
+  /** The nodes with a damaged transaction index, and those that may lack its checksum. */
+  readonly #lostAborts = new Set<SimNode>()
+  readonly #lostChecksums = new Set<SimNode>()
 
   constructor(world: World, copies: CopyChecker, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
     this.#world = world
@@ -95,7 +99,9 @@ export class Damage {
     if (!change || !this.#apply(node, kind, `${path} at ${at} of ${node.disk.stat(path)!.size}`, change)) return
     this.#world.count(`file: ${file}`)
     const log = this.#logs.get(path.split('/').at(-2)!)
-    if (path.endsWith('.txnindex')) log?.mayLackAborts.add(node.host)
+    if (path.endsWith(TXN_CHECKSUM_FILE)) this.#lostChecksums.add(node)
+    if (path.endsWith('.txnindex')) this.#lostAborts.add(node)
+    if (this.#lostChecksums.has(node) && this.#lostAborts.has(node)) log?.mayLackAborts.add(node.host)
     if (log?.isCompacted && kind === 'earlier file' && logOfSegment(path)) log.mayHaveDeletedValues = true
     if (log && log.name !== METADATA_LOG && kind === 'flipped bit' && isInLastEpoch(node.disk.peek(path), at))
       this.#undecidable.add(this.#copies.missing(log, [node.disk]), 'the last batch of a log has a flipped epoch')
