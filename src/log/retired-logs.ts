@@ -15,11 +15,6 @@ const RETRY_MS = 10
  */
 const PATIENCE_MS = 10_000
 
-/** Begins the random id in the name of a moved log's original, so that a start can tell it from a deleted log. */
-const MOVED_MARK = '0'.repeat(16)
-
-export const isMovedOriginal = (dir: string): boolean => path.extname(dir).startsWith(`.${MOVED_MARK}`)
-
 export interface RetiredLogsOptions {
   readonly environment: LogEnvironment
   readonly tasks: PeriodicTasks
@@ -77,9 +72,8 @@ export class RetiredLogs {
    * Returns the new path for the directory of a deleted or stray log. The path contains a random id and ends in
    * `-delete` or `-stray`.
    */
-  pathFor(log: Log, kind: 'delete' | 'stray', { isMoved = false } = {}): string {
-    const random = this.#options.environment.random.bytes(16).toString('hex')
-    const hex = isMoved ? MOVED_MARK + random.slice(MOVED_MARK.length) : random
+  pathFor(log: Log, kind: 'delete' | 'stray'): string {
+    const hex = this.#options.environment.random.bytes(16).toString('hex')
     return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))
   }
 
