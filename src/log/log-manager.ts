@@ -14,8 +14,9 @@ import { Log, type LogOptions } from './log.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { idOfOriginal } from './moved-originals.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
-import { isMovedOriginal, RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
 import type { SetAsideReason } from './set-aside.ts'
 import { DirLimit } from './space/dir-limit.ts'
 import { writerOf } from './space/volume.ts'
@@ -150,8 +151,6 @@ export class LogManager {
     this.#retired = new RetiredLogs({
       environment: this.environment,
       tasks: this.#tasks,
-      // The copy may have been damaged since it was written, for example while the move was interrupted.
-      beforeRemoval: (replaced) => this.setAside(replaced, 'reassigned'),
       deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
       onFailure: (dir, error) => this.failDir(dir, error),
     })
@@ -257,7 +256,7 @@ export class LogManager {
       onMissing: () => {
         this.#hasLostRecords = true
       },
-      onDeleted: (dir, open) => this.#retired.removeLater(dir, isMovedOriginal(dir) ? open() : undefined),
+      onDeleted: (dir) => this.#retired.removeLater(dir),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
   }
@@ -448,7 +447,7 @@ export class LogManager {
     const target = fileIn(path.dirname(future.dir), name)
     this.#ensureNameFree(target)
     future.inherit(current)
-    current.relocate(this.#retired.pathFor(current, 'delete', { isMoved: true }))
+    current.relocate(this.#retired.pathFor(current, 'delete', idOfOriginal(this.environment, current.logEndOffset)))
     try {
       future.relocate(target)
     } catch (error) {

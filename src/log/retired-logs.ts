@@ -6,6 +6,7 @@ import { pause } from '../base/time.ts'
 import type { LogEnvironment } from './environment.ts'
 import { suffixedDirName } from './file-names.ts'
 import type { Log } from './log.ts'
+import { setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
@@ -20,8 +21,6 @@ export interface RetiredLogsOptions {
   readonly tasks: PeriodicTasks
   /** Returns `log.segment.delete.delay.ms`. */
   deleteDelayMs(): number
-  /** Called for a log that a copy in another log directory has replaced. */
-  beforeRemoval(replaced: Log): void
   onFailure(dir: string, error: DiskError): void
 }
 
@@ -72,8 +71,11 @@ export class RetiredLogs {
    * Returns the new path for the directory of a deleted or stray log. The path contains a random id and ends in
    * `-delete` or `-stray`.
    */
-  pathFor(log: Log, kind: 'delete' | 'stray'): string {
-    const hex = this.#options.environment.random.bytes(16).toString('hex')
+  pathFor(
+    log: Log,
+    kind: 'delete' | 'stray',
+    hex = this.#options.environment.random.bytes(16).toString('hex'),
+  ): string {
     return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))
   }
 
@@ -133,11 +135,12 @@ export class RetiredLogs {
     const slices = new Slices(environment)
     while (this.#removable.length > 0 && !tasks.isStopped) {
       const dir = this.#removable[0]!
-      const replaced = this.#deleting.get(dir)
-      if (replaced !== undefined) this.#options.beforeRemoval(replaced)
-      replaced?.abandon()
+      this.#deleting.get(dir)?.abandon()
       this.#deleting.delete(dir)
-      const remove = () => environment.disk.removeTree(dir)
+      const remove = () => {
+        setAsideIfOriginal(environment, dir)
+        environment.disk.removeTree(dir)
+      }
       if (this.#attempt(dir, remove) !== undefined) {
         tasks.after(PATIENCE_MS, () => {
           const busy = this.#attempt(dir, remove)

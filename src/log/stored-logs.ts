@@ -31,7 +31,7 @@ export interface StoredLogsOptions {
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
-  onDeleted(dir: string, open: () => Log): void
+  onDeleted(dir: string): void
   onFailure(dir: LogDir, error: DiskError): void
 }
 
@@ -90,8 +90,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   const { environment, optionsOf, onDeleted } = options
   environment.setAside.load(dir.path)
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
-  const logStarts = new Map(dir.readCheckpoint('logStart'))
-  const startIds = recordedTopicIds(logStarts.size > 0 ? dir.linesOf('logStart') : [])
+  const logStarts = readLogStarts(dir, environment)
   const highWatermarks = dir.readCheckpoint('highWatermark')
   const compactions = dir.readCheckpoint('compaction')
   const found: LogOptions[] = []
@@ -102,18 +101,14 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     if (parsed === undefined) {
       throw new LogDirError(`${full} is not a partition directory; move it out of the log directory`)
     }
-    if (parsed.kind === 'stray') continue
-    const { topic, partition } = parsed
-    const basics = { ...optionsOf(full, topic), topic, partition, topicId: ZERO_UUID }
-    if (parsed.kind === 'delete') {
-      onDeleted(full, () => Log.open({ ...basics, clean: true }))
-      continue
-    }
+    if (parsed.kind === 'delete') onDeleted(full)
+    if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
     const key = partitionDirName(parsed)
-    // An earlier copy of the checkpoint may have the start of a deleted topic, which all followers would take over.
-    if (isOfOtherTopic(environment.disk, full, startIds.get(key))) logStarts.delete(key)
     found.push({
-      ...basics,
+      ...optionsOf(full, parsed.topic),
+      topic: parsed.topic,
+      partition: parsed.partition,
+      topicId: ZERO_UUID,
       clean: dir.clean,
       recoveryPoint: recoveryPoints.get(key) ?? 0,
       logStartOffset: logStarts.get(key) ?? 0,
@@ -126,6 +121,13 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   }
   if (dir.clean) findMissing(dir, recoveryPoints, found, options)
   return found
+}
+
+/** An earlier copy of the checkpoint may have the start of a deleted topic, which all followers would take over. */
+function readLogStarts(dir: LogDir, { disk }: LogEnvironment): Map<string, number> {
+  const starts = [...dir.readCheckpoint('logStart')]
+  const ids = recordedTopicIds(starts.length > 0 ? dir.linesOf('logStart') : [])
+  return new Map(starts.filter(([name]) => !isOfOtherTopic(disk, fileIn(dir.path, name), ids.get(name))))
 }
 
 function findMissing(

@@ -1,0 +1,23 @@
+// After a move to another log directory, the original of a log is renamed for deletion. Its copy may be damaged, so its
+// records are set aside. The id in its name says so to a later start: zeros, the end offset, and random digits.
+import { fileIn } from '../base/file-in.ts'
+import type { LogEnvironment } from './environment.ts'
+import { LOG_SUFFIX, offsetOfFile } from './file-names.ts'
+
+const ORIGINAL = /\.0{10}([0-9a-f]{14})[0-9a-f]{8}-delete$/
+
+export const idOfOriginal = ({ random }: LogEnvironment, endOffset: number): string =>
+  endOffset.toString(16).padStart(24, '0') + random.bytes(4).toString('hex')
+
+/** Does nothing for the directory of a deleted log. */
+export function setAsideIfOriginal({ disk, setAside }: LogEnvironment, dir: string): void {
+  const end = Number.parseInt(ORIGINAL.exec(dir)?.[1] ?? '0', 16)
+  if (end === 0 || !disk.exists(dir)) return
+  const files = disk
+    .list(dir)
+    .filter(({ name }) => name.endsWith(LOG_SUFFIX))
+    .map(({ name }) => ({ file: fileIn(dir, name), baseOffset: offsetOfFile(name) ?? end }))
+    .filter(({ baseOffset }) => baseOffset < end)
+    .sort((one, other) => other.baseOffset - one.baseOffset)
+  if (files.length > 0) setAside.keep(dir, { start: files.at(-1)!.baseOffset, end, reason: 'reassigned' }, files)
+}
