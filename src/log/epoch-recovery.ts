@@ -35,7 +35,8 @@ export function lacksLatestEpochs({ latest }: LeaderEpochs, segments: Segments, 
       }),
     )
   const last = filled.at(-1)
-  if (last !== undefined) read(last, last.offsetIndex.last().position)
+  if (last === undefined) return false
+  read(last, (last === segments.active ? last.offsetIndex.last() : last.offsetIndex.peekLast()).position)
   if (lastTwo.some((epoch) => epoch <= latest)) return false
   lastTwo = []
   for (const segment of filled) read(segment, 0)

@@ -75,6 +75,8 @@ export class Segment {
   #dir: string
   #suffix: string
   #max: TimestampOffset | undefined
+  /** False while `maxTimestamp` rests on the index file alone, which has no checksum. */
+  isMaxConfirmed = true
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
   readonly readMarks = new ReadMarks()
@@ -150,6 +152,7 @@ export class Segment {
     this.sizeBytes = this.#disk.stat(this.path)?.size ?? 0
     this.writtenBytes = this.sizeBytes
     this.flushedBytes = this.sizeBytes
+    this.isMaxConfirmed = this.sizeBytes === 0
     if (this.sizeBytes === 0) this.#clearIndexes()
   }
 
@@ -221,6 +224,7 @@ export class Segment {
   #index(batch: BatchView, position: number, indexIntervalBytes: number): void {
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
+      this.isMaxConfirmed = true
     }
     if (this.#bytesSinceIndexEntry > indexIntervalBytes) {
       this.offsetIndex.append(batch.lastOffset, position)

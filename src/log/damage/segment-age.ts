@@ -18,6 +18,7 @@ export function newestTimestampMs({ segments }: LogState, segment: Segment): num
 
 /** The time index is believed if it agrees with the batch that it names, with those behind it and with the last ones. */
 export function* readNewestTimestampMs(segment: Segment): Reading<number> {
+  if (segment.isMaxConfirmed) return segment.largestTimestampMs
   const { timestamp, offset } = segment.maxTimestamp
   let newest = -1
   const readFrom = (from: number, bytes = Number.POSITIVE_INFINITY) =>
@@ -27,6 +28,8 @@ export function* readNewestTimestampMs(segment: Segment): Reading<number> {
     })
   yield* readFrom(segment.offsetIndex.lookup(offset).position, SEARCHED_BYTES)
   yield* readFrom(segment.offsetIndex.last().position)
-  if (newest !== timestamp) yield* readFrom(0)
+  if (newest === timestamp) segment.isMaxConfirmed = true
+  if (segment.isMaxConfirmed) return segment.largestTimestampMs
+  yield* readFrom(0)
   return newest >= 0 ? newest : segment.largestTimestampMs
 }

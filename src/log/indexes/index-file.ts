@@ -177,6 +177,7 @@ export abstract class IndexFile implements Releasable {
    * segment, because the active segment's index file ends in unused, preallocated space.
    */
   protected readLastSlot(): Buffer | undefined {
+    if (!this.disk.exists(this.path)) return undefined
     const file = this.disk.open(this.path, { readOnly: true })
     try {
       const slots = Math.floor(file.size() / this.#entryBytes)

@@ -296,11 +296,23 @@ export class LogReader {
   }
 
   async #firstFrom(timestamp: Int64): Promise<FoundRecord | undefined> {
+    this.#log.ensureOnline()
     const from = this.#log.logStartOffset
     const segments = this.#log.segments.from(from).filter(({ writtenBytes }) => writtenBytes > 0)
+    const found = await this.#firstIn(segments, timestamp, from)
+    // A segment that compaction or a repair has replaced meanwhile was passed over.
+    const isOutdated = segments.some(
+      ({ isRemoved, baseOffset }) => isRemoved && baseOffset <= (found?.offset ?? baseOffset),
+    )
+    return isOutdated ? this.#firstFrom(timestamp) : found
+  }
+
+  async #firstIn(segments: readonly Segment[], timestamp: Int64, from: number): Promise<FoundRecord | undefined> {
     const isIndexed = ({ largestTimestampMs }: Segment) => largestTimestampMs >= Number(timestamp)
     const isStored = async (segment: Segment) =>
-      ((await this.#readSegment(segment, () => readNewestTimestampMs(segment))) ?? -1) >= Number(timestamp)
+      segment.isMaxConfirmed
+        ? isIndexed(segment)
+        : ((await this.#readSegment(segment, () => readNewestTimestampMs(segment))) ?? -1) >= Number(timestamp)
     let first = segments.findIndex(isIndexed)
     if (first < 0) first = segments.length
     // A damaged time index must not make a consumer begin too late.

@@ -40,6 +40,24 @@ t.test('a search by time finds each record, whatever has happened to a time inde
   t.same([...results], [[...ASCENDING.keys()].join()])
 })
 
+t.test('a search by time begins again if a segment is replaced meanwhile', async (t) => {
+  const w = await closedWith(ASCENDING)
+  const log = w.open({ clean: true })
+  const [first, second] = log.segments
+  const replaced = log.repair.rewrite(second!)
+  const readAsync = first!.readAsync.bind(first)
+  first!.readAsync = (reading) => replaced.then(() => readAsync(reading))
+  t.match(await log.offsetForTimestamp(ASCENDING[6]!), { offset: 6 })
+})
+
+t.test('a search behind the newest record reads nothing once the log has had an append', async (t) => {
+  const w = await closedWith(ASCENDING.slice(0, 12))
+  const log = w.open({ clean: true })
+  w.append(batchOf(BATCH_BYTES))
+  const reads = log.segments.map((segment) => t.capture(segment, 'readAsync', segment.readAsync))
+  t.same([await log.offsetForTimestamp(NOW_MS + 1), reads.flatMap((calls) => calls())], [undefined, []])
+})
+
 t.test('a search by time fails at a batch whose timestamp damage has lowered', async (t) => {
   for (const offset of [0, 2, 4]) {
     const w = await closedWith(ASCENDING)
