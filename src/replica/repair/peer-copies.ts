@@ -42,6 +42,7 @@ export class PeerCopies implements CopySource {
     let withoutRecords: { piece: Piece; brokerId: number } | undefined
     let next = end
     for (const brokerId of asked) {
+      if (this.#mustWaitForIsr(brokerId)) continue
       const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
       if (resumesAt > offset) next = Math.min(next, resumesAt)
       if (piece === undefined) continue
@@ -55,6 +56,12 @@ export class PeerCopies implements CopySource {
     if (withoutRecords === undefined || !haveAllAnswered) return { batches: [], next, isMissing: true }
     const { piece, brokerId } = withoutRecords
     return this.#take(pieceOf(partition.log, piece.batches, offset, next) ?? { batches: [], next }, brokerId)
+  }
+
+  /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow to answer. */
+  #mustWaitForIsr(brokerId: number): boolean {
+    const { isr } = this.#partition
+    return this.#mayHaveGaps && !isr.includes(brokerId) && isr.some((id) => this.silent.has(id))
   }
 
   async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
