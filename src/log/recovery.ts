@@ -3,6 +3,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { DiskError, isDiskFull } from '../base/disk.ts'
 import { copyRange } from './copy-range.ts'
 import type { LogParts } from './damage/check-segment.ts'
+import { flippedBits } from './damage/flipped-bits.ts'
 import type { Scan } from './damage/scan-segment.ts'
 import { SALVAGED_SUFFIX } from './file-names.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -129,8 +130,7 @@ export class Recovery {
     const { recoveryPoint, highWatermark } = this.#options
     if (gaps.hasFrom(segments.active.baseOffset) || this.#producers.snapshots.latest() === nextOffset) return true
     if (Math.max(recoveryPoint, highWatermark) > expected + lastOffsetDelta + 1) return true
-    const flipped = BigInt(expected) ^ BigInt(baseOffset)
-    return (flipped & (flipped - 1n)) !== 0n
+    return flippedBits(expected, baseOffset) > 1
   }
 
   /**

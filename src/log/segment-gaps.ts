@@ -53,6 +53,11 @@ export class SegmentGaps {
     return this.#legal.some((legal) => covers(legal, gap))
   }
 
+  /** True if nothing suggests that the log has been compacted. */
+  get areUnknown(): boolean {
+    return !this.#hasFile && !this.#isUnsaved && this.trustedTo === 0
+  }
+
   /** Returns whether a listed gap begins at or above `offset`. */
   hasFrom(offset: number): boolean {
     return this.#legal.some(({ from }) => from >= offset)

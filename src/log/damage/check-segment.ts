@@ -3,6 +3,7 @@ import { isUnreadable } from '../../base/disk.ts'
 import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
+import { flippedBits } from './flipped-bits.ts'
 import { type Scan, type ScanBounds, scanSegment } from './scan-segment.ts'
 
 /** The parts of a log that exist both while it is loaded and while it is open. */
@@ -25,7 +26,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const endOffset = next?.baseOffset ?? options.endOffset
   const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), firstBatchIfReadable(next), epochAt)
   const scan = yield* scanSegment(
-    { sizeBytes, baseOffset, endOffset, acceptsLastGap },
+    { sizeBytes, baseOffset, endOffset, acceptsLastGap, isDense: log.gaps.areUnknown },
     (batch, position, following) => {
       epochs.check(batch, position, following)
       visit?.(batch, position)
@@ -86,7 +87,12 @@ class EpochOrder {
     if (low > high) return stored
     // A new epoch that fits between two batches counts more than a list that lacks it.
     if (listed === low && stored > low && following !== undefined && stored < following) return stored
-    return listed !== undefined && low <= listed && listed <= high ? listed : Math.min(Math.max(stored, low), high)
+    if (listed !== undefined && low <= listed && listed <= high) return listed
+    if (low <= stored && stored <= high) return stored
+    return following !== undefined &&
+      (this.#previous === undefined || flippedBits(stored, high) < flippedBits(stored, low))
+      ? high
+      : low
   }
 
   writeCorrections({ environment }: LogParts, { path }: Segment): void {

@@ -1,6 +1,7 @@
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import { eachBatch, findBatch, headerAt, type Reading } from '../read/disk-reader.ts'
+import { flippedBits } from './flipped-bits.ts'
 
 /** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */
 export interface Stretch {
@@ -17,6 +18,8 @@ export interface ScanBounds {
   readonly endOffset?: number | undefined
   /** Judges a gap before the last batch, whose base offset no later batch confirms. By default the gap is accepted. */
   readonly acceptsLastGap?: ((expected: number, batch: BatchView) => boolean) | undefined
+  /** True for a log that is not known to have legal gaps. */
+  readonly isDense?: boolean
 }
 
 export interface Scan {
@@ -85,16 +88,21 @@ class OffsetOrder {
       this.#pending = undefined
       if (batch.baseOffset > earliest) return
     }
-    this.#confirm(batch)
+    this.#confirm(batch, position)
     this.#pending = { batch, position }
   }
 
-  #confirm(following: BatchView | undefined): void {
+  #confirm(following: BatchView | undefined, followingAt: number): void {
     if (this.#pending === undefined) return
     const { batch, position } = this.#pending
     // Damage that seems to hold no offsets may have zeroed the base offset behind it. A gap then follows that batch.
     const isBeforeGap = (following?.baseOffset ?? this.#bounds.endOffset ?? 0) > batch.nextOffset
     if (position > this.#endPosition && batch.baseOffset === this.#endOffset && isBeforeGap) return
+    // Damage behind a batch cannot contradict its base offset, so a first gap before it may be a flipped bit.
+    const expectsNoGap = this.#bounds.isDense && !this.#hasGaps && position === this.#endPosition
+    const isBeforeDamage =
+      followingAt > position + batch.sizeInBytes && (following ?? this.#bounds.endOffset) !== undefined
+    if (expectsNoGap && isBeforeDamage && flippedBits(batch.baseOffset, this.#endOffset) === 1) return
     if (position > this.#endPosition)
       this.#stretches.push({ from: this.#endPosition, to: position, start: this.#endOffset, end: batch.baseOffset })
     else if (batch.baseOffset > this.#endOffset) this.#hasGaps = true
@@ -106,7 +114,8 @@ class OffsetOrder {
   finish(): Scan {
     const last = this.#pending
     const isOnlyGap = last?.position === this.#endPosition && last.batch.baseOffset > this.#endOffset && !this.#hasGaps
-    if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(this.#endOffset, last.batch) ?? true)) this.#confirm(undefined)
+    if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(this.#endOffset, last.batch) ?? true))
+      this.#confirm(undefined, this.#bounds.sizeBytes)
     return { stretches: this.#stretches, endPosition: this.#endPosition, endOffset: this.#endOffset }
   }
 }

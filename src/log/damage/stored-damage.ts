@@ -31,7 +31,7 @@ export function findStoredDamage({
     const file = new SalvagingFile(disk.open(segmentFile(dir, baseOffset, LOG_SUFFIX), { readOnly: true }))
     try {
       const [sizeBytes, endOffset] = [file.size(), bases[index + 1]]
-      const scan = runSync(file, scanSegment({ sizeBytes, baseOffset, endOffset }))
+      const scan = runSync(file, scanSegment({ sizeBytes, baseOffset, endOffset, isDense: gaps.areUnknown }))
       // Invalid bytes at the end of the log are a torn write, unless a checkpoint lies beyond them.
       const logEnd = scan.endPosition < sizeBytes ? Math.max(recoveryPoint, highWatermark) : scan.endOffset
       const last = { start: scan.endOffset, end: endOffset ?? logEnd }

@@ -15,19 +15,21 @@ const NONE: ReadonlyMap<number, number> = new Map()
  * consumers and compaction drop committed records. Only a start reads these indexes, so only a start compares them.
  */
 export class TxnIndexChecksums {
-  #saved = NONE
+  /** Undefined if the file is damaged. No index is trusted then. */
+  #saved: ReadonlyMap<number, number> | undefined = NONE
 
-  /** A damaged file counts as missing. */
   load(disk: Disk, dir: string): void {
     try {
       this.#saved = decodeTxnIndexChecksums(readOrDamage(disk, fileIn(dir, TXN_CHECKSUM_FILE)).toString())
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
+      this.#saved = undefined
     }
   }
 
   /** An index that is not listed passes, as those of Apache Kafka and of earlier releases do. */
   agrees({ baseOffset, txnIndex }: Segment): boolean {
+    if (this.#saved === undefined) return txnIndex.checksum === undefined
     return (this.#saved.get(baseOffset) ?? txnIndex.checksum) === txnIndex.checksum
   }
 
@@ -37,7 +39,7 @@ export class TxnIndexChecksums {
     for (const { baseOffset, txnIndex } of log.segments.all)
       if (txnIndex.checksum !== undefined) checksums.set(baseOffset, txnIndex.checksum)
     const text = encodeTxnIndexChecksums(checksums)
-    if (text === encodeTxnIndexChecksums(this.#saved)) return false
+    if (this.#saved !== undefined && text === encodeTxnIndexChecksums(this.#saved)) return false
     try {
       await replaceFileAsync(
         log.environment.disk,

@@ -141,6 +141,21 @@ t.test('a start finds the leader epochs that an earlier copy of their file lacks
   }
 })
 
+t.test('a raised base offset is damage although the batch that would contradict it is damaged too', async (t) => {
+  const { w, original } = await filled()
+  flip(w, fileOf(4), 7, 0)
+  flip(w, fileOf(4), BATCH_BYTES + 100)
+  t.same(await refused(w, original), [4, 5])
+  t.match(w.reopenUnclean().damage.ranges, [{ start: 4, end: 6 }])
+})
+
+t.test('a flipped epoch between two different ones becomes the one that it differs from in one bit', async (t) => {
+  const w = new LogWorld()
+  for (const leaderEpoch of [0, 0, 2]) w.append(batchOf(BATCH_BYTES), { leaderEpoch })
+  flip(w, fileOf(0), BATCH_BYTES + 13, 0)
+  t.same(w.reopenUnclean().epochs.entries.at(-1), { epoch: 2, startOffset: 2 })
+})
+
 t.test('a bad block that a read or a start meets is damage, and the log stays online', async (t) => {
   for (const restarts of [false, true]) {
     const { w, original } = await filled()

@@ -40,7 +40,8 @@ export class CommitChecker implements Checker {
       const { quorum, broker } = node.components
       const leads = quorum.leader.id === node.id
       if (leads) this.#checkLeader(node, METADATA_LOG, quorum.log, quorum.leader.epoch)
-      this.#commit(node, METADATA_LOG, quorum.log, quorum.highWatermark, leads)
+      // A leader can commit and resign in one step.
+      this.#commit(node, METADATA_LOG, quorum.log, quorum.highWatermark, leads || quorum.state === 'resigned')
       for (const partition of broker?.replicas.partitions() ?? []) {
         if (partition.state !== 'leader' && partition.state !== 'follower') continue
         const { topic, index, log, isLeader, leaderEpoch, highWatermark } = partition

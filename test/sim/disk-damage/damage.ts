@@ -54,6 +54,7 @@ export class Damage {
   /** The nodes with a damaged transaction index, and those that may lack its checksum. */
   readonly #lostAborts = new Set<SimNode>()
   readonly #lostChecksums = new Set<SimNode>()
+  readonly #unlinked = new Map<string, { node: SimNode; bootCount: number }>()
 
   constructor(world: World, copies: CopyChecker, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
     this.#world = world
@@ -112,11 +113,13 @@ export class Damage {
     const dirs = backup.list(DATA_DIR).filter(({ isDirectory }) => isDirectory)
     if (dirs.length === 0) return
     const path = kind.endsWith('disk') ? DATA_DIR : `${DATA_DIR}/${this.#random.pick(dirs).name}`
-    this.#apply(node, kind, path, (disk) => {
+    const isDone = this.#apply(node, kind, path, (disk) => {
       if (kind === 'lost directory') disk.lose(path)
       else if (kind === 'empty disk') disk.unmount(path)
       else restore(disk, backup, path)
     })
+    const log = this.#logs.get(path.split('/').at(-1)!)
+    if (isDone && kind === 'earlier directory' && log?.isCompacted) log.mayHaveDeletedValues = true
   }
 
   /** Prefers the fields of a batch that its checksum does not cover, and the borders between batches. */
@@ -130,7 +133,7 @@ export class Damage {
   #fileChange(node: SimNode, path: string, kind: FileDamage, at: number): Change | undefined {
     const random = this.#random
     const content = node.disk.peek(path)
-    if (kind === 'lost file') return (disk) => disk.lose(path)
+    if (kind === 'lost file') return this.#mayUnlink(node, path) ? (disk) => disk.lose(path) : undefined
     if (kind === 'cut file') return (disk) => disk.tamper(path, content.subarray(0, at))
     if (kind === 'earlier file') {
       const backup = this.#backups.get(node)!.findLast((disk) => disk.exists(path) && !disk.peek(path).equals(content))
@@ -149,6 +152,16 @@ export class Damage {
       disk.tamper(path, content, disk.stat(path)!.size)
       if (kind === 'read error') disk.failReads(path, { start, end })
     }
+  }
+
+  /** A node goes on writing to a lost file that is open. If two did, a later commit could have no copy at all. */
+  #mayUnlink(node: SimNode, path: string): boolean {
+    const log = logOfSegment(path)
+    if (log === undefined || node.state === 'down') return true
+    const last = this.#unlinked.get(log)
+    if (last !== undefined && last.node !== node && last.node.bootCount === last.bootCount) return false
+    this.#unlinked.set(log, { node, bootCount: node.bootCount })
+    return true
   }
 
   #apply(node: SimNode, kind: FileDamage | TreeDamage, where: string, change: Change): boolean {

@@ -65,8 +65,8 @@ export class Operator {
   }
 
   /**
-   * Damage may take the only copy of uncommitted records, and a leader cannot know that they were uncommitted. Its
-   * advice is not followed for committed records, which always have a copy, so the seed then fails.
+   * Damage may take the only copy of records that were uncommitted or obsolete, which a leader cannot know. Its advice
+   * is not followed for other records, which always have a copy, so the seed then fails.
    */
   #maybeAcceptLoss(node: SimNode): boolean {
     for (const log of node.components?.logs.all() ?? []) {
@@ -77,7 +77,9 @@ export class Operator {
       )
         continue
       const reference = this.#logOf(partitionDirName(log))
-      if (ranges.length === 0 || ranges[0]!.start < reference.end) continue
+      const lost = reference.records.filter(({ offset }) => log.damage.at(offset) !== undefined)
+      if (ranges.length === 0 || lost.some((record) => reference.isNeeded(record))) continue
+      reference.mayHaveDeletedValues ||= lost.length > 0
       reference.givenUp.push(...ranges)
       this.#acceptLoss(node, log).catch((error) => this.#world.fail(error))
       return true
@@ -86,7 +88,7 @@ export class Operator {
   }
 
   async #acceptLoss(node: SimNode, { topic, partition }: TopicPartition): Promise<void> {
-    this.#note('accepts the loss of uncommitted records')
+    this.#note('accepts the loss of uncommitted or obsolete records')
     this.#isCommandRunning = true
     node.kill('written')
     const config = resolveConfig({ flags: node.flags }).values

@@ -94,7 +94,8 @@ export class Reader {
     this.position = offset + 1
     if (control !== undefined) return
     if (!this.log.isAborted(committed)) {
-      must(!isAborted, 'a committed record is read as aborted', where)
+      must(!isAborted || this.log.mayLackAborts.has(host), 'a committed record is read as aborted', where)
+      if (isAborted) this.#world.count('outside the promise: committed records hidden by a damaged transaction index')
       this.delivered.push(committed)
     } else if (!isAborted) {
       must(this.log.mayLackAborts.has(host), 'an aborted record is read as committed', where)

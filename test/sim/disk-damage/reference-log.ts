@@ -9,7 +9,7 @@ export class ReferenceLog {
   readonly records: StoredRecord[] = []
   /** The records below this offset were rightly deleted. */
   start = 0
-  /** The uncommitted offsets whose loss the operator has accepted. Readers pass them without a record. */
+  /** The offsets whose loss the operator has accepted. Readers pass them without a record. */
   readonly givenUp: { readonly start: number; readonly end: number }[] = []
   /** The hosts on which a transaction index and its checksum were damaged. They may lack aborts until they scrub it. */
   readonly mayLackAborts = new Set<string>()
