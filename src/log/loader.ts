@@ -24,6 +24,7 @@ import {
   SEGMENT_SUFFIXES,
   SWAP_SUFFIX,
   segmentFile,
+  TIME_INDEX_SUFFIX,
   TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
@@ -345,10 +346,14 @@ class Loader {
 
   /** Returns whether a crash has come between the renames that remove the files of the oldest segment. */
   #isHalfRemoved(): boolean {
-    const oldest = this.#lowestOffset(OFFSET_INDEX_SUFFIX)
+    const oldest = this.#lowestIndexed
     const isDeleted = (suffix: string) =>
       this.#names.has(path.basename(segmentFile('', oldest, suffix + DELETED_SUFFIX)))
-    return isDeleted(LOG_SUFFIX) && !isDeleted(OFFSET_INDEX_SUFFIX)
+    return isDeleted(LOG_SUFFIX) && !isDeleted(TIME_INDEX_SUFFIX)
+  }
+
+  get #lowestIndexed(): number {
+    return Math.min(this.#lowestOffset(OFFSET_INDEX_SUFFIX), this.#lowestOffset(TIME_INDEX_SUFFIX))
   }
 
   #lowestOffset(suffix: string): number {
@@ -368,7 +373,7 @@ class Loader {
     const firstEpoch =
       this.#isClean && this.#remoteRange === undefined ? this.#epochs.entries[0]?.startOffset : undefined
     const noted = this.#remoteRange?.to ?? NONE
-    const start = noted < NONE ? noted : Math.min(this.#lowestOffset(OFFSET_INDEX_SUFFIX), firstEpoch ?? NONE)
+    const start = noted < NONE ? noted : Math.min(this.#lowestIndexed, firstEpoch ?? NONE)
     if (first === NONE || Math.max(start, this.#options.logStartOffset) >= first) return
     const file = segmentFile(this.#dir, start, LOG_SUFFIX)
     this.#environment.disk.open(file, { create: true }).close()

@@ -581,7 +581,7 @@ export class Segment {
   markDeleted(): void {
     this.isRemoved = true
     // A start tells a half-done removal from a lost segment by the absence of this file, so no older one may be left.
-    this.#disk.remove(this.offsetIndex.path + DELETED_SUFFIX)
+    this.#disk.remove(this.timeIndex.path + DELETED_SUFFIX)
     this.renameTo(DELETED_SUFFIX)
   }
 

@@ -74,19 +74,21 @@ class EpochOrder {
   check(batch: BatchView, position: number, following = this.#afterSegment): void {
     const { partitionLeaderEpoch: stored, baseOffset: offset } = batch
     if (stored === NO_LEADER_EPOCH || stored === this.#previous) return
-    const epoch = this.#rightEpoch(stored, this.#epochAt(offset), following?.partitionLeaderEpoch)
+    const epoch = this.#rightEpoch(stored, this.#epochAt(offset), following)
     this.#previous = epoch
     if (epoch === stored) return
     batch.setPartitionLeaderEpoch(epoch)
     this.#corrections.push({ position, offset, epoch })
   }
 
-  #rightEpoch(stored: number, listed: number | undefined, following: number | undefined): number {
+  #rightEpoch(stored: number, listed: number | undefined, next: BatchView | undefined): number {
+    const following = next?.partitionLeaderEpoch
     if (stored === listed || stored === following) return stored
     const [low, high] = [this.#previous ?? 0, following ?? Number.POSITIVE_INFINITY]
     if (low > high) return stored
-    // A new epoch that fits between two batches counts more than a list that lacks it.
-    if (listed === low && stored > low && following !== undefined && stored < following) return stored
+    // A new epoch that fits between two batches counts more than a list that lacks it, unless the list is up to date.
+    if (listed === low && stored > low && next !== undefined && stored < high)
+      return flippedBits(stored, low) === 1 && this.#epochAt(next.baseOffset) === high ? low : stored
     if (listed !== undefined && low <= listed && listed <= high) return listed
     if (low <= stored && stored <= high) return stored
     return following !== undefined &&

@@ -156,6 +156,20 @@ t.test('a flipped epoch between two different ones becomes the one that it diffe
   t.same(w.reopenUnclean().epochs.entries.at(-1), { epoch: 2, startOffset: 2 })
 })
 
+t.test('a flipped epoch that stays in order is corrected from a list that has the next epoch', async (t) => {
+  const w = new LogWorld()
+  for (const leaderEpoch of [0, 0, 4]) w.append(batchOf(BATCH_BYTES), { leaderEpoch })
+  await w.log.flush()
+  flip(w, fileOf(0), BATCH_BYTES + 15, 1)
+  t.equal(w.reopenUnclean({ recoveryPoint: 3 }).epochOf(1), 0)
+})
+
+t.test('after a crash, its time index alone shows that the oldest segment is lost', async (t) => {
+  const { w } = await filled()
+  for (const suffix of ['.log', '.index']) w.disk.lose(fileOf(0, suffix))
+  t.match(w.reopenUnclean(), { logStartOffset: 0, damage: { ranges: [{ start: 0, end: 4 }] } })
+})
+
 t.test('a bad block that a read or a start meets is damage, and the log stays online', async (t) => {
   for (const restarts of [false, true]) {
     const { w, original } = await filled()

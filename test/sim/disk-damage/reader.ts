@@ -93,6 +93,7 @@ export class Reader {
     )
     this.position = offset + 1
     if (control !== undefined) return
+    if (isAborted) this.log.expectAbortIfOpen(committed)
     if (!this.log.isAborted(committed)) {
       must(!isAborted || this.log.mayLackAborts.has(host), 'a committed record is read as aborted', where)
       if (isAborted) this.#world.count('outside the promise: committed records hidden by a damaged transaction index')

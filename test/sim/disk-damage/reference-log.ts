@@ -1,5 +1,6 @@
 import { ControlType } from '../../../protocol/records/control.ts'
 import { COMPACTED_TOPIC } from '../cleanup.ts'
+import { must } from '../violation.ts'
 import { METADATA_LOG, type StoredRecord } from './stored-records.ts'
 
 /** The committed records of one log, kept out of reach of any damage. */
@@ -43,11 +44,18 @@ export class ReferenceLog {
     else if (control === undefined) this.#open.set(transaction, [...(this.#open.get(transaction) ?? []), record])
     else {
       for (const written of this.#open.get(transaction) ?? []) {
+        const isAsRead = control === ControlType.ABORT || !this.#aborted.has(written)
+        must(isAsRead, 'a committed record is read as aborted', () => `${this.name}: offset ${written.offset}`)
         if (control === ControlType.ABORT) this.#aborted.add(written)
         else this.#publish(written)
       }
       this.#open.delete(transaction)
     }
+  }
+
+  /** A restarted leader reveals an abort before its marker is committed, since producer snapshots omit that state. */
+  expectAbortIfOpen(record: StoredRecord): void {
+    if (this.#open.get(record.transaction ?? -1)?.includes(record)) this.#aborted.add(record)
   }
 
   isAborted(record: StoredRecord): boolean {
