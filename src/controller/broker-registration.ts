@@ -50,7 +50,10 @@ export function registerBroker(
   if (again || !old) return { records: [brokerRecord(broker, level)], response }
   // A broker sends its previous broker epoch to prove that it shut down cleanly. Without that proof, the controller
   // must assume that the broker's replicas may have lost committed records.
-  const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
+  const clean =
+    version >= PREVIOUS_EPOCH_SINCE &&
+    request.previousBrokerEpoch === BigInt(old.epoch) &&
+    !hasChangedDirId(old.logDirs, request.logDirs)
   // The broker has restarted, so it gives up the leaderships and ISR memberships of its previous process.
   const changes = partitionChanges(image, old.id, clean ? 'LEAVES' : 'LOST_DATA', context.config)
   return { records: [...changes, brokerRecord(broker, level)], response, mayBeSplit: true }
@@ -112,3 +115,7 @@ function supports({ features }: BrokerRegistrationRequest, name: string, level: 
   const range = features.find((feature) => feature.name === name)
   return level >= (range?.minSupportedVersion ?? 0) && level <= (range?.maxSupportedVersion ?? 0)
 }
+
+/** A damaged meta.properties gives a directory a new id. Its replicas cannot lead, and as clean ones they would be awaited. */
+const hasChangedDirId = (before: readonly string[], after: readonly string[]): boolean =>
+  before.some((id) => !after.includes(id)) && after.some((id) => !before.includes(id))
