@@ -266,6 +266,12 @@ export class Node {
         logger: this.#logger,
       })
     const peers = quorumPeers(this.#connectors!.toControllers, this.nodeId, this.#measurements.raftTraffic)
+    // Newer metadata may no longer tell which topic a log belongs to, but it may also replace what is damaged here.
+    const restoreTopicIds = (isFetched: boolean) =>
+      logs.restoreTopicIds(() =>
+        storedTopicIds(logs.environment.disk, metadataDirOf(this.#setup), { brokerId: this.nodeId, isFetched }),
+      )
+    restoreTopicIds(false)
     this.#quorum = this.#openQuorum(logs, voters, peers)
     const components = createComponents({
       system: this.#system,
@@ -296,10 +302,13 @@ export class Node {
     })
     const { schemas = [] } = this.#setup
     const caughtUp = this.#catchUp(quorum, peers)
-    await broker?.start(caughtUp, async () => {
-      if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
-      await this.#setup.beforeServing?.(components)
-    })
+    await broker?.start(
+      caughtUp.then(() => restoreTopicIds(true)),
+      async () => {
+        if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
+        await this.#setup.beforeServing?.(components)
+      },
+    )
     // In a cluster, the initial schemas can be registered only after this node has begun to serve requests. The write
     // to `_schemas` cannot complete until followers can fetch from this node.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
@@ -460,7 +469,6 @@ export class Node {
     if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
       this.#separateDir?.identify(this.nodeId, clusterId, (cause) => this.#fatal(cause)) ?? shared!.id!
-    logs.restoreTopicIds(() => storedTopicIds(logs.environment.disk, dir, this.nodeId))
     const config = this.#setup.config.values
     return MetadataQuorum.open({
       environment: {

@@ -241,12 +241,42 @@ async function createAnew(c: ScenarioCluster): Promise<void> {
   await write(c, ['new'])
 }
 
-t.test('the only complete replica leads although both files with its topic id are lost', async (t) => {
+for (const hasMetadata of [true, false]) {
+  t.test(`the only complete replica leads without its topic id${hasMetadata ? '' : ' and its metadata'}`, async (t) => {
+    const c = await filled(t)
+    await kill(c)
+    for (const id of [2, 3]) cutTo(c, id, 1)
+    loseTopicIds(c, 1)
+    if (!hasMetadata) c.node(1).disk.lose('/data/__cluster_metadata-0')
+    t.strictSame(await bootAndRead(c), VALUES)
+  })
+}
+
+t.test('the last clean replica leads again although it has lost its meta.properties', async (t) => {
   const c = await filled(t)
-  await kill(c)
-  for (const id of [2, 3]) cutTo(c, id, 1)
-  loseTopicIds(c, 1)
+  await kill(c, [3, 2])
+  await c.stop(1)
+  c.node(1).disk.lose('/data/meta.properties')
   t.strictSame(await bootAndRead(c), VALUES)
+})
+
+t.test('a replica is repaired although its list gives the damaged records a wrong leader epoch', async (t) => {
+  const configs = { 'internal.segment.bytes': '150' }
+  const c = await filled(t, { topics: { t: { replicas: [BROKERS], configs } } })
+  await write(c, ['d'])
+  for (const id of [1, 2]) {
+    await c.stop(id)
+    await bootAndRead(c, [id])
+  }
+  await write(c, ['e', 'f'])
+  await c.stop(3)
+  const { disk } = c.node(3)
+  const epochs = '/data/t-0/leader-epoch-checkpoint'
+  disk.replaceFile(epochs, `${disk.readFile(epochs)}`.replace('\n0 0\n', '\n1 0\n'))
+  disk.lose(SEGMENT)
+  await c.boot(3)
+  await c.until(() => c.replica(3).log.holeOffset === undefined, 'the repair')
+  t.strictSame(valuesOf(disk.readFile(SEGMENT)), ['a', 'b'])
 })
 
 t.test('a log without a topic id does not join a topic that was created anew in its absence', async (t) => {
@@ -278,8 +308,9 @@ t.test('a log without a topic id does not get one from a snapshot that its broke
 })
 
 const UNIDENTIFIABLE: Record<string, (c: ScenarioCluster) => Promise<void>> = {
-  'no metadata': async (c) => {
+  'no metadata from before its topic was created anew': async (c) => {
     await kill(c, [1])
+    await createAnew(c)
     c.node(1).disk.lose('/data/__cluster_metadata-0')
   },
   'two topics of its name in the metadata': async (c) => {

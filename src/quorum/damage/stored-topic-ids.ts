@@ -6,17 +6,22 @@ import { decodeSnapshot, recordsOf } from '../snapshot.ts'
 import { readPart, type Survey, surveyLog } from './survey.ts'
 
 /**
- * Returns the topic ids by name that are intact in a broker's own metadata. Call it before the quorum opens that
- * directory. A name that has had several ids is left out: the broker may have stopped before it deleted the earlier log.
+ * Returns the topic ids by name that are intact in a broker's own metadata. A name that has had several ids is
+ * left out: the broker may have stopped before it deleted the earlier log.
  */
-export function storedTopicIds(disk: Disk, metadataDir: string, brokerId: number): Map<string, string> {
+export function storedTopicIds(
+  disk: Disk,
+  metadataDir: string,
+  { brokerId, isFetched }: { brokerId: number; isFetched: boolean },
+): Map<string, string> {
   const survey = surveyLog(disk, metadataLogDir(metadataDir), { epoch: 0, endOffset: 0 })
   const ids = new Map<string, string>()
   const reused = new Set<string>()
-  // A snapshot hides earlier topics. A broker removes their logs before it is unfenced.
+  // A snapshot hides earlier topics. A broker removes their logs before it is unfenced, but fetched metadata
+  // may be newer than the disk, which can be an earlier copy.
   let mayHaveEarlierLogs = survey.snapshot.endOffset > 0
   for (const record of intactRecords(disk, survey)) {
-    if (unfencedBy(record) === brokerId) mayHaveEarlierLogs = false
+    if (!isFetched && unfencedBy(record) === brokerId) mayHaveEarlierLogs = false
     if (record.type !== 'TopicRecord') continue
     const { name, topicId } = record.value
     if (ids.has(name)) reused.add(name)

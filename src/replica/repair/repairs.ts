@@ -125,6 +125,8 @@ export class Repairs {
       if (!(await lacksOnlyOldest(log, range)) && (await copies?.hasPartOf(range))) ranges.push(range)
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
+      // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
+      if (copies !== undefined && log.damage.ranges.some(({ end }) => log.correctEpochsAt(end))) return
       if (partition.leader !== NO_LEADER && !copies?.silent.size) log.repair.acceptCompactedGaps()
       if (!log.isTiered || !(await this.#repairFromStore(partition))) this.#reportNoCopy(partition, job, copies)
       return

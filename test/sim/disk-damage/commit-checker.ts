@@ -1,3 +1,4 @@
+import { partitionDirName } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
@@ -51,6 +52,13 @@ export class CommitChecker implements Checker {
     }
   }
 
+  /** Call this before the operator gives up the damaged records of a log, which the node then never commits. */
+  giveUp(node: SimNode, log: Log): void {
+    const [name, pending] = [partitionDirName(log), this.#pending.get(node)!]
+    pending.set(name, pending.get(name)?.filter(({ offset }) => log.damage.at(offset) === undefined) ?? [])
+    this.logOf(name).givenUpTo = log.damage.ranges.at(-1)!.end
+  }
+
   #noteWrite(node: SimNode, path: string, bytes: Buffer): void {
     const name = logOfSegment(path)
     const records = name === undefined ? [] : recordsIn(bytes)
@@ -84,7 +92,6 @@ export class CommitChecker implements Checker {
       const record = pending.shift()!
       const { offset, id } = record
       if (offset < log.logStartOffset) continue
-      if (reference.givenUp.some((range) => range.start <= offset && offset < range.end)) continue
       if (offset >= reference.end) reference.add(record)
       must(
         reference.at(offset)?.id === id || this.#undecidable.excuses(reference, offset),

@@ -83,7 +83,11 @@ export class CopyChecker implements Checker {
       const what = () => `${log.name}: offset ${record.offset}, after ${operation}`
       must(keepers.length > 0, 'the last intact copy is destroyed', what)
       const awaitsRecovery = log.name === METADATA_LOG && keepers.some(({ disk }) => disk.exists(ABSTAIN_FILE))
-      must(this.#undecidable.hasHappened || awaitsRecovery, 'the last intact copy is set aside without need', what)
+      must(
+        awaitsRecovery || this.#undecidable.excuses(log, record.offset),
+        'the last intact copy is set aside without need',
+        what,
+      )
       const isReported = this.#reports.some(({ node, line }) => keepers.includes(node) && line.includes(log.name))
       must(isReported, 'the last intact copy is set aside without a report', what)
     }

@@ -197,10 +197,9 @@ export class Damage {
     const noteOf = (disk: MemoryDisk) => disk.exists(PROGRESS_FILE) && disk.peek(PROGRESS_FILE).toString('latin1')
     if (noteOf(after) !== noteOf(node.disk)) this.#lostNotes.set(node, node.bootCount)
     if (this.#lostNotes.get(node) !== node.bootCount) return
-    const missing = this.#copies.missing(metadata, [after])
-    const [first] = missing
-    if (first !== metadata.records[0] && first === metadata.records.at(-missing.length))
-      this.#undecidable.add(missing, 'a voter has gone back in time')
+    const missing = new Set(this.#copies.missing(metadata, [after]))
+    const lastKept = metadata.records.findLastIndex((record) => !missing.has(record))
+    if (lastKept >= 0) this.#undecidable.add(metadata.records.slice(lastKept + 1), 'a voter has gone back in time')
   }
 }
 

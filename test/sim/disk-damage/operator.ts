@@ -4,8 +4,8 @@ import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
+import type { CommitChecker } from './commit-checker.ts'
 import { rebuildQuorum } from './rebuild-quorum.ts'
-import type { ReferenceLog } from './reference-log.ts'
 import { DATA_DIR, METADATA_LOG } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
@@ -21,16 +21,16 @@ const PATIENCE_MS = 3000
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
   readonly #world: World
-  readonly #logOf: (name: string) => ReferenceLog
+  readonly #commits: CommitChecker
   #isCommandRunning = false
   readonly #exits = new Map<SimNode, string>()
   #leaderlessSinceMs: number | undefined
   /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
   #survivor: SimNode | undefined
 
-  constructor(world: World, logOf: (name: string) => ReferenceLog, undecidable: Undecidable) {
+  constructor(world: World, commits: CommitChecker, undecidable: Undecidable) {
     this.#world = world
-    this.#logOf = logOf
+    this.#commits = commits
     world.explainsExit = (node, { name, message }) => {
       this.#exits.set(node, message)
       if (LOST_HISTORY.test(message)) return undecidable.hasHappened
@@ -52,7 +52,9 @@ export class Operator {
     if (this.#survivor?.state === 'up') this.#survivor = undefined
     if (this.#isQuorumLost()) {
       this.#note('rebuilds the quorum')
-      this.#survivor = rebuildQuorum(this.#world, this.#logOf(METADATA_LOG), (node, said) => this.#mend(node, said))
+      this.#survivor = rebuildQuorum(this.#world, this.#commits.logOf(METADATA_LOG), (node, said) =>
+        this.#mend(node, said),
+      )
       this.#leaderlessSinceMs = undefined
       this.#exits.clear()
     }
@@ -76,11 +78,11 @@ export class Operator {
         !node.components!.broker!.replicas.partition(log.topic, log.partition)?.isLeader
       )
         continue
-      const reference = this.#logOf(partitionDirName(log))
+      const reference = this.#commits.logOf(partitionDirName(log))
       const lost = reference.records.filter(({ offset }) => log.damage.at(offset) !== undefined)
       if (ranges.length === 0 || lost.some((record) => reference.isNeeded(record))) continue
       reference.mayHaveDeletedValues ||= lost.length > 0
-      reference.givenUp.push(...ranges)
+      this.#commits.giveUp(node, log)
       this.#acceptLoss(node, log).catch((error) => this.#world.fail(error))
       return true
     }

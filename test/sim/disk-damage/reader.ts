@@ -108,7 +108,7 @@ export class Reader {
     const { log, position } = this
     if (next <= position) return
     must(
-      next <= Math.max(log.end, log.givenUp.at(-1)?.end ?? 0) &&
+      next <= Math.max(log.end, log.givenUpTo) &&
         !log.records.some((record) => record.offset >= position && record.offset < next && log.isNeeded(record)),
       'a reader is led past a record',
       () => `${log.name}: ${host} leads it from offset ${position} to ${next}`,

@@ -10,8 +10,8 @@ export class ReferenceLog {
   readonly records: StoredRecord[] = []
   /** The records below this offset were rightly deleted. */
   start = 0
-  /** The offsets whose loss the operator has accepted. Readers pass them without a record. */
-  readonly givenUp: { readonly start: number; readonly end: number }[] = []
+  /** The end of the offsets whose loss the operator has accepted. Readers pass them without a record. */
+  givenUpTo = 0
   /** The hosts on which a transaction index and its checksum were damaged. They may lack aborts until they scrub it. */
   readonly mayLackAborts = new Set<string>()
   /** True once a segment has come back as it was before a compaction. Its batches are valid, so no node can tell. */

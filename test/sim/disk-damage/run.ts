@@ -58,7 +58,7 @@ class DamageRun {
     this.#copies = new CopyChecker(world, this.#commits.logs, this.#undecidable)
     world.checkers.push(this.#commits, this.#copies)
     this.#damage = new Damage(world, this.#copies, this.#commits.logs, this.#undecidable)
-    this.#operator = new Operator(world, (name) => this.#commits.logOf(name), this.#undecidable)
+    this.#operator = new Operator(world, this.#commits, this.#undecidable)
     this.clients = new Clients(world, plan, this.#commits)
   }
 
