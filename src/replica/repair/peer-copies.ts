@@ -42,7 +42,6 @@ export class PeerCopies implements CopySource {
     let withoutRecords: { piece: Piece; brokerId: number } | undefined
     let next = end
     for (const brokerId of asked) {
-      if (this.#mustWaitForIsr(brokerId)) continue
       const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
       if (resumesAt > offset) next = Math.min(next, resumesAt)
       if (piece === undefined) continue
@@ -58,15 +57,15 @@ export class PeerCopies implements CopySource {
     return this.#take(pieceOf(partition.log, piece.batches, offset, next) ?? { batches: [], next }, brokerId)
   }
 
-  /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow to answer. */
+  /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow or yet to be elected. */
   #mustWaitForIsr(brokerId: number): boolean {
     const { isr } = this.#partition
-    return this.#mayHaveGaps && !isr.includes(brokerId) && isr.some((id) => this.silent.has(id))
+    return this.#mayHaveGaps && !isr.includes(brokerId) && (isr.length === 0 || isr.some((id) => this.silent.has(id)))
   }
 
   async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
     const copy = this.silent.has(brokerId) ? undefined : await this.#peers.read(brokerId, this.#partition, offset)
-    if (copy !== undefined)
+    if (copy !== undefined && !this.#mustWaitForIsr(brokerId))
       return { ...copy, piece: pieceOf(this.#partition.log, this.#ofOwnEpochs(brokerId, copy.batches), offset, end) }
     this.silent.add(brokerId)
     if (brokerId === this.#reference)

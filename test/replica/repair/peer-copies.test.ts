@@ -17,4 +17,5 @@ t.test('a compacted log takes no copy from outside the ISR while an in-sync repl
     [await takesCopy('compact', [1]), await takesCopy('compact', [3]), await takesCopy('delete', [1])],
     [false, true, true],
   )
+  t.notOk(await takesCopy('compact', []), 'nor during an election')
 })

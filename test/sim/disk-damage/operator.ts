@@ -1,6 +1,7 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
+import type { Scrubber } from '../../../src/node/scrub/scrubber.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
@@ -23,6 +24,7 @@ export class Operator {
   readonly #world: World
   readonly #commits: CommitChecker
   #isCommandRunning = false
+  readonly #rounds = new Map<Scrubber, boolean>()
   readonly #exits = new Map<SimNode, string>()
   #leaderlessSinceMs: number | undefined
   /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
@@ -81,6 +83,7 @@ export class Operator {
       const reference = this.#commits.logOf(partitionDirName(log))
       const lost = reference.records.filter(({ offset }) => log.damage.at(offset) !== undefined)
       if (ranges.length === 0 || lost.some((record) => reference.isNeeded(record))) continue
+      if (!this.#hasScrubbed(node)) continue
       reference.mayHaveDeletedValues ||= lost.length > 0
       this.#commits.giveUp(node, log)
       this.#acceptLoss(node, log).catch((error) => this.#world.fail(error))
@@ -97,6 +100,15 @@ export class Operator {
     const print = (line: string) => this.#world.trace.note(node.host, line)
     await acceptStorageLoss(node.commandSystem(), { config, topic, partition, execute: true, print })
     this.#isCommandRunning = false
+  }
+
+  /** Starts a round at the first call in each life of the node. */
+  #hasScrubbed({ components }: SimNode): boolean {
+    const { scrubber } = components!
+    if (this.#rounds.has(scrubber)) return this.#rounds.get(scrubber)!
+    this.#rounds.set(scrubber, false)
+    void scrubber.runNow().then(() => this.#rounds.set(scrubber, true))
+    return false
   }
 
   #abstaining(): SimNode[] {
