@@ -335,6 +335,7 @@ class Loader {
   #loadLists(): readonly SegmentGap[] {
     const { clean, compactedTo } = this.#options
     const listed = this.#names.has(DAMAGE_FILE) ? this.#damage.load() : []
+    this.#gaps.wasCompacted = compactedTo > 0
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
     if (hasList && this.#gaps.load() && !this.#options.isCompactedByOthers) return listed
     // Logs from Apache Kafka and early releases do not list the gaps of compaction. If such a log was closed cleanly,

@@ -18,6 +18,8 @@ export class SegmentGaps {
   #legal: readonly SegmentGap[] = []
   /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
   trustedTo = 0
+  /** True if the cleaner's checkpoint lists the log. */
+  wasCompacted = false
   #isUnsaved = false
   #hasFile = false
   /**
@@ -55,7 +57,7 @@ export class SegmentGaps {
 
   /** True if nothing suggests that the log has been compacted. */
   get areUnknown(): boolean {
-    return !this.#hasFile && !this.#isUnsaved && this.trustedTo === 0
+    return !this.#hasFile && !this.#isUnsaved && this.trustedTo === 0 && !this.wasCompacted
   }
 
   /** Returns whether a listed gap begins at or above `offset`. */

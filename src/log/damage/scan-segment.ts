@@ -102,7 +102,8 @@ class OffsetOrder {
     const expectsNoGap = this.#bounds.isDense && !this.#hasGaps && position === this.#endPosition
     const isBeforeDamage =
       followingAt > position + batch.sizeInBytes && (following ?? this.#bounds.endOffset) !== undefined
-    if (expectsNoGap && isBeforeDamage && flippedBits(batch.baseOffset, this.#endOffset) === 1) return
+    const isBeforeCut = following === undefined && isBeforeGap
+    if (expectsNoGap && (isBeforeDamage || isBeforeCut) && flippedBits(batch.baseOffset, this.#endOffset) === 1) return
     if (position > this.#endPosition)
       this.#stretches.push({ from: this.#endPosition, to: position, start: this.#endOffset, end: batch.baseOffset })
     else if (batch.baseOffset > this.#endOffset) this.#hasGaps = true

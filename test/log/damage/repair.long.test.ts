@@ -170,6 +170,13 @@ t.test('after a crash, its time index alone shows that the oldest segment is los
   t.match(w.reopenUnclean(), { logStartOffset: 0, damage: { ranges: [{ start: 0, end: 4 }] } })
 })
 
+t.test('a raised base offset is damage although the file is cut behind its batch', async (t) => {
+  const { w } = await filled()
+  flip(w, fileOf(4), 7, 0)
+  w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, BATCH_BYTES))
+  t.match(w.reopenUnclean().damage.ranges, [{ start: 4, end: 8 }])
+})
+
 t.test('a bad block that a read or a start meets is damage, and the log stays online', async (t) => {
   for (const restarts of [false, true]) {
     const { w, original } = await filled()
