@@ -701,6 +701,12 @@ export class Log {
     return this.#state.guard(() => this.#retention.apply(maxSegments))
   }
 
+  /** Reads the oldest segment if `applyRetention` does not trust its time index. Returns undefined otherwise. */
+  readDoubtfulAge(): Promise<void> | undefined {
+    const isAwaited = this.#state.guard(() => this.#retention.awaitsAge)
+    return isAwaited ? this.#reader.readAge(this.#state.segments.first) : undefined
+  }
+
   // The following methods serve tiered storage.
 
   get isTiered(): boolean {

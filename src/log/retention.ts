@@ -1,5 +1,5 @@
 import { ageMs } from '../base/time.ts'
-import { newestTimestampMs } from './damage/segment-age.ts'
+import { hasDoubtfulAge, newestTimestampMs } from './damage/segment-age.ts'
 import { isFutureDir } from './file-names.ts'
 import type { LogState } from './log-state.ts'
 import type { LogTruncator } from './log-truncator.ts'
@@ -53,7 +53,7 @@ export class Retention {
       bytes += this.#remove(maxSegments, this.#beyondSize(config['retention.bytes']))
       // Records in tiered storage must expire first, which their leader decides.
       if (log.logStartOffset === log.localLogStartOffset)
-        bytes += this.#remove(maxSegments, this.#beyondAge(config['retention.ms']))
+        bytes += this.#remove(maxSegments, (segment) => this.#isBeyondAge(segment))
       if (config['retention.ms'] >= 0) this.#warnOfFutureTimestamp()
     }
     return bytes
@@ -88,12 +88,24 @@ export class Retention {
     return (segment) => segment.baseOffset < keptFrom
   }
 
-  #beyondAge(limit: number): IsOld {
-    if (limit < 0) return () => false
-    const isExpired = (timestampMs: number) => ageMs(this.#log.environment.clock, timestampMs) > limit
-    return (segment) =>
-      (segment.hasDamagedOffsets || isExpired(segment.largestTimestampMs)) &&
-      isExpired(newestTimestampMs(this.#log, segment))
+  #isBeyondAge(segment: Segment): boolean {
+    if (!segment.hasDamagedOffsets && !this.#isExpired(segment.largestTimestampMs)) return false
+    return !this.#needsReading(segment) && this.#isExpired(newestTimestampMs(this.#log, segment))
+  }
+
+  /** True if the oldest segment stays only because its batch headers have not been read yet. */
+  get awaitsAge(): boolean {
+    const { config, segments } = this.#log
+    return isDeleted(config) && this.#isExpired(segments.first.largestTimestampMs) && this.#needsReading(segments.first)
+  }
+
+  #needsReading(segment: Segment): boolean {
+    return !segment.hasDamagedOffsets && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)
+  }
+
+  #isExpired(timestampMs: number): boolean {
+    const limit = this.#log.config['retention.ms']
+    return limit >= 0 && ageMs(this.#log.environment.clock, timestampMs) > limit
   }
 
   #warnOfFutureTimestamp(): void {

@@ -77,6 +77,8 @@ export class Segment {
   #max: TimestampOffset | undefined
   /** False while `maxTimestamp` rests on the index file alone, which has no checksum. */
   isMaxConfirmed = true
+  /** The largest timestamp in the batches that the start has not read. Undefined until retention reads them. */
+  inheritedMaxMs: number | undefined = -1
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
   readonly readMarks = new ReadMarks()
@@ -154,6 +156,7 @@ export class Segment {
     this.flushedBytes = this.sizeBytes
     this.isMaxConfirmed = this.sizeBytes === 0
     if (this.sizeBytes === 0) this.#clearIndexes()
+    else this.inheritedMaxMs = undefined
   }
 
   #clearIndexes(): void {
@@ -240,6 +243,7 @@ export class Segment {
    */
   beginRecovery(): void {
     this.isRecovered = true
+    this.inheritedMaxMs = -1
     this.flushedBytes = 0
     this.#indexesTrimmed = false
     this.#clearIndexes()

@@ -247,7 +247,7 @@ export class LogCleaner {
       } catch (error) {
         // A disk error needs no handling here: the log has already reported the error, and the log directory is now
         // offline.
-        if (!(error instanceof DiskError)) throw error
+        if (!(error instanceof DiskError || log.isClosed)) throw error
       }
     }
     if (partitions > 0) logger.info('removed old segments', { partitions, bytes })
@@ -259,8 +259,10 @@ async function applyRetention(log: Log, slices: Slices): Promise<number> {
   let bytes = 0
   while (isReady(log)) {
     const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
-    if (removed === 0) break
+    const reading = log.readDoubtfulAge()
     bytes += removed
+    if (reading !== undefined) await reading
+    else if (removed === 0) break
     if (slices.isOver) await slices.pause()
   }
   return bytes

@@ -4,13 +4,19 @@ import type { Segment } from '../segment.ts'
 
 /** How far the batches behind the last entry of a time index are searched for a later time. */
 const SEARCHED_BYTES = 1024 * 1024
+/** Records are usually written within this time of their timestamps. */
+const WRITE_DELAY_MS = 60_000
 
 /**
  * Returns the time of a segment's newest record without trusting its time index. Retention asks before it removes the
  * segment, because all followers then remove their copies too.
  */
 export function newestTimestampMs({ segments }: LogState, segment: Segment): number {
-  if (!segment.hasDamagedOffsets) return segment.readSync(readNewestTimestampMs(segment))
+  if (!segment.hasDamagedOffsets) {
+    const { inheritedMaxMs, largestTimestampMs } = segment
+    if (inheritedMaxMs === undefined) return segment.readSync(readNewestTimestampMs(segment))
+    return Math.max(inheritedMaxMs, largestTimestampMs)
+  }
   // The damaged records were written before the next segment's last write, whose own timestamps could be of any age.
   const later = segments.from(segment.baseOffset).find((one) => one !== segment && one.sizeBytes > 0) ?? segments.active
   return Math.max(segment.maxTimestamp.timestamp, later.modifiedMs, later.firstTimestamp())
@@ -32,4 +38,18 @@ export function* readNewestTimestampMs(segment: Segment): Reading<number> {
   if (segment.isMaxConfirmed) return segment.largestTimestampMs
   yield* readFrom(0)
   return newest >= 0 ? newest : segment.largestTimestampMs
+}
+
+/** Returns whether the last write is so much later than the time index says that this may have lost its end. */
+export const hasDoubtfulAge = (segment: Segment): boolean =>
+  segment.inheritedMaxMs === undefined && segment.modifiedMs > segment.largestTimestampMs + WRITE_DELAY_MS
+
+/** Reads all batch headers, and sets `inheritedMaxMs`. */
+export function* readInheritedMax(segment: Segment): Reading<void> {
+  let newest = -1
+  yield* segment.find(0, (batch) => {
+    newest = Math.max(newest, batch.maxTimestamp)
+    return false
+  })
+  segment.inheritedMaxMs = newest
 }

@@ -7,7 +7,7 @@ import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
-import { readNewestTimestampMs } from '../damage/segment-age.ts'
+import { readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { Log } from '../log.ts'
 import type { LogState } from '../log-state.ts'
@@ -326,6 +326,10 @@ export class LogReader {
       if (typeof timestamp === 'number' && !segment.hasDamagedOffsets && (await isStored(segment))) break
     }
     return undefined
+  }
+
+  readAge(segment: Segment): Promise<void> {
+    return this.#readSegment(segment, () => readInheritedMax(segment))
   }
 
   async maxTimestamp(): Promise<FoundRecord | undefined> {

@@ -70,3 +70,17 @@ t.test('retention keeps a recent record between old ones, whatever has happened 
   const w = await closedWith([5000, 4000, 0, 5000, 5000, 0].map((ageMs) => NOW_MS - ageMs))
   t.same(new Set(Array.from(withDamagedIndex(w, 0), (log) => log.applyRetention())), new Set([0]))
 })
+
+t.test('retention keeps a recent record far from both ends of a segment whose time index is cut', async (t) => {
+  const w = new LogWorld({ 'retention.ms': 1000 })
+  for (let i = 0; i < 8; i++) w.append(batchOf(500_000, { timestamp: i === 5 ? NOW_MS - 500 : NOW_MS - 100_000 }))
+  await w.log.close()
+  const file = segmentFile(DIR, 0, '.timeindex')
+  w.disk.tamper(file, w.disk.peek(file).subarray(0, 12))
+  const log = w.open({ clean: true, highWatermark: 8 })
+  t.equal(log.applyRetention(), 0)
+  await log.readDoubtfulAge()
+  t.same([log.applyRetention(), log.readDoubtfulAge()], [0, undefined])
+  await w.time.advance(501)
+  t.equal(log.applyRetention(), 4_000_000)
+})
