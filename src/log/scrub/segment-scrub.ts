@@ -89,12 +89,15 @@ export class SegmentScrub {
     const segment = this.#segment
     const { environment, segments } = this.#log
     const { disk, files, clock } = environment
-    if (!disk.exists(segment.path)) {
+    const size = disk.stat(segment.path)?.size
+    if (size === undefined) {
       // If the file is still open, it has its records. Otherwise an empty one takes its place, as if it had been cut.
       const isEmpty = segment.sizeBytes === 0
       if (isEmpty) segment.closeFile()
       files.use(segment.path, () => {}, true)
       this.#flaw = { file: segment.path, reason: 'it is missing', isRepaired: isEmpty }
+    } else if (size > segment.sizeBytes && segment !== segments.active) {
+      this.#flaw = { file: segment.path, reason: 'it has bytes behind its last batch' }
     } else if (segment.writtenBytes > 0) {
       const coldBytes = segment.writtenBytes - (Math.abs(clock.wallMs() - segment.modifiedMs) > HOT_MS ? 0 : HOT_BYTES)
       if (coldBytes > 0) await files.useAsync(segment.path, async (file) => file.underlying.evict?.(coldBytes))

@@ -51,6 +51,7 @@ const badBlock =
   (at: number): Damage =>
   (disk, file) =>
     disk.failReads(file, { start: at, end: at + 1 })
+const extend: Damage = (disk, file) => disk.tamper(file, Buffer.concat([disk.peek(file), disk.peek(fileOf(8))]))
 const lose: Damage = (disk, file) => disk.lose(file)
 
 const abortedFrom = async ({ log }: LogWorld, offset: number) =>
@@ -79,7 +80,7 @@ t.test('a round restores the files that follow from intact records', async (t) =
     [fileOf(4, '.index')]: [flip(3, 2), flip(7), lose, badBlock(0)],
     [fileOf(4, '.timeindex')]: [flip(7), flip(11), cut(12), lose, badBlock(0)],
     [fileOf(4, '.txnindex')]: [flip(9), flip(17), flip(17, 2), flip(25), flip(33), cut(0), lose, badBlock(0)],
-    [fileOf(4)]: [flip(BATCH_BYTES + 15)],
+    [fileOf(4)]: [flip(BATCH_BYTES + 15), extend],
     [fileOf(8)]: [lose],
   }
   for (const [file, damages] of Object.entries(cases)) {
