@@ -21,6 +21,8 @@ export const DAMAGE_FILE = 'damage-checkpoint'
 export const REMOTE_RANGE_FILE = 'remote-range-checkpoint'
 /** Has the checksums of the transaction indexes, and exists only in a log that has had aborts. */
 export const TXN_CHECKSUM_FILE = 'txn-index-checkpoint'
+/** Lists the batches that were cut off (see `TruncatedBatches`), and exists only while there are any. */
+export const TRUNCATION_FILE = 'truncation-checkpoint'
 
 /** The suffixes of the files that make up a segment. The suffix of the log file comes first. */
 export const SEGMENT_SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const

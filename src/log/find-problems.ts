@@ -6,6 +6,7 @@ import { decodePartitionMetadata } from '../../protocol/checkpoint/partition-met
 import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { decodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
 import { decodeSegmentGaps } from '../../protocol/checkpoint/segment-gaps.ts'
+import { decodeTruncations } from '../../protocol/checkpoint/truncations.ts'
 import { decodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
@@ -25,6 +26,7 @@ import {
   SNAPSHOT_SUFFIX,
   SWAP_SUFFIX,
   segmentFile,
+  TRUNCATION_FILE,
   TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
@@ -46,7 +48,14 @@ const LEFTOVERS: readonly [suffix: string, what: string][] = [
   [SALVAGED_SUFFIX, 'an interrupted start has left it; the next start needs it'],
 ]
 
-const SIDE_FILES = [LEADER_EPOCH_FILE, PARTITION_METADATA_FILE, SEGMENT_GAP_FILE, REMOTE_RANGE_FILE, TXN_CHECKSUM_FILE]
+const SIDE_FILES = [
+  LEADER_EPOCH_FILE,
+  PARTITION_METADATA_FILE,
+  SEGMENT_GAP_FILE,
+  REMOTE_RANGE_FILE,
+  TRUNCATION_FILE,
+  TXN_CHECKSUM_FILE,
+]
 
 /** Files that may be in a log's directory although they belong to no segment. */
 const OTHERS = /^(quorum-(state|progress|abstain)|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
@@ -113,6 +122,7 @@ const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown][] = 
   [/^\d{20}\.snapshot$/, decodeProducerSnapshot],
   [/^leader-epoch-checkpoint$/, (bytes) => decodeLeaderEpochCheckpoint(bytes.toString())],
   [/^partition\.metadata$/, (bytes) => decodePartitionMetadata(bytes.toString())],
+  [/^truncation-checkpoint$/, (bytes) => decodeTruncations(bytes.toString())],
   [/^txn-index-checkpoint$/, (bytes) => decodeTxnIndexChecksums(bytes.toString())],
   [/^(segment-gap|remote-range)-checkpoint$/, (bytes) => decodeSegmentGaps(bytes.toString())],
   [/^quorum-state$/, (bytes) => decodeQuorumState(bytes.toString())],

@@ -190,13 +190,14 @@ export class Flusher {
   }
 
   async #flushSmallFiles(trusted: number): Promise<void> {
-    const { epochs, gaps, topicIdFile, producers, segments } = this.#log
+    const { epochs, gaps, topicIdFile, producers, segments, truncated } = this.#log
     const files = [epochs.save(trusted), gaps.save(segments), topicIdFile.sync()]
     // Recovery loads a producer snapshot and replays the log from there. Replaying the active segment is acceptable, so
     // sync only the newest snapshot up to that segment's base offset.
     const snapshot = producers.snapshots.latest(segments.active.baseOffset)
     if (this.#dirUnsynced && snapshot !== undefined) files.push(producers.snapshots.sync(snapshot))
     if (this.#dirUnsynced || this.#flushing.length > 0) files.push(this.#log.txnChecksums.save(this.#log))
+    if (truncated?.hasFile) files.push(truncated.save(this.#log))
     const changed = await Promise.all(files)
     if (changed.includes(true)) this.#dirUnsynced = true
   }

@@ -146,7 +146,7 @@ export class LeaderEpochs {
 
   /** Returns the epoch in force at `offset`. */
   epochAt(offset: number): number | undefined {
-    return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch
+    return epochIn(this.#entries, offset)
   }
 
   /** Returns the largest epoch below `epoch`. */
@@ -202,6 +202,9 @@ export class LeaderEpochs {
     return undefined
   }
 }
+
+export const epochIn = (entries: readonly EpochEntry[], offset: number): number | undefined =>
+  entries.findLast((entry) => entry.startOffset <= offset)?.epoch
 
 const isBehind = (entry: EpochEntry, previous: EpochEntry): boolean =>
   entry.epoch > previous.epoch && entry.startOffset > previous.startOffset

@@ -7,6 +7,7 @@ import { SalvagingFile } from './damage/bad-blocks.ts'
 import type { LogParts } from './damage/check-segment.ts'
 import { LogDamage } from './damage/log-damage.ts'
 import { scanSegment } from './damage/scan-segment.ts'
+import { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { LogEnvironment } from './environment.ts'
 import { lacksEpochs, lacksLatestEpochs, rebuildEpochs } from './epoch-recovery.ts'
 import {
@@ -25,6 +26,7 @@ import {
   SWAP_SUFFIX,
   segmentFile,
   TIME_INDEX_SUFFIX,
+  TRUNCATION_FILE,
   TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
@@ -71,6 +73,7 @@ export interface LoadedLog {
   isNew: boolean
   gaps: SegmentGaps
   txnChecksums: TxnIndexChecksums
+  truncated: TruncatedBatches | undefined
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
@@ -114,7 +117,8 @@ class Loader {
     this.#epochs = new LeaderEpochs(disk, fileIn(dir, LEADER_EPOCH_FILE))
     this.#gaps = new SegmentGaps(disk, dir)
     this.#damage = new LogDamage(environment, dir, this.#segments)
-    this.#parts = { environment, segments: this.#segments, gaps: this.#gaps, epochs: this.#epochs }
+    const truncated = options.hasSnapshots ? undefined : new TruncatedBatches(disk, dir)
+    this.#parts = { environment, segments: this.#segments, gaps: this.#gaps, epochs: this.#epochs, truncated }
     this.#snapshots = new SnapshotFiles(disk, dir)
     this.#producers = new ProducerState({
       snapshots: this.#snapshots,
@@ -131,8 +135,11 @@ class Loader {
     if (this.#names.size === 0) this.#environment.disk.makeDir(this.#dir)
     const wasRemoving = this.#isHalfRemoved()
     this.#finishSalvage()
+    this.#finishSwapNames()
     this.#finishReplacements()
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
+    const savedEpochs = this.#epochs.entries
+    if (this.#names.has(TRUNCATION_FILE)) this.#parts.truncated?.load()
     if (!this.#options.hasSnapshots && (this.#isClean || !wasRemoving)) this.#markLostStart()
     this.#removeOrphans()
     const listed = this.#loadLists()
@@ -150,6 +157,7 @@ class Loader {
     if (this.#segments.count === 0) this.#createFirst(Math.max(checkpointedStart, this.#remoteEnd()))
     const endOffset = this.#endOffset()
     const logStartOffset = Math.max(checkpointedStart, this.#remoteRange ? 0 : this.#segments.first.baseOffset)
+    this.#parts.truncated?.add(savedEpochs, endOffset, recoveryPoint)
     this.#epochs.truncateEnd(endOffset)
     if (logStartOffset > 0) this.#epochs.truncateStart(logStartOffset)
     yield* this.#loadProducers(logStartOffset, endOffset, recovered, damaged.size > 0)
@@ -170,6 +178,7 @@ class Loader {
       isNew: this.#isNew,
       gaps: this.#gaps,
       txnChecksums: this.#txnChecksums,
+      truncated: this.#parts.truncated,
       damage: this.#damage,
       isIncomplete: this.#damage.ranges.length > 0 || recovery.hasCutRecords || endOffset < recoveryPoint,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
@@ -221,15 +230,25 @@ class Loader {
   #finishSalvage(): void {
     for (const name of [...this.#names].filter((name) => name.endsWith(SALVAGED_SUFFIX))) {
       if (this.#names.has(name.slice(0, -SALVAGED_SUFFIX.length))) this.#remove(name)
-      else this.#dropSuffix(name, SALVAGED_SUFFIX)
+      else this.#changeSuffix(name, SALVAGED_SUFFIX)
     }
   }
 
-  #dropSuffix(name: string, suffix: string): void {
-    const target = name.slice(0, -suffix.length)
+  #changeSuffix(name: string, suffix: string, newSuffix = ''): void {
+    const target = name.slice(0, -suffix.length) + newSuffix
     this.#environment.disk.rename(fileIn(this.#dir, name), fileIn(this.#dir, target))
     this.#names.delete(name)
     this.#names.add(target)
+  }
+
+  /** All files of a new segment are synced before its log file becomes .swap. After a repair it may be the last copy. */
+  #finishSwapNames(): void {
+    for (const log of [...this.#names].filter(isSwapLog)) {
+      for (const kind of SEGMENT_SUFFIXES.slice(1)) {
+        const index = log.replace(LOG_SUFFIX + SWAP_SUFFIX, kind + CLEANED_SUFFIX)
+        if (this.#names.has(index)) this.#changeSuffix(index, CLEANED_SUFFIX, SWAP_SUFFIX)
+      }
+    }
   }
 
   /**
@@ -254,7 +273,7 @@ class Loader {
     for (const name of cleaned) this.#remove(name)
     const complete = swaps.filter((name) => this.#names.has(name))
     if (!this.#removeReplaced(complete)) return
-    for (const name of complete) this.#dropSuffix(name, SWAP_SUFFIX)
+    for (const name of complete) this.#changeSuffix(name, SWAP_SUFFIX)
   }
 
   /**

@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
 import type { LogDamage } from './damage/log-damage.ts'
+import type { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -37,6 +38,8 @@ export class LogState {
   readonly producers: ProducerState
   readonly gaps: SegmentGaps
   readonly txnChecksums: TxnIndexChecksums
+  /** The metadata log needs none, since each of its epochs begins with a control batch. */
+  readonly truncated: TruncatedBatches | undefined
   readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
@@ -86,6 +89,7 @@ export class LogState {
     this.gaps = loaded.gaps
     this.txnChecksums = loaded.txnChecksums
     this.remoteRange = loaded.remoteRange
+    this.truncated = loaded.truncated
     this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)

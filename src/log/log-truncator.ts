@@ -41,8 +41,10 @@ export class LogTruncator {
     assert(offset >= 0, `cannot truncate to ${offset}`)
     const log = this.#log
     const { segments, environment } = log
-    log.epochs.truncateEnd(offset)
-    if (offset >= log.logEndOffset) return false
+    if (offset >= log.logEndOffset) {
+      log.epochs.truncateEnd(offset)
+      return false
+    }
     // Starting anew at 0 moves the first segment aside, which saves copying it.
     if (offset < segments.first.baseOffset || (offset === 0 && keepAs !== undefined)) {
       // A tiered log has no producer state for that offset, and a higher log start would give up the store's records.
@@ -81,6 +83,7 @@ export class LogTruncator {
     this.#remove(log.segments.all)
     // Remove the old leader epochs and producer snapshots before creating the new segment. Otherwise a crash in between
     // would make recovery apply this stale state to the new segment.
+    log.truncated?.add(log.epochs.entries, offset, log.logEndOffset)
     log.epochs.clear()
     log.epochs.saveNow(offset)
     log.producers.snapshots.removeWhere(() => true)
@@ -125,6 +128,7 @@ export class LogTruncator {
     const log = this.#log
     const { producers } = log
     if (log.compactedTo !== undefined) log.compactedTo = Math.min(log.compactedTo, end)
+    log.truncated?.add(log.epochs.entries, end, log.logEndOffset)
     log.epochs.truncateEnd(end)
     log.logEndOffset = end
     log.writtenEndOffset = end

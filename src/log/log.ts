@@ -775,6 +775,7 @@ export class Log {
     state.epochs.movedTo(path.join(dir, LEADER_EPOCH_FILE))
     state.producers.snapshots.movedTo(dir)
     state.gaps.movedTo(dir)
+    state.truncated?.movedTo(dir)
     state.damage.movedTo(dir)
     state.topicIdFile.movedTo(dir)
     this.#flusher.renamed()

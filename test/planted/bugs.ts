@@ -20,6 +20,18 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'truncated-batches-return',
+    breaks: 'batches that are back from before a truncation count as damage',
+    simulatorFlags: ['--disk-damage'],
+    patches: [
+      {
+        file: 'src/log/damage/truncated-batches.ts',
+        find: 'if (added.length === 0) return',
+        replace: 'if (added.length >= 0) return',
+      },
+    ],
+  },
+  {
     name: 'damage-read-as-segment-end',
     breaks: 'a reader gets an error at damage, and is not led on to the next segment',
     simulatorFlags: ['--disk-damage'],

@@ -20,6 +20,8 @@ export interface ScanBounds {
   readonly acceptsLastGap?: ((expected: number, batch: BatchView) => boolean) | undefined
   /** True for a log that is not known to have legal gaps. */
   readonly isDense?: boolean
+  /** Recognizes a valid batch that is back from before a truncation. It counts as damage. */
+  readonly wasReplaced?: (batch: BatchView) => boolean | undefined
 }
 
 export interface Scan {
@@ -78,7 +80,7 @@ class OffsetOrder {
   }
 
   add(batch: BatchView, position: number): void {
-    if (!this.fits(batch)) return
+    if (!this.fits(batch) || this.#bounds.wasReplaced?.(batch)) return
     const before = this.#pending?.batch
     if (before !== undefined && batch.baseOffset < before.nextOffset) {
       // The two batches overlap. If the earlier one cannot have been lower, the later one is wrong. If the earlier one

@@ -200,7 +200,8 @@ export class SegmentRepair {
       if (isNew) log.epochs.correct(epoch, baseOffset, nextOffset)
     }
     const { isPartial } = producers
-    const options = { intervalBytes: log.config['index.interval.bytes'], epochAt: () => undefined, visit }
+    const intervalBytes = log.config['index.interval.bytes']
+    const options = { intervalBytes, epochAt: () => undefined, wasReplaced: () => false, visit }
     yield* rebuildIndexes(log, target, producers, options)
     if (count !== this.#batchCount) throw new SuspectedDamage(target.path, 0)
     target.close()

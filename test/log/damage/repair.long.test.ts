@@ -91,8 +91,12 @@ t.test('a kill at any step of a repair loses no intact batch', async (t) => {
   w.disk.observer = () => disks.push(w.disk.copy())
   await w.log.repair.run(sourceOf(w, original), w.log.damage.ranges)
   const results = new Set<string>()
-  for (const disk of disks)
-    results.add(String(await refused(new LogWorld(CONFIG, { disk, recoveryPoint: 11 }), original)))
+  for (const disk of disks) {
+    const hasCopy = disk.exists(fileOf(4, '.log.swap'))
+    const offsets = await refused(new LogWorld(CONFIG, { disk, recoveryPoint: 11 }), original)
+    if (hasCopy) t.same(offsets, [], 'a copy that has arrived is kept')
+    results.add(String(offsets))
+  }
   t.same([...results], ['5', ''])
 })
 

@@ -6,6 +6,7 @@ import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { CopyChecker } from './copy-checker.ts'
 import type { ReferenceLog } from './reference-log.ts'
+import { ReturnedBatches } from './returned-batches.ts'
 import { DATA_DIR, intactBatches, logOfSegment, METADATA_LOG } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
@@ -48,6 +49,7 @@ export class Damage {
   readonly #copies: CopyChecker
   readonly #logs: ReadonlyMap<string, ReferenceLog>
   readonly #undecidable: Undecidable
+  readonly #returned: ReturnedBatches
   readonly #backups = new Map<SimNode, MemoryDisk[]>()
   /** The boot count at which each node's PROGRESS_FILE was last damaged or set back. */
   readonly #lostNotes = new Map<SimNode, number>()
@@ -61,6 +63,7 @@ export class Damage {
     this.#random = world.random.fork()
     this.#copies = copies
     this.#logs = logs
+    this.#returned = new ReturnedBatches(logs)
     this.#undecidable = undecidable
   }
 
@@ -97,7 +100,7 @@ export class Damage {
     const kind = random.pick(FILE_DAMAGE)
     const at = this.#position(node.disk.peek(path))
     const change = this.#fileChange(node, path, kind, at)
-    if (!change || !this.#apply(node, kind, `${path} at ${at} of ${node.disk.stat(path)!.size}`, change)) return
+    if (!change || !this.#apply(node, kind, path, change, ` at ${at} of ${node.disk.stat(path)!.size}`)) return
     this.#world.count(`file: ${file}`)
     const log = this.#logs.get(path.split('/').at(-2)!)
     if (path.endsWith(TXN_CHECKSUM_FILE)) this.#lostChecksums.add(node)
@@ -106,6 +109,22 @@ export class Damage {
     if (log?.isCompacted && kind === 'earlier file' && logOfSegment(path)) log.mayHaveDeletedValues = true
     if (log && log.name !== METADATA_LOG && kind === 'flipped bit' && isInLastEpoch(node.disk.peek(path), at))
       this.#undecidable.add(this.#copies.missing(log, [node.disk]), 'the last batch of a log has a flipped epoch')
+  }
+
+  /** Takes back the writes to one segment that have replaced bytes of `earlier`. */
+  loseOverwrites(node: SimNode, earlier: MemoryDisk): void {
+    const isOverwritten = (path: string) =>
+      logOfSegment(path) !== undefined &&
+      !this.#logs.get(logOfSegment(path)!)?.isCompacted &&
+      node.disk.exists(path) &&
+      node.disk.peek(path).indexOf(earlier.peek(path)) !== 0
+    const paths = earlier.paths().filter(isOverwritten)
+    if (paths.length === 0) return
+    const path = this.#random.pick(paths)
+    const [old, content] = [earlier.peek(path), node.disk.peek(path)]
+    const rest = this.#random.below(2) === 0 ? [content.subarray(old.length)] : []
+    if (this.#apply(node, 'lost overwrite', path, (disk) => disk.tamper(path, Buffer.concat([old, ...rest]))))
+      this.#world.count(`file: ${kindOfFile(path)}`)
   }
 
   toTree(node: SimNode, kind: TreeDamage): void {
@@ -164,7 +183,13 @@ export class Damage {
     return true
   }
 
-  #apply(node: SimNode, kind: FileDamage | TreeDamage, where: string, change: Change): boolean {
+  #apply(
+    node: SimNode,
+    kind: FileDamage | TreeDamage | 'lost overwrite',
+    path: string,
+    change: Change,
+    where = '',
+  ): boolean {
     const world = this.#world
     if (this.#undecidable.hasHappened) return false
     const after = changed(node.disk, change)
@@ -172,11 +197,15 @@ export class Damage {
       world.count('left out: it would take a last copy')
       return false
     }
+    if (!this.#returned.admits(node, path, after, kind === 'earlier file' || kind === 'lost overwrite')) {
+      world.count('left out: truncated batches would return to a log whose lists are damaged')
+      return false
+    }
     this.#noteLostTail(node, after)
     change(node.disk)
     // Newer batches would push these out of memory in a busy cluster.
     node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-    world.trace.note('nemesis', `${kind}: ${node.host}:${where}`)
+    world.trace.note('nemesis', `${kind}: ${node.host}:${path}${where}`)
     world.count(`damage: ${kind}`)
     world.count(`node: ${node.state === 'down' ? 'stopped' : 'running'}`)
     return true

@@ -3,7 +3,7 @@ import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { Damage } from './damage.ts'
 import { ELECTION_WAIT_MS, PLAIN_TOPIC } from './plan.ts'
-import { SICK_NODE_INCIDENTS } from './sick-nodes.ts'
+import { BROKER_PORT, partitionOf, SICK_NODE_INCIDENTS } from './sick-nodes.ts'
 import { DATA_DIR, logOfSegment, METADATA_LOG } from './stored-records.ts'
 
 const STOP_LIMIT_MS = 1500
@@ -73,6 +73,24 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     for (const file of keeper.disk.paths().filter((path) => SIDE_FILE.test(path)))
       if (random.below(4) > 0) damage.toFile(keeper, (path) => path === file)
     for (const node of scene.nodes) await start(scene, node)
+  },
+
+  'truncated batches return': async (scene) => {
+    const { world, random, damage, nodes } = scene
+    const leader = nodes.find(({ id }) => id === partitionOf(world).leader) ?? nodes[0]
+    for (const { host } of nodes)
+      if (host !== leader.host) world.network.block(host, { host: leader.host, port: BROKER_PORT })
+    await world.sleep(300 + random.below(300))
+    leader.kill('written')
+    const uncommitted = leader.disk.copy()
+    world.network.healAll()
+    await world.sleep(2000)
+    await start(scene, leader)
+    await world.sleep(500 + random.below(2500))
+    const isStopped = random.below(2) === 0
+    if (isStopped) await takeDown(scene, leader)
+    damage.loseOverwrites(leader, uncommitted)
+    if (isStopped) await start(scene, leader)
   },
 
   'lost disks': async (scene) => {

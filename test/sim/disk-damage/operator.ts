@@ -1,12 +1,12 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
-import type { Scrubber } from '../../../src/node/scrub/scrubber.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { CommitChecker } from './commit-checker.ts'
 import { rebuildQuorum } from './rebuild-quorum.ts'
+import { scrubOnce } from './scrub-rounds.ts'
 import { DATA_DIR, METADATA_LOG } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
@@ -24,7 +24,7 @@ export class Operator {
   readonly #world: World
   readonly #commits: CommitChecker
   #isCommandRunning = false
-  readonly #rounds = new Map<Scrubber, boolean>()
+  readonly #hasScrubbed = scrubOnce()
   readonly #exits = new Map<SimNode, string>()
   #leaderlessSinceMs: number | undefined
   /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
@@ -100,15 +100,6 @@ export class Operator {
     const print = (line: string) => this.#world.trace.note(node.host, line)
     await acceptStorageLoss(node.commandSystem(), { config, topic, partition, execute: true, print })
     this.#isCommandRunning = false
-  }
-
-  /** Starts a round at the first call in each life of the node. */
-  #hasScrubbed({ components }: SimNode): boolean {
-    const { scrubber } = components!
-    if (this.#rounds.has(scrubber)) return this.#rounds.get(scrubber)!
-    this.#rounds.set(scrubber, false)
-    void scrubber.runNow().then(() => this.#rounds.set(scrubber, true))
-    return false
   }
 
   #abstaining(): SimNode[] {

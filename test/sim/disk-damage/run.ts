@@ -1,9 +1,7 @@
-import type { Scrubber } from '../../../src/node/scrub/scrubber.ts'
 import { addNodes } from '../cluster.ts'
 import type { History } from '../history.ts'
 import { finished, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
-import type { SimNode } from '../sim-node.ts'
 import { findOpenTransactions } from '../transactions/open-transactions.ts'
 import type { World } from '../world.ts'
 import { Clients } from './clients.ts'
@@ -14,6 +12,7 @@ import { INCIDENTS } from './incidents.ts'
 import { Operator } from './operator.ts'
 import { planDamage } from './plan.ts'
 import { killDuringRepair } from './repair-kills.ts'
+import { scrubOnce } from './scrub-rounds.ts'
 import { Undecidable } from './undecidable.ts'
 import { findUnhealed } from './wholeness.ts'
 
@@ -112,14 +111,7 @@ class DamageRun {
   /** Brings the next round of the scrubber forward, which alone must make all replicas whole and equal. */
   async #heal(): Promise<void> {
     const world = this.#world
-    const rounds = new Map<Scrubber, 'runs' | 'done'>()
-    const hasScrubbed = ({ components }: SimNode): boolean => {
-      const { scrubber } = components!
-      if (rounds.has(scrubber)) return rounds.get(scrubber) === 'done'
-      rounds.set(scrubber, 'runs')
-      void scrubber.runNow().then(() => rounds.set(scrubber, 'done'))
-      return false
-    }
+    const hasScrubbed = scrubOnce()
     await this.#attendUntil('healing', () => {
       const unhealthy = findUnhealthy(world)
       if (unhealthy.length > 0) return unhealthy

@@ -6,7 +6,7 @@ import type { Scene } from './incidents.ts'
 import { PLAIN_TOPIC, RESERVE_BYTES } from './plan.ts'
 
 const WITHIN_MS = 25_000
-const BROKER_PORT = 9092
+export const BROKER_PORT = 9092
 
 /** Incidents without damage. Each waits for the cluster's answer while the fault lasts. */
 export const SICK_NODE_INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
@@ -62,7 +62,7 @@ async function fill(world: World, nodes: readonly SimNode[], leftBytes: number):
   await waitUntil(world, 'the disks count as full', () => volumes().every((volume) => volume?.isFull))
 }
 
-const partitionOf = ({ newestImage }: World) => newestImage!.topics.byName.get(PLAIN_TOPIC)!.partitions.get(0)!
+export const partitionOf = ({ newestImage }: World) => newestImage!.topics.byName.get(PLAIN_TOPIC)!.partitions.get(0)!
 
 async function writesGoOnWithout(world: World, { id, host }: SimNode): Promise<void> {
   await waitUntil(world, `${host} leaves the ISR`, () => !partitionOf(world).isr.includes(id))
