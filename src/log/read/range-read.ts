@@ -1,12 +1,12 @@
 // This file implements log reads that return a position and a length in a segment file instead of the bytes. The socket
 // then sends that range straight from the page cache, with sendfile (ADR 21).
 
-import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
+import { Attribute, BATCH_OVERHEAD, BatchField, BatchView, LOG_OVERHEAD } from '../../../protocol/records/batch.ts'
 import type { AcceptsRange } from '../../base/chunks.ts'
 import type { DiskFile } from '../../base/disk.ts'
+import type { OffsetPosition } from '../indexes/offset-index.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
-import { headerAt } from './disk-reader.ts'
 import { bytesToReturn, type ReadOptions, type SegmentSlice } from './log-read.ts'
 
 /**
@@ -25,7 +25,7 @@ const HEADER_BYTES = 128
 /** Behind a batch of less than this size, one read of a window is cheaper than a read for each header. */
 const SMALL_BATCH_BYTES = 8 * 1024
 const WINDOW_BYTES = 64 * 1024
-let window: Buffer | undefined
+let window: { all: Buffer; header: Buffer; fields: DataView } | undefined
 
 /**
  * Finds the bytes that continue a sequential read at `position`, and checks only their batch headers. Returns undefined
@@ -42,60 +42,57 @@ export function findExtent(
   const end = segment.intactEnd(position)
   const bytes = Math.min(maxBytes, end - position)
   const endOffset = log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset
-  const followHeaders = (file: DiskFile): SegmentSlice<never> | undefined => {
-    const headers = new HeaderReader(file)
-    const next = { offset, position }
-    let firstBatchBytes = 0
-    let epoch = Number.NaN
-    while (next.position < end) {
-      const batch = headers.at(next.position)
-      if (batch?.baseOffset !== next.offset || !isOrdinary(batch)) return undefined
-      if (batch.partitionLeaderEpoch !== epoch && !log.epochs.agrees(batch.partitionLeaderEpoch, next.offset))
-        return undefined
-      epoch = batch.partitionLeaderEpoch
-      if (next.position + batch.sizeInBytes > position + bytes) break
-      firstBatchBytes ||= batch.sizeInBytes
-      next.position += batch.sizeInBytes
-      next.offset = batch.nextOffset
-    }
-    const isConfirmed = firstBatchBytes > 0 && (next.position < end || next.offset === endOffset)
-    if (!isConfirmed) return undefined
-    const length = bytesToReturn(options, next.position - position, bytes)
-    return { records: [], bytes: length, leftOutBytes: bytes - length, segment, position, firstBatchBytes, next }
-  }
-  return bytes > 0 ? segment.readIfCached(position, bytes, followHeaders) : undefined
+  if (bytes <= 0) return undefined
+  const next = { offset, position }
+  const follow = (file: DiskFile) => followHeaders(file, log, next, position + bytes, end)
+  const firstBatchBytes = segment.readIfCached(position, bytes, follow)
+  const isConfirmed = next.position < end || next.offset === endOffset
+  if (!firstBatchBytes || !isConfirmed || log.truncated?.overlaps(offset, next.offset)) return undefined
+  const length = bytesToReturn(options, next.position - position, bytes)
+  return { records: [], bytes: length, leftOutBytes: bytes - length, segment, position, firstBatchBytes, next }
 }
 
-/** A client that checks no checksums would skip records if the count or the control flag were wrong. */
-function isOrdinary(batch: BatchView): boolean {
-  if (batch.magic !== 2 || batch.recordCount !== batch.lastOffsetDelta + 1) return false
-  return (
-    !batch.isControl || (batch.sizeInBytes <= HEADER_BYTES && batch.end <= batch.buffer.length && batch.verifyCrc())
-  )
+/**
+ * Moves `next` past the batches that end by `limit`. Returns the size of the first one, or 0 if a header is unusual.
+ * A catch-up is mostly over before V8 has optimized this loop, so it avoids the many small calls of a `BatchView`.
+ */
+function followHeaders(file: DiskFile, { epochs }: LogState, next: OffsetPosition, limit: number, end: number): number {
+  window ??= newWindow()
+  const { all, header, fields } = window
+  let firstBatchBytes = 0
+  let into = header
+  let agreedEpoch: number | undefined
+  for (let at = 0, filled = 0, size = 0; next.position < end; at += size) {
+    if (at + HEADER_BYTES > filled) {
+      filled = file.read(next.position, into)
+      at = 0
+    }
+    size = LOG_OVERHEAD + fields.getInt32(at + BatchField.LENGTH)
+    if (filled < BATCH_OVERHEAD || size < BATCH_OVERHEAD || all[at + BatchField.MAGIC] !== 2) return 0
+    if (fields.getInt32(at) * 2 ** 32 + fields.getUint32(at + 4) !== next.offset) return 0
+    // A client that checks no checksums would skip records if the count or the control flag were wrong.
+    const count = fields.getInt32(at + BatchField.RECORD_COUNT)
+    if (count !== fields.getInt32(at + BatchField.LAST_OFFSET_DELTA) + 1) return 0
+    const isControl = (fields.getInt16(at + BatchField.ATTRIBUTES) & Attribute.CONTROL) !== 0
+    if (isControl && !hasChecksum(all.subarray(at, filled), size)) return 0
+    const epoch = fields.getInt32(at + BatchField.PARTITION_LEADER_EPOCH)
+    if (epoch !== agreedEpoch && !epochs.agrees(epoch, next.offset)) return 0
+    agreedEpoch = epoch
+    if (next.position + size > limit) break
+    firstBatchBytes ||= size
+    next.position += size
+    next.offset += count
+    into = size < SMALL_BATCH_BYTES ? all : header
+  }
+  return firstBatchBytes
 }
 
-/** Reads batch headers at ascending positions. A header is valid until the next call. */
-class HeaderReader {
-  readonly #file: DiskFile
-  #from = Number.NEGATIVE_INFINITY
-  #length = 0
-  #previous = Number.NEGATIVE_INFINITY
-  #small: Buffer
+const hasChecksum = (bytes: Buffer, size: number): boolean =>
+  size <= bytes.length && new BatchView(bytes, 0, size).verifyCrc()
 
-  constructor(file: DiskFile) {
-    window ??= Buffer.allocUnsafeSlow(WINDOW_BYTES)
-    this.#file = file
-    this.#small = window.subarray(0, HEADER_BYTES)
-  }
-
-  at(position: number): BatchView | undefined {
-    if (position + HEADER_BYTES > this.#from + this.#length) {
-      this.#length = this.#file.read(position, position - this.#previous < SMALL_BATCH_BYTES ? window! : this.#small)
-      this.#from = position
-    }
-    this.#previous = position
-    return position + BATCH_OVERHEAD > this.#from + this.#length ? undefined : headerAt(window!, position - this.#from)
-  }
+function newWindow(): NonNullable<typeof window> {
+  const all = Buffer.allocUnsafeSlow(WINDOW_BYTES)
+  return { all, header: all.subarray(0, HEADER_BYTES), fields: new DataView(all.buffer) }
 }
 
 /**
