@@ -1,23 +1,30 @@
+import { crc32c } from '../checksum.ts'
+import { DecodeError } from '../errors.ts'
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint-lines.ts'
-import { parseInt32, parseInt53 } from './numbers.ts'
 
 /** The batches of one leader epoch that a log has had at the offsets [from, to). */
 export interface TruncatedRange {
   readonly epoch: number
   readonly from: number
   readonly to: number
+  /** True once a batch of another epoch has taken the place of the first one. */
+  readonly isReplaced: boolean
 }
 
-/** Returns the text of truncation-checkpoint. */
-export function encodeTruncations(ranges: readonly TruncatedRange[]): string {
-  return encodeCheckpoint(ranges.map(({ epoch, from, to }) => `${epoch} ${from} ${to}`))
-}
+/** Returns the text of truncation-checkpoint. Each line ends with the CRC-32C of its other fields. */
+export const encodeTruncations = (ranges: readonly TruncatedRange[]): string => encodeCheckpoint(ranges.map(lineOf))
 
-/** @throws DecodeError if the text is malformed */
+/** @throws DecodeError if the text is malformed or damaged */
 export function decodeTruncations(text: string): TruncatedRange[] {
-  return decodeCheckpoint(text, 'truncation checkpoint', 3).map(([epoch, from, to]) => ({
-    epoch: parseInt32(epoch, 'truncation checkpoint: epoch'),
-    from: parseInt53(from, 'truncation checkpoint: offset'),
-    to: parseInt53(to, 'truncation checkpoint: offset'),
-  }))
+  return decodeCheckpoint(text, 'truncation checkpoint', 5).map((fields) => {
+    const [epoch, from, to, state] = fields
+    const range = { epoch: Number(epoch), from: Number(from), to: Number(to), isReplaced: state === 'replaced' }
+    if (lineOf(range) !== fields.join(' ')) throw new DecodeError('truncation checkpoint: wrong checksum')
+    return range
+  })
+}
+
+function lineOf({ epoch, from, to, isReplaced }: TruncatedRange): string {
+  const fields = `${epoch} ${from} ${to} ${isReplaced ? 'replaced' : 'cut'}`
+  return `${fields} ${crc32c(Buffer.from(fields))}`
 }

@@ -1,4 +1,5 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
+import type { LogParts } from './damage/check-segment.ts'
 import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { Segment } from './segment.ts'
@@ -47,10 +48,11 @@ export function lacksLatestEpochs({ latest }: LeaderEpochs, segments: Segments, 
  * Rebuilds the leader epoch cache from batch headers. If two consecutive segments begin in the same epoch, the first
  * one contains no epoch change and need not be scanned.
  */
-export function rebuildEpochs(epochs: LeaderEpochs, segments: Segments): void {
+export function rebuildEpochs({ epochs, segments, truncated }: LogParts): void {
   epochs.clear()
   let next = 0
   const note = (batch: BatchView, segment: Segment): void => {
+    if (truncated?.wasReplaced(batch)) return
     // These headers are not verified. A base offset that cannot be right is replaced by the lowest one that can.
     const lowest = Math.max(next, segment.baseOffset)
     const limit = segments.next(segment)?.baseOffset ?? segment.baseOffset + MAX_RELATIVE_OFFSET

@@ -146,7 +146,7 @@ export class LeaderEpochs {
 
   /** Returns the epoch in force at `offset`. */
   epochAt(offset: number): number | undefined {
-    return epochIn(this.#entries, offset)
+    return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch
   }
 
   /** Returns the largest epoch below `epoch`. */
@@ -202,9 +202,6 @@ export class LeaderEpochs {
     return undefined
   }
 }
-
-export const epochIn = (entries: readonly EpochEntry[], offset: number): number | undefined =>
-  entries.findLast((entry) => entry.startOffset <= offset)?.epoch
 
 const isBehind = (entry: EpochEntry, previous: EpochEntry): boolean =>
   entry.epoch > previous.epoch && entry.startOffset > previous.startOffset

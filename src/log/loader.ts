@@ -204,7 +204,7 @@ class Loader {
     const unread = this.#isClean ? Number.POSITIVE_INFINITY : (this.#segments.holding(recoveryPoint)?.baseOffset ?? 0)
     const lacksOldest = lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })
     if (!lacksOldest && !lacksLatestEpochs(this.#epochs, this.#segments, unread)) return
-    rebuildEpochs(this.#epochs, this.#segments)
+    rebuildEpochs(this.#parts)
     this.#environment.logger.warn('leader epochs were missing and have been restored from the log', {
       dir: this.#dir,
       epochs: this.#epochs.entries.length,
@@ -472,12 +472,13 @@ class Loader {
       for (const index of [offsetIndex, txnIndex]) this.#remove(path.basename(index.path))
   }
 
-  /** Returns whether the offset and the leader epoch of the last batch are those that the clean shutdown has noted. */
+  /** Returns whether the offset, the leader epoch and the time of the last batch fit what the clean shutdown has noted. */
   #endsAsClosed(active: Segment): boolean {
     if (active.sizeBytes === 0) return true
     const isLast = (batch: BatchView, position: number) => position + batch.sizeInBytes === active.sizeBytes
     const last = active.readSync(active.find(active.offsetIndex.last().position, isLast))?.batch
     if (last === undefined || !this.#epochs.agrees(last.partitionLeaderEpoch, last.baseOffset)) return false
+    if (last.maxTimestamp > active.maxTimestamp.timestamp || this.#parts.truncated?.wasReplaced(last)) return false
     return last.nextOffset === (this.#snapshots.latest() ?? last.nextOffset)
   }
 

@@ -498,6 +498,7 @@ export class Log {
     const segment = state.segments.active
     const nowMs = environment.clock.monotonicMs()
     for (const batch of batches) {
+      state.truncated?.beforeWrite(batch)
       const position = segment.append(batch, config['index.interval.bytes'])
       const { baseOffset, lastOffset } = batch
       const kept = tail.add(batch.bytes, baseOffset, lastOffset, segment, position, nowMs)

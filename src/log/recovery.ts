@@ -6,7 +6,7 @@ import type { LogParts } from './damage/check-segment.ts'
 import { flippedBits } from './damage/flipped-bits.ts'
 import type { Scan } from './damage/scan-segment.ts'
 import { SALVAGED_SUFFIX } from './file-names.ts'
-import { epochIn, type LeaderEpochs } from './leader-epochs.ts'
+import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadOptions } from './loader.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import { type FilesReading, findBatch } from './read/disk-reader.ts'
@@ -90,14 +90,14 @@ export class Recovery {
   }
 
   *#recoverSegment(segment: Segment, producers: ProducerState): FilesReading<void> {
-    const { epochs, segments, truncated } = this.#log
+    const { epochs, segments } = this.#log
     const { config, clean, recoveryPoint } = this.#options
-    const savedTo = clean ? Number.POSITIVE_INFINITY : recoveryPoint
+    const isSaved = (offset: number) => clean || offset < recoveryPoint
     let previous = -1
     const scan = yield* rebuildIndexes(this.#log, segment, producers, {
       intervalBytes: config['index.interval.bytes'],
-      epochAt: (offset) => (offset < savedTo ? epochIn(this.#savedEpochs, offset) : undefined),
-      wasReplaced: (batch) => truncated?.wasReplaced(batch, this.#savedEpochs, savedTo),
+      epochAt: (offset) =>
+        isSaved(offset) ? this.#savedEpochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch : undefined,
       acceptsLastGap: (expected, batch) => segment !== segments.active || this.#isLegalGap(expected, batch),
       visit: ({ partitionLeaderEpoch: epoch, baseOffset, nextOffset }) => {
         if (epoch === previous || epoch < 0) return

@@ -95,11 +95,14 @@ export class Retention {
 
   /** True if the oldest segment stays only because its batch headers have not been read yet. */
   get awaitsAge(): boolean {
-    const { config, segments } = this.#log
-    return isDeleted(config) && this.#isExpired(segments.first.largestTimestampMs) && this.#needsReading(segments.first)
+    const { config, segments, dir, logStartOffset, localLogStartOffset } = this.#log
+    if (!isDeleted(config) || isFutureDir(dir) || logStartOffset < localLogStartOffset) return false
+    return this.#isExpired(segments.first.largestTimestampMs) && this.#needsReading(segments.first)
   }
 
+  /** A full disk cannot wait for that read. */
   #needsReading(segment: Segment): boolean {
+    if (this.#log.environment.volumes.of(this.#log.dir)?.isFull) return false
     return !segment.hasDamagedOffsets && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)
   }
 

@@ -247,7 +247,7 @@ export class LogCleaner {
       } catch (error) {
         // A disk error needs no handling here: the log has already reported the error, and the log directory is now
         // offline.
-        if (!(error instanceof DiskError || log.isClosed)) throw error
+        if (!(error instanceof DiskError || error instanceof SuspectedDamage || log.isClosed)) throw error
       }
     }
     if (partitions > 0) logger.info('removed old segments', { partitions, bytes })

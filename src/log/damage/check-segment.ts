@@ -9,7 +9,7 @@ import { type Scan, type ScanBounds, scanSegment } from './scan-segment.ts'
 /** The parts of a log that exist both while it is loaded and while it is open. */
 export type LogParts = Pick<LogState, 'environment' | 'segments' | 'gaps' | 'epochs' | 'truncated'>
 
-export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLastGap' | 'wasReplaced'> {
+export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLastGap'> {
   /** Returns the leader epoch that `leader-epoch-checkpoint` gives an offset. By default the log's cache is asked. */
   readonly epochAt?: (offset: number) => number | undefined
   readonly visit?: (batch: BatchView, position: number) => void
@@ -22,12 +22,11 @@ export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLas
 export function* checkSegment(log: LogParts, segment: Segment, options: CheckOptions = {}): Reading<Scan> {
   const { baseOffset, writtenBytes: sizeBytes, truncations } = segment
   const { visit, acceptsLastGap, epochAt = (offset: number) => log.epochs.epochAt(offset) } = options
-  const { wasReplaced = (batch: BatchView) => log.truncated?.wasReplaced(batch, log.epochs.entries) } = options
   const next = log.segments.next(segment)
   const endOffset = next?.baseOffset ?? options.endOffset
   const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), firstBatchIfReadable(next), epochAt)
   const scan = yield* scanSegment(
-    { sizeBytes, baseOffset, endOffset, acceptsLastGap, wasReplaced, isDense: log.gaps.areUnknown },
+    { sizeBytes, baseOffset, endOffset, acceptsLastGap, isDense: log.gaps.areUnknown, truncated: log.truncated },
     (batch, position, following) => {
       epochs.check(batch, position, following)
       visit?.(batch, position)

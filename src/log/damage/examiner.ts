@@ -65,7 +65,7 @@ export class Examiner {
       if (batch && !epochs.agrees(batch.partitionLeaderEpoch, batch.baseOffset)) segment.readSync(this.#scan(segment))
     }
     if (epochs.entries === before) return false
-    rebuildEpochs(epochs, segments)
+    rebuildEpochs(log)
     for (const { epoch, startOffset } of before)
       if (startOffset >= log.writtenEndOffset) epochs.assign(epoch, startOffset)
     epochs.truncateStart(log.logStartOffset)

@@ -29,7 +29,7 @@ export class ReadChecks {
     const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch
     const fits = position + batch.sizeInBytes <= this.end && baseOffset >= this.#next && nextOffset <= this.#endOffset
     if (!fits || nextOffset <= baseOffset) throw this.suspect(position)
-    if (this.#log.truncated?.wasReplaced(batch, this.#log.epochs.entries)) throw this.suspect(position)
+    if (this.#log.truncated?.wasReplaced(batch)) throw this.suspect(position)
     this.#isAfterGap = false
     if (epoch === this.#epoch) return
     if (!this.#log.epochs.agrees(epoch, baseOffset) && !this.#segment.hasUnlistedEpochs) throw this.suspect(position)

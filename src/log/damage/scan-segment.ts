@@ -2,6 +2,7 @@ import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import { eachBatch, findBatch, headerAt, type Reading } from '../read/disk-reader.ts'
 import { flippedBits } from './flipped-bits.ts'
+import type { TruncatedBatches } from './truncated-batches.ts'
 
 /** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */
 export interface Stretch {
@@ -20,8 +21,8 @@ export interface ScanBounds {
   readonly acceptsLastGap?: ((expected: number, batch: BatchView) => boolean) | undefined
   /** True for a log that is not known to have legal gaps. */
   readonly isDense?: boolean
-  /** Recognizes a valid batch that is back from before a truncation. It counts as damage. */
-  readonly wasReplaced?: (batch: BatchView) => boolean | undefined
+  /** Valid batches that are back from before a truncation count as damage. */
+  readonly truncated?: TruncatedBatches | undefined
 }
 
 export interface Scan {
@@ -80,7 +81,7 @@ class OffsetOrder {
   }
 
   add(batch: BatchView, position: number): void {
-    if (!this.fits(batch) || this.#bounds.wasReplaced?.(batch)) return
+    if (!this.fits(batch) || this.#bounds.truncated?.wasReplaced(batch)) return
     const before = this.#pending?.batch
     if (before !== undefined && batch.baseOffset < before.nextOffset) {
       // The two batches overlap. If the earlier one cannot have been lower, the later one is wrong. If the earlier one

@@ -1,6 +1,9 @@
 import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
+import { walk } from '../read/locate.ts'
 import type { Segment } from '../segment.ts'
+import { isValidAt } from './scan-segment.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
 
 /** How far the batches behind the last entry of a time index are searched for a later time. */
 const SEARCHED_BYTES = 1024 * 1024
@@ -44,12 +47,14 @@ export function* readNewestTimestampMs(segment: Segment): Reading<number> {
 export const hasDoubtfulAge = (segment: Segment): boolean =>
   segment.inheritedMaxMs === undefined && segment.modifiedMs > segment.largestTimestampMs + WRITE_DELAY_MS
 
-/** Reads all batch headers, and sets `inheritedMaxMs`. */
+/** Reads all batch headers, and sets `inheritedMaxMs`. @throws SuspectedDamage */
 export function* readInheritedMax(segment: Segment): Reading<void> {
-  let newest = -1
-  yield* segment.find(0, (batch) => {
-    newest = Math.max(newest, batch.maxTimestamp)
+  let newest = { timestamp: -1, position: 0 }
+  yield* walk(segment, 0, ({ maxTimestamp: timestamp }, position) => {
+    if (timestamp > newest.timestamp) newest = { timestamp, position }
     return false
   })
-  segment.inheritedMaxMs = newest
+  if (newest.timestamp > segment.largestTimestampMs && !(yield* isValidAt(newest.position, segment.writtenBytes)))
+    throw new SuspectedDamage(segment.path, newest.position)
+  segment.inheritedMaxMs = newest.timestamp
 }

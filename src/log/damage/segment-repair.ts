@@ -175,6 +175,8 @@ export class SegmentRepair {
     if (bytes === 0) return
     if (target.sizeBytes + bytes > MAX_SEGMENT_BYTES)
       throw new ProtocolError(ErrorCode.RECORD_LIST_TOO_LARGE, `the copy of ${this.#old.path} is larger than 2 GiB`)
+    const { truncated } = this.#log
+    for (const batch of batches) if (truncated?.wasReplaced(batch)) truncated.beforeWrite(batch)
     target.write(target.sizeBytes, buffers, bytes)
     target.sizeBytes += bytes
     this.#batchCount += batches.length
@@ -200,8 +202,7 @@ export class SegmentRepair {
       if (isNew) log.epochs.correct(epoch, baseOffset, nextOffset)
     }
     const { isPartial } = producers
-    const intervalBytes = log.config['index.interval.bytes']
-    const options = { intervalBytes, epochAt: () => undefined, wasReplaced: () => false, visit }
+    const options = { intervalBytes: log.config['index.interval.bytes'], epochAt: () => undefined, visit }
     yield* rebuildIndexes(log, target, producers, options)
     if (count !== this.#batchCount) throw new SuspectedDamage(target.path, 0)
     target.close()

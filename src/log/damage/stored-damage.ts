@@ -1,15 +1,4 @@
-import type { BatchView } from '../../../protocol/records/batch.ts'
-import { fileIn } from '../../base/file-in.ts'
-import {
-  DAMAGE_FILE,
-  LEADER_EPOCH_FILE,
-  LOG_SUFFIX,
-  offsetOfFile,
-  SEGMENT_GAP_FILE,
-  segmentFile,
-  TRUNCATION_FILE,
-} from '../file-names.ts'
-import { LeaderEpochs } from '../leader-epochs.ts'
+import { DAMAGE_FILE, LOG_SUFFIX, offsetOfFile, SEGMENT_GAP_FILE, segmentFile, TRUNCATION_FILE } from '../file-names.ts'
 import type { LogOptions } from '../log.ts'
 import { runSync } from '../read/disk-reader.ts'
 import { SegmentGaps } from '../segment-gaps.ts'
@@ -38,18 +27,14 @@ export function findStoredDamage({
   const known = names.includes(DAMAGE_FILE) ? new LogDamage(environment, dir, new Segments()).load() : []
   const gaps = new SegmentGaps(disk, dir)
   if (!names.includes(SEGMENT_GAP_FILE) || !gaps.load()) gaps.trustedTo = compactedTo
-  const [epochs, truncated] = [new LeaderEpochs(disk, fileIn(dir, LEADER_EPOCH_FILE)), new TruncatedBatches(disk, dir)]
-  if (names.includes(TRUNCATION_FILE)) for (const list of [epochs, truncated]) list.load()
-  const wasReplaced = (batch: BatchView) => truncated.wasReplaced(batch, epochs.entries, recoveryPoint)
+  const truncated = new TruncatedBatches(disk, dir)
+  if (names.includes(TRUNCATION_FILE)) truncated.load()
   const bases = names.sort().flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (offsetOfFile(name) ?? []) : []))
   return bases.flatMap((baseOffset, index) => {
     const file = new SalvagingFile(disk.open(segmentFile(dir, baseOffset, LOG_SUFFIX), { readOnly: true }))
     try {
       const [sizeBytes, endOffset] = [file.size(), bases[index + 1]]
-      const scan = runSync(
-        file,
-        scanSegment({ sizeBytes, baseOffset, endOffset, wasReplaced, isDense: gaps.areUnknown }),
-      )
+      const scan = runSync(file, scanSegment({ sizeBytes, baseOffset, endOffset, isDense: gaps.areUnknown, truncated }))
       // Invalid bytes at the end of the log are a torn write, unless a checkpoint lies beyond them.
       const logEnd = scan.endPosition < sizeBytes ? Math.max(recoveryPoint, highWatermark) : scan.endOffset
       const last = { start: scan.endOffset, end: endOffset ?? logEnd }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { decodeTruncations, encodeTruncations, type TruncatedRange } from '../../../protocol/checkpoint/truncations.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
@@ -6,7 +7,6 @@ import { type Disk, isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { replaceFileAsync } from '../../base/replace-file.ts'
 import { TRUNCATION_FILE } from '../file-names.ts'
-import { epochIn } from '../leader-epochs.ts'
 import type { LogState } from '../log-state.ts'
 import { readOrDamage } from './bad-blocks.ts'
 
@@ -14,7 +14,7 @@ const MAX_RANGES = 100
 
 /**
  * Remembers the batches that a log has cut off. If a disk loses the writes that replaced them, they are back with valid
- * checksums. The list of leader epochs contradicts them then, but it may be damaged itself, so both files must agree.
+ * checksums. The list of leader epochs cannot decide that: it has no checksum, and is rebuilt from the batches.
  */
 export class TruncatedBatches {
   readonly #disk: Disk
@@ -48,29 +48,49 @@ export class TruncatedBatches {
     return this.#ranges.some(({ from, to }) => from < end && start < to)
   }
 
-  /** Returns whether another batch has taken the place of this one. `epochs` may lack entries from `completeTo` on. */
-  wasReplaced(batch: BatchView, epochs: readonly EpochEntry[], completeTo = Number.POSITIVE_INFINITY): boolean {
-    if (this.#ranges.length === 0) return false
-    const { partitionLeaderEpoch: stored, baseOffset: offset } = batch
-    if (!this.#ranges.some(({ epoch, from, to }) => epoch === stored && from <= offset && offset < to)) return false
-    return (epochIn(epochs, offset) ?? stored) !== stored && (offset < completeTo || epochs.at(-1)!.epoch > stored)
+  wasReplaced(batch: BatchView): boolean {
+    return this.#ranges.some(
+      (range) => range.isReplaced && range.epoch === batch.partitionLeaderEpoch && holds(range, batch),
+    )
   }
 
-  /** Notes that a log of these epochs loses the offsets [start, end). A change of leader does not wait for the sync. */
+  /** Notes that a log of these epochs loses the offsets [start, end). */
   add(epochs: readonly EpochEntry[], start: number, end: number): void {
     const added = epochs
       .map(({ epoch, startOffset }, index) => {
         const to = Math.min(epochs[index + 1]?.startOffset ?? end, end)
-        return { epoch, from: Math.max(startOffset, start), to }
+        return { epoch, from: Math.max(startOffset, start), to, isReplaced: false }
       })
       .filter(({ from, to }) => from < to)
     if (added.length === 0) return
-    this.#ranges = [...this.#ranges, ...added].slice(-MAX_RANGES)
+    const all = [...this.#ranges, ...added]
+    this.#ranges = all.slice(-MAX_RANGES)
+    this.#write({ sync: all.length > MAX_RANGES })
+  }
+
+  /** Call it before a batch is written. A later leader may bring replaced batches back, which no crash may forget. */
+  beforeWrite(batch: BatchView): void {
+    if (this.#ranges.length === 0 || !this.overlaps(batch.baseOffset, batch.nextOffset)) return
+    const before = this.#ranges
+    const after = before.map((range) => {
+      if (!holds(range, batch)) return range
+      if (range.epoch === batch.partitionLeaderEpoch) return { ...range, from: batch.nextOffset, isReplaced: false }
+      return range.isReplaced ? range : { ...range, from: Math.max(range.from, batch.baseOffset), isReplaced: true }
+    })
+    const changed = before.filter(({ isReplaced }, index) => isReplaced !== after[index]!.isReplaced)
+    this.#ranges = after
+    if (changed.length > 0) this.#write({ sync: changed.some(({ isReplaced }) => isReplaced) })
+  }
+
+  /** Usually the next flush syncs the file, so that a change of leader does not wait. No file is safer than an old one. */
+  #write({ sync }: { sync: boolean }): void {
     this.#isUnsynced = true
     try {
-      this.#disk.replaceFile(this.#path, encodeTruncations(this.#ranges))
+      this.#disk.replaceFile(this.#path, encodeTruncations(this.#ranges), { sync })
     } catch (error) {
       if (!isDiskFull(error)) throw error
+      this.#disk.remove(this.#path)
+      if (sync) this.#disk.syncDir(dirname(this.#path))
     }
   }
 
@@ -79,15 +99,16 @@ export class TruncatedBatches {
    * @returns true if the caller must sync the directory
    */
   async save(log: LogState): Promise<boolean> {
-    const ranges = this.#ranges.map((range) => stillMissing(range, log)).filter(({ from, to }) => from < to)
-    const text = encodeTruncations(ranges)
-    if (!this.#isUnsynced && text === encodeTruncations(this.#ranges)) return false
+    const ranges = this.#ranges.filter(
+      ({ to, isReplaced }) => to > (isReplaced ? log.localLogStartOffset : log.logEndOffset),
+    )
+    if (!this.#isUnsynced && ranges.length === this.#ranges.length) return false
     this.#ranges = ranges
     this.#isUnsynced = false
-    const isWanted = () => this.#ranges === ranges && !log.isClosed
+    const isWanted = () => !this.#isUnsynced && !log.isClosed
     try {
       if (ranges.length === 0) this.#disk.remove(this.#path)
-      else await replaceFileAsync(this.#disk, () => this.#path, text, isWanted)
+      else await replaceFileAsync(this.#disk, () => this.#path, encodeTruncations(ranges), isWanted)
     } catch (error) {
       if (!isDiskFull(error)) throw error
       this.#isUnsynced = true
@@ -96,8 +117,5 @@ export class TruncatedBatches {
   }
 }
 
-function stillMissing({ epoch, from, to }: TruncatedRange, log: LogState): TruncatedRange {
-  const present = log.epochs.endOffsetFor(epoch, log.logEndOffset)
-  const hasEpoch = log.epochs.entries.some((entry) => entry.epoch === epoch)
-  return { epoch, from: Math.max(from, log.localLogStartOffset, hasEpoch ? present.endOffset : 0), to }
-}
+const holds = ({ from, to }: TruncatedRange, batch: BatchView): boolean =>
+  from < batch.nextOffset && batch.baseOffset < to

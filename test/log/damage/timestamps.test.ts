@@ -84,3 +84,18 @@ t.test('retention keeps a recent record far from both ends of a segment whose ti
   await w.time.advance(501)
   t.equal(log.applyRetention(), 4_000_000)
 })
+
+t.test('retention reports a timestamp that damage has raised', async (t) => {
+  const w = await closedWith(ASCENDING.map((timestamp) => timestamp - 100_000))
+  w.disk.open(segmentFile(DIR, 0, '.log')).write(BATCH_BYTES + 37, [Buffer.of(17)])
+  await w.open({ clean: true, highWatermark: 15 }).readDoubtfulAge()
+  t.match(w.log.damage.ranges, [{ start: 1, end: 2 }])
+})
+
+t.test('an append does not make a search trust an emptied time index', async (t) => {
+  const w = await closedWith(ASCENDING.slice(0, 3))
+  w.disk.tamper(segmentFile(DIR, 0, '.timeindex'), Buffer.alloc(0))
+  w.open({ clean: true })
+  w.append(batchOf(BATCH_BYTES, { timestamp: ASCENDING[0]! }))
+  t.match(await w.log.offsetForTimestamp(ASCENDING[1]!), { offset: 1 })
+})

@@ -1,8 +1,10 @@
 import t from 'tap'
+import { decodeTruncations } from '../../../protocol/checkpoint/truncations.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { pieceOf } from '../../../src/log/damage/copies.ts'
 import { LEADER_EPOCH_FILE, segmentFile, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
 const BATCH_BYTES = 128
@@ -11,23 +13,28 @@ const STARTS = {
   running: (w: LogWorld) => w.forgetTail(),
   clean: (w: LogWorld) => w.reopenClean(),
   unclean: (w: LogWorld) => w.reopenUnclean(),
+  'without epochs': (w: LogWorld) => {
+    w.disk.lose(`${DIR}/${LEADER_EPOCH_FILE}`)
+    return w.reopenClean()
+  },
   flushed: (w: LogWorld) => w.reopenUnclean({ recoveryPoint: 11 }),
+}
+
+function fill(w: LogWorld, end: number, leaderEpoch: number): void {
+  while (w.log.logEndOffset < end) w.append(batchOf(BATCH_BYTES, { key: String(leaderEpoch) }), { leaderEpoch })
 }
 
 /** The offsets from `cut` to 7 are first written in `oldEpoch`, and then in `newEpoch`. A segment has four. */
 async function rewritten(cut: number, oldEpoch: number, newEpoch: number) {
   const w = new LogWorld({ 'internal.segment.bytes': 4 * BATCH_BYTES })
-  const fill = (end: number, leaderEpoch: number) => {
-    while (w.log.logEndOffset < end) w.append(batchOf(BATCH_BYTES, { key: String(leaderEpoch) }), { leaderEpoch })
-  }
-  fill(cut, 2)
-  fill(8, oldEpoch)
+  fill(w, cut, 2)
+  fill(w, 8, oldEpoch)
   await w.log.flush()
   const before = w.disk.peek(FILE)
   w.log.truncateTo(cut)
   w.reopenUnclean()
-  fill(9, newEpoch)
-  fill(12, 9)
+  fill(w, 9, newEpoch)
+  fill(w, 12, 9)
   await w.log.flush()
   return { w, before }
 }
@@ -58,7 +65,7 @@ t.test('one wrong list makes no intact batch unreadable', async (t) => {
   for (const newEpoch of [2, 4]) {
     for (const [name, text] of [
       [LEADER_EPOCH_FILE, '0\n2\n2 0\n9 1\n'],
-      [TRUNCATION_FILE, '0\n2\n2 0 8\n4 0 8\n'],
+      [TRUNCATION_FILE, '0\n1\n2 0 8 replaced 1\n'],
       [TRUNCATION_FILE, '\0'],
     ] as const) {
       const { w } = await rewritten(5, 2, newEpoch)
@@ -73,9 +80,50 @@ t.test('one wrong list makes no intact batch unreadable', async (t) => {
 t.test('the file goes when the same batches are fetched again, or the log begins behind them', async (t) => {
   t.notOk(TRUNCATION_FILE in (await rewritten(5, 2, 2)).w.files())
   const { w } = await rewritten(5, 2, 4)
-  t.equal(w.file(TRUNCATION_FILE).toString(), '0\n1\n2 5 8\n')
+  t.same(decodeTruncations(w.file(TRUNCATION_FILE).toString()), [{ epoch: 2, from: 5, to: 8, isReplaced: true }])
   w.log.highWatermark = 12
   w.log.removeOldest(2)
   await w.log.close()
   t.notOk(TRUNCATION_FILE in w.files())
+})
+
+t.test('a start finds such batches in the active segment, also if their replacements were never flushed', async (t) => {
+  for (const start of [STARTS.clean, STARTS.unclean]) {
+    for (const newEpoch of [2, 4]) {
+      const [w, file] = [new LogWorld(), segmentFile(DIR, 0, '.log')]
+      fill(w, 5, 2)
+      fill(w, 8, 3)
+      const before = w.disk.peek(file)
+      w.log.truncateTo(5)
+      fill(w, 8, newEpoch)
+      w.disk.tamper(file, before)
+      t.equal((await start(w)).logEndOffset, 5)
+    }
+  }
+})
+
+t.test('no order of truncations, fetches and crashes makes a healthy log look damaged', async (t) => {
+  // Each epoch continues the log of its parent at an offset.
+  const lineages = [[2], [2, 3], [2, 4], [2, 3, 5]]
+  const starts: Record<number, number> = { 2: 0, 3: 4, 4: 3, 5: 6 }
+  const wrong: number[] = []
+  for (let seed = 1; seed <= 100; seed++) {
+    const [w, random] = [new LogWorld(), new SeededRandom(seed)]
+    for (let step = 0; step < 12; step++) {
+      const lineage = random.pick(lineages)
+      const epochAt = (offset: number) => lineage.findLast((epoch) => starts[epoch]! <= offset)!
+      const stored = [...w.log.batches()].map((bytes) => BatchView.at(bytes).partitionLeaderEpoch)
+      const shared = [...stored, -1].findIndex((epoch, offset) => epoch !== epochAt(offset))
+      w.log.truncateTo(Math.max(0, shared - random.below(2)))
+      for (let left = random.below(6); left > 0; left--) fill(w, w.log.logEndOffset + 1, epochAt(w.log.logEndOffset))
+      if (random.below(3) === 0) await w.log.flush()
+      if (random.below(2) === 0) continue
+      const end = w.log.logEndOffset
+      await w.log.segments[0]!.flush(false)
+      w.log.abandon()
+      w.disk.crash(random.pick(['written', 'journaled'] as const))
+      if (w.open().logEndOffset !== end || holesOf(w.log).length > 0) wrong.push(seed)
+    }
+  }
+  t.same(wrong, [])
 })

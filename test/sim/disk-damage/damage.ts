@@ -115,7 +115,6 @@ export class Damage {
   loseOverwrites(node: SimNode, earlier: MemoryDisk): void {
     const isOverwritten = (path: string) =>
       logOfSegment(path) !== undefined &&
-      !this.#logs.get(logOfSegment(path)!)?.isCompacted &&
       node.disk.exists(path) &&
       node.disk.peek(path).indexOf(earlier.peek(path)) !== 0
     const paths = earlier.paths().filter(isOverwritten)
@@ -123,8 +122,10 @@ export class Damage {
     const path = this.#random.pick(paths)
     const [old, content] = [earlier.peek(path), node.disk.peek(path)]
     const rest = this.#random.below(2) === 0 ? [content.subarray(old.length)] : []
-    if (this.#apply(node, 'lost overwrite', path, (disk) => disk.tamper(path, Buffer.concat([old, ...rest]))))
-      this.#world.count(`file: ${kindOfFile(path)}`)
+    if (!this.#apply(node, 'lost overwrite', path, (disk) => disk.tamper(path, Buffer.concat([old, ...rest])))) return
+    this.#world.count(`file: ${kindOfFile(path)}`)
+    const log = this.#logs.get(logOfSegment(path)!)
+    if (log?.isCompacted) log.mayHaveDeletedValues = true
   }
 
   toTree(node: SimNode, kind: TreeDamage): void {
@@ -198,7 +199,7 @@ export class Damage {
       return false
     }
     if (!this.#returned.admits(node, path, after, kind === 'earlier file' || kind === 'lost overwrite')) {
-      world.count('left out: truncated batches would return to a log whose lists are damaged')
+      world.count('left out: truncated batches would return to a log whose list of them is damaged')
       return false
     }
     this.#noteLostTail(node, after)

@@ -1,11 +1,11 @@
 import { dirname } from 'node:path/posix'
-import { LEADER_EPOCH_FILE, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
+import { TRUNCATION_FILE } from '../../../src/log/file-names.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { ReferenceLog } from './reference-log.ts'
 import { logOfSegment, METADATA_LOG, recordsIn } from './stored-records.ts'
 
-/** Keeps two faults apart that no node can tell from a healthy log: batches that return, and damage to their lists. */
+/** Keeps two faults apart that no node can tell from a healthy log: batches that return, and damage to their list. */
 export class ReturnedBatches {
   readonly #logs: ReadonlyMap<string, ReferenceLog>
   readonly #damagedLists = new Set<string>()
@@ -19,7 +19,7 @@ export class ReturnedBatches {
   admits({ host }: SimNode, path: string, after: MemoryDisk, isEarlier: boolean): boolean {
     const dir = `${host}:${dirname(path)}`
     const returned = this.#returned.get(dir) ?? []
-    if (path.endsWith(LEADER_EPOCH_FILE) || path.endsWith(TRUNCATION_FILE)) {
+    if (path.endsWith(TRUNCATION_FILE)) {
       if (returned.some((segment) => this.#hasReplaced(after, segment))) return false
       this.#damagedLists.add(dir)
     } else if (isEarlier && this.#hasReplaced(after, path)) {
