@@ -64,6 +64,8 @@ export interface DiskFile {
   isCached?(position: number, length: number): boolean
   /** Drops the first `length` bytes from the page cache if possible, so that their next read comes from the disk. */
   evict?(length: number): Promise<void>
+  /** Returns whether `path` leads to another file than this one. */
+  isReplacedAt?(path: string): boolean
   /** Truncates the file, or extends it with zeros. The added range is sparse if the file system supports that. */
   truncate(size: number): void
   /** Flushes the content and the size of the file to the disk (fdatasync). */

@@ -10,6 +10,7 @@ import { decodeTruncations } from '../../protocol/checkpoint/truncations.ts'
 import { decodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
+import { type StoredLists, storedLists } from './damage/stored-lists.ts'
 import {
   CLEANED_SUFFIX,
   DAMAGE_FILE,
@@ -19,6 +20,7 @@ import {
   OFFSET_INDEX_SUFFIX,
   offsetOfFile,
   PARTITION_METADATA_FILE,
+  partitionDirName,
   REMOTE_RANGE_FILE,
   SALVAGED_SUFFIX,
   SEGMENT_GAP_FILE,
@@ -33,6 +35,7 @@ import {
 import { AbortChecks } from './indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from './indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from './indexes/offset-index.ts'
+import { CHECKPOINTS } from './log-dir.ts'
 import { eachBatch, runSync } from './read/disk-reader.ts'
 
 export interface Problem {
@@ -42,7 +45,6 @@ export interface Problem {
 }
 
 const LEFTOVERS: readonly [suffix: string, what: string][] = [
-  [DELETED_SUFFIX, 'it was removed from the log, and is deleted later or at the next start'],
   [CLEANED_SUFFIX, 'an interrupted compaction has left it; the next start deletes it'],
   [SWAP_SUFFIX, 'an interrupted compaction has left it; the next start completes the compaction'],
   [SALVAGED_SUFFIX, 'an interrupted start has left it; the next start needs it'],
@@ -69,21 +71,36 @@ export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
   }
   const logs = names.filter((name) => name.endsWith(LOG_SUFFIX) && offsetOfFile(name) !== undefined)
   const aborts = new AbortChecks()
+  const lists = readLists(disk, dir, names)
   for (const [index, name] of logs.entries()) {
     const next = logs[index + 1]
     try {
-      yield* segmentProblems(
-        disk,
-        dir,
-        offsetOfFile(name)!,
-        next === undefined ? undefined : offsetOfFile(next),
+      yield* segmentProblems(disk, dir, offsetOfFile(name)!, next === undefined ? undefined : offsetOfFile(next), {
         aborts,
-      )
+        ...lists,
+      })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       aborts.forget()
       yield { file: name, problem: unreadable(error) }
     }
+  }
+}
+
+/** Returns undefined if a list cannot be read, which the check of that file reports. */
+function readLists(disk: Disk, dir: string, names: readonly string[]): StoredLists | undefined {
+  const checkpointed = (name: string): number => {
+    const file = path.resolve(dir, '..', name)
+    const entries = disk.exists(file) ? decodeOffsetCheckpoint(disk.readFile(file).toString()) : []
+    return entries.find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))?.offset ?? 0
+  }
+  try {
+    const lists = storedLists(disk, dir, names, checkpointed(CHECKPOINTS.compaction))
+    lists.gaps.allow({ from: 0, to: checkpointed(CHECKPOINTS.logStart) })
+    return lists
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
+    return undefined
   }
 }
 
@@ -106,6 +123,7 @@ const unreadable = (error: DiskError): string => `it cannot be read: ${error.mes
 
 function problemOfName(name: string, names: readonly string[]): string | undefined {
   if (name === DAMAGE_FILE) return 'it lists damage that is not repaired yet; keep it'
+  if (name.endsWith(DELETED_SUFFIX)) return undefined
   const leftover = LEFTOVERS.find(([suffix]) => name.endsWith(suffix))
   if (leftover !== undefined) return leftover[1]
   const offset = offsetOfFile(name)
@@ -174,7 +192,7 @@ function* segmentProblems(
   dir: string,
   base: number,
   nextBase: number | undefined,
-  aborts: AbortChecks,
+  { aborts, gaps, truncated }: Partial<StoredLists> & { aborts: AbortChecks },
 ): Generator<Problem> {
   const found: Problem[] = []
   const nameOf = (suffix: string) => path.basename(segmentFile(dir, base, suffix))
@@ -198,6 +216,7 @@ function* segmentProblems(
   try {
     const size = file.size()
     let next = base
+    let returned: { first: number; last: number } | undefined
     const end = runSync(
       file,
       eachBatch(0, size, (batch, position) => {
@@ -209,12 +228,21 @@ function* segmentProblems(
             `the batch at position ${position} has offsets out of order: ${baseOffset} to ${lastOffset}`,
           )
         }
+        if (truncated?.wasReplaced(batch)) returned = { first: returned?.first ?? baseOffset, last: lastOffset }
         next = Math.max(next, lastOffset + 1)
         indexes.compare(batch, position)
         return true
       }),
     )
+    if (returned)
+      report(LOG_SUFFIX, `the offsets ${returned.first} to ${returned.last} are back from before a truncation`)
+    const rest = { from: next, to: nextBase ?? next }
     if (end < size) report(LOG_SUFFIX, `${size - end} bytes at position ${end} are no batch`)
+    else if (rest.from < rest.to && gaps?.explains(rest, false) === false)
+      report(
+        LOG_SUFFIX,
+        `the offsets ${rest.from} to ${rest.to - 1} behind it are missing, and no compaction is on record`,
+      )
   } finally {
     file.close()
   }

@@ -125,7 +125,7 @@ export const logConfig = configTable({
     default: 30000,
     min: 0,
     internal: true,
-    doc: 'Milliseconds from the start to the first check for segments to delete.',
+    doc: 'Milliseconds from the start to the first check for segments to delete. The first one follows log.initial.task.delay.ms.',
   }),
   'log.local.retention.bytes': defaultOf('local.retention.bytes'),
   'log.local.retention.ms': defaultOf('local.retention.ms'),

@@ -23,7 +23,7 @@ export const META_FILE = 'meta.properties'
 const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
 /** Offset checkpoint files of a log directory. */
-const CHECKPOINTS = {
+export const CHECKPOINTS = {
   recoveryPoint: 'recovery-point-offset-checkpoint',
   logStart: 'log-start-offset-checkpoint',
   highWatermark: 'replication-offset-checkpoint',

@@ -185,6 +185,11 @@ export class LogDirs {
       const { meta } = dir
       if (meta?.version === 1 && meta.directoryId !== null) continue
       const directoryId = meta?.directoryId ?? randomUuid(random)
+      if (meta === undefined && dir.holdsAnything)
+        this.#options.logger.warn(
+          'meta.properties was missing and is written anew; docs/recovery.md says how to restore its ids',
+          { dir: dir.path, clusterId: known, directoryId },
+        )
       dir.writeMeta({ version: 1, clusterId: known, nodeId, directoryId }, clock.wallMs())
       watch(dir, dir.syncMeta(), failed)
     }

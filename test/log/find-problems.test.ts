@@ -24,6 +24,8 @@ t.test(
     t.same([...findProblems(w.disk, DIR)], [])
     w.open({ clean: true })
     w.append(batch())
+    w.log.highWatermark = 5
+    w.log.removeOldest(1)
     w.log.abandon()
     t.same([...findProblems(w.disk, DIR)], [])
   },
@@ -89,4 +91,12 @@ t.test('each kind of damage is reported with the name of the damaged file', asyn
     const [found] = findProblems(w.disk, DIR)
     t.match(found, { file, problem }, name)
   }
+})
+
+t.test('a segment that is gone with all its files is reported, unless the log is compacted', async (t) => {
+  const w = await closedLog()
+  for (const name of Object.keys(w.files())) if (name.includes('05.')) w.disk.remove(`${DIR}/${name}`)
+  t.match([...findProblems(w.disk, DIR)], [{ problem: /^the offsets 5 to 9 behind it are missing/ }])
+  w.disk.replaceFile('/data/cleaner-offset-checkpoint', '0\n1\nt 0 10\n')
+  t.same([...findProblems(w.disk, DIR)], [])
 })

@@ -711,3 +711,16 @@ t.test('the directories of future logs that are not assigned to this broker get 
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-stray/)
   t.equal(manager.future('t', 0), undefined)
 })
+
+t.test('a start warns of a missing meta.properties only if the directory has logs', async (t) => {
+  const w = new World()
+  const logger = { ...silentLogger, child: () => logger }
+  const warnings = t.capture(logger, 'warn')
+  const manager = await w.open({ logger })
+  create(manager, 't')
+  await manager.shutdown()
+  t.same(warnings(), [])
+  w.disk.lose('/a/meta.properties')
+  await w.open({ logger })
+  t.match(warnings(), [{ args: [/^meta\.properties was missing/] }])
+})

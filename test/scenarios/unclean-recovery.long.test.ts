@@ -3,6 +3,7 @@ import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { FEATURE } from '../../src/metadata/features.ts'
+import { storedTopicIds } from '../../src/quorum/damage/stored-topic-ids.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { valuesOf } from '../api/harness.ts'
 import { type ClusterSpec, type ScenarioCluster, scenario } from './cluster.ts'
@@ -305,6 +306,18 @@ t.test('a log without a topic id does not get one from a snapshot that its broke
   await bootAndRead(c, [1])
   t.strictSame(valuesOf(c.node(1).disk.readFile(SEGMENT)), ['new'])
   t.match(setAside(c, 1), [{ reason: 'unidentified' }])
+})
+
+t.test('a snapshot from the time of a fenced broker gives topic ids, unless it hides a deletion', async (t) => {
+  const c = await filled(t, { config: { 'metadata.log.max.record.bytes.between.snapshots': '1' } })
+  const hasId = async (laterTopic: string) => {
+    await c.createTopic(laterTopic, { replicas: [[2, 3]] }, 2)
+    return storedTopicIds(c.active.disk, '/data', { brokerId: 1, isFetched: false }).has('t')
+  }
+  await kill(c, [1])
+  t.ok(await hasId('u'))
+  await createAnew(c)
+  t.notOk(await hasId('v'))
 })
 
 const UNIDENTIFIABLE: Record<string, (c: ScenarioCluster) => Promise<void>> = {

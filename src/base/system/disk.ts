@@ -226,6 +226,11 @@ export class SystemFile implements DiskFile {
     return !this.#closed && (this.#cachedPages.wereJustRead(position, length) || this.isCached(position, length))
   }
 
+  isReplacedAt(file: string): boolean {
+    const options = { bigint: true } as const
+    return attempt('stat', file, () => fs.statSync(file, options).ino !== fs.fstatSync(this.#fd, options).ino)
+  }
+
   evict(length: number): Promise<void> {
     return this.whileOpen((fd) => evictPages(fd, length))
   }

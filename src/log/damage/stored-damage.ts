@@ -1,12 +1,11 @@
-import { DAMAGE_FILE, LOG_SUFFIX, offsetOfFile, SEGMENT_GAP_FILE, segmentFile, TRUNCATION_FILE } from '../file-names.ts'
+import { DAMAGE_FILE, LOG_SUFFIX, offsetOfFile, segmentFile } from '../file-names.ts'
 import type { LogOptions } from '../log.ts'
 import { runSync } from '../read/disk-reader.ts'
-import { SegmentGaps } from '../segment-gaps.ts'
 import { Segments } from '../segments.ts'
 import { SalvagingFile } from './bad-blocks.ts'
 import { type DamagedRange, LogDamage } from './log-damage.ts'
 import { scanSegment } from './scan-segment.ts'
-import { TruncatedBatches } from './truncated-batches.ts'
+import { storedLists } from './stored-lists.ts'
 
 interface StoredDamage extends Pick<DamagedRange, 'start' | 'end' | 'file'> {
   /** True if the node had found this damage before it stopped. */
@@ -25,10 +24,7 @@ export function findStoredDamage({
   const { disk } = environment
   const names = disk.list(dir).map(({ name }) => name)
   const known = names.includes(DAMAGE_FILE) ? new LogDamage(environment, dir, new Segments()).load() : []
-  const gaps = new SegmentGaps(disk, dir)
-  if (!names.includes(SEGMENT_GAP_FILE) || !gaps.load()) gaps.trustedTo = compactedTo
-  const truncated = new TruncatedBatches(disk, dir)
-  if (names.includes(TRUNCATION_FILE)) truncated.load()
+  const { gaps, truncated } = storedLists(disk, dir, names, compactedTo)
   const bases = names.sort().flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (offsetOfFile(name) ?? []) : []))
   return bases.flatMap((baseOffset, index) => {
     const file = new SalvagingFile(disk.open(segmentFile(dir, baseOffset, LOG_SUFFIX), { readOnly: true }))

@@ -96,6 +96,11 @@ export class SegmentScrub {
       if (isEmpty) segment.closeFile()
       files.use(segment.path, () => {}, true)
       this.#flaw = { file: segment.path, reason: 'it is missing', isRepaired: isEmpty }
+    } else if (
+      segment.sizeBytes > 0 &&
+      files.use(segment.path, (file) => file.underlying.isReplacedAt?.(segment.path))
+    ) {
+      this.#flaw = { file: segment.path, reason: 'another program has replaced it' }
     } else if (size > segment.sizeBytes && segment !== segments.active) {
       this.#flaw = { file: segment.path, reason: 'it has bytes behind its last batch' }
     } else if (segment.writtenBytes > 0) {

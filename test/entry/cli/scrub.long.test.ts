@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startBroker, startCluster } from '../../../src/index.ts'
@@ -57,6 +57,23 @@ t.test('damage without a copy remains, and accept-loss gives it up only after a 
   broker = await start()
   t.match(await scrub(broker.bootstrapServers), { code: 0, stdout: /^Checked .*: no damage\.\n$/ })
 })
+
+t.test(
+  'scrub restores an open segment that another program has replaced',
+  { skip: process.platform === 'win32' },
+  async (t) => {
+    const dataDir = mkdtempSync(join(home, 'data-'))
+    const broker = await startBroker({ dataDir, topics: { orders: 1 } })
+    t.teardown(() => broker.stop())
+    await broker.produce('orders', ['a'])
+    const file = segmentIn(dataDir)
+    const original = readFileSync(file)
+    rmSync(file)
+    writeFileSync(file, Buffer.alloc(original.length))
+    t.match(await scrub(broker.bootstrapServers), { code: 0, stdout: /another program has replaced it; repaired/ })
+    t.same(readFileSync(file), original)
+  },
+)
 
 t.test('a broker on a temporary directory runs no round until the interval is set', async (t) => {
   const broker = await startBroker({ console: true })

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { pieceOf } from '../../../src/log/damage/copies.ts'
 import { LEADER_EPOCH_FILE, segmentFile, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
+import { findProblems } from '../../../src/log/find-problems.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
@@ -50,6 +51,7 @@ for (const [name, start] of Object.entries(STARTS)) {
         const committed = w.disk.peek(FILE)
         const copy = [...w.log.batches(cut)].map((bytes) => BatchView.at(Buffer.from(bytes)))
         w.disk.tamper(FILE, before)
+        t.match([...findProblems(w.disk, DIR)], [{ problem: `the offsets ${cut} to 7 are back` }])
         await start(w)
         if (cut > 4) t.equal((await read(w, 4)).length, (cut - 4) * BATCH_BYTES)
         await t.rejects(read(w, 7), { code: ErrorCode.CORRUPT_MESSAGE })

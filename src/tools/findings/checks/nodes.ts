@@ -115,7 +115,7 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
         'Without a controller, partitions get no new leaders, the ISRs cannot shrink, and topics cannot be created.',
       ],
       advice: lacksMajority
-        ? `Start the nodes ${listed(missing)} with their data directories.`
+        ? `Start the nodes ${listed(missing)} with their data directories. If those are lost, see docs/recovery.md.`
         : 'An election takes a few seconds. If this lasts, start the controllers, and check the network between them.',
     },
   ]
