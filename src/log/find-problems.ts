@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { decodeLeaderEpochCheckpoint } from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { decodeMetaProperties } from '../../protocol/checkpoint/meta-properties.ts'
-import { decodeOffsetCheckpoint } from '../../protocol/checkpoint/offset-checkpoint.ts'
+import { decodeOffsetCheckpoint, hasChecksum } from '../../protocol/checkpoint/offset-checkpoint.ts'
 import { decodePartitionMetadata } from '../../protocol/checkpoint/partition-metadata.ts'
 import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { decodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
@@ -89,14 +89,18 @@ export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
 
 /** Returns undefined if a list cannot be read, which the check of that file reports. */
 function readLists(disk: Disk, dir: string, names: readonly string[]): StoredLists | undefined {
-  const checkpointed = (name: string): number => {
-    const file = path.resolve(dir, '..', name)
-    const entries = disk.exists(file) ? decodeOffsetCheckpoint(disk.readFile(file).toString()) : []
-    return entries.find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))?.offset ?? 0
+  const textOf = (name: string): string => {
+    const file = path.join(dir, '..', name)
+    return disk.exists(file) ? disk.readFile(file).toString() : ''
   }
+  const offsetIn = (text: string): number =>
+    decodeOffsetCheckpoint(text).find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))
+      ?.offset ?? 0
   try {
-    const lists = storedLists(disk, dir, names, checkpointed(CHECKPOINTS.compaction))
-    lists.gaps.allow({ from: 0, to: checkpointed(CHECKPOINTS.logStart) })
+    const compactions = textOf(CHECKPOINTS.compaction)
+    const lists = storedLists(disk, dir, names, offsetIn(compactions))
+    if (!hasChecksum(compactions)) lists.gaps.trustedTo = offsetIn(compactions)
+    lists.gaps.allow({ from: 0, to: offsetIn(textOf(CHECKPOINTS.logStart)) })
     return lists
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof DecodeError)) throw error

@@ -35,6 +35,9 @@ export class Flusher {
     this.#dirUnsynced = isNew
     this.#parentUnsynced = isNew
     this.#lastFlushMs = log.environment.clock.wallMs()
+    // A failed flush takes the log offline by itself.
+    if (log.truncated)
+      log.truncated.onUnsynced = () => log.environment.timers.soon(() => void this.flushNames().catch(() => {}))
   }
 
   /** Returns whether there are unflushed records and flush.ms has passed since the last flush. */

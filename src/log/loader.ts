@@ -56,6 +56,7 @@ export interface LoadOptions {
   compactedTo: number
   highWatermark: number
   isCompactedByOthers: boolean
+  isWrittenByOthers: boolean
   hasSnapshots: boolean
   mayBeTiered: boolean
   producerIdExpirationMs: number
@@ -139,7 +140,7 @@ class Loader {
     this.#finishReplacements()
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
     const savedEpochs = this.#epochs.entries
-    if (this.#names.has(TRUNCATION_FILE)) this.#parts.truncated?.load()
+    if (this.#names.has(TRUNCATION_FILE)) this.#loadTruncations()
     if (!this.#options.hasSnapshots && (this.#isClean || !wasRemoving)) this.#markLostStart()
     this.#removeOrphans()
     const listed = this.#loadLists()
@@ -348,6 +349,15 @@ class Loader {
   #remove(name: string): void {
     this.#environment.disk.remove(fileIn(this.#dir, name))
     this.#names.delete(name)
+  }
+
+  /** Another program may have fetched the listed batches again. */
+  #loadTruncations(): void {
+    if (!this.#options.isWrittenByOthers) this.#parts.truncated?.load()
+    else {
+      this.#remove(TRUNCATION_FILE)
+      this.#environment.disk.syncDir(this.#dir)
+    }
   }
 
   /** Reads the lists of legal gaps and of damage, and returns the latter. */

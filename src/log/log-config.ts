@@ -125,7 +125,7 @@ export const logConfig = configTable({
     default: 30000,
     min: 0,
     internal: true,
-    doc: 'Milliseconds from the start to the first check for segments to delete. The first one follows log.initial.task.delay.ms.',
+    doc: 'Milliseconds from the start to the first check for segments to delete.',
   }),
   'log.local.retention.bytes': defaultOf('local.retention.bytes'),
   'log.local.retention.ms': defaultOf('local.retention.ms'),
@@ -137,7 +137,7 @@ export const logConfig = configTable({
   'log.retention.check.interval.ms': long({
     default: 5 * MINUTE_MS,
     min: 1,
-    doc: 'Milliseconds between two checks for segments to delete.',
+    doc: 'Milliseconds between two checks for segments to delete. The first one follows log.initial.task.delay.ms.',
   }),
   'log.retention.hours': int({
     default: 168,

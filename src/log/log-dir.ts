@@ -60,6 +60,7 @@ export class LogDir {
   readonly #intact = new Set<Checkpoint>()
   /** True if Apache Kafka or an earlier release wrote the cleaner's checkpoint that `readCheckpoint` has found. */
   isCompactedByOthers = false
+  isWrittenByOthers = false
   meta: MetaProperties | undefined
   /** True if the broker process that previously used this directory shut down cleanly. */
   readonly clean: boolean
@@ -188,6 +189,7 @@ export class LogDir {
       const text = readOrDamage(this.#disk, file).toString()
       for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
       if (text !== '') this.#intact.add(checkpoint)
+      if (checkpoint === 'recoveryPoint') this.isWrittenByOthers = offsets.size > 0 && !hasChecksum(text)
       if (checkpoint === 'compaction') this.isCompactedByOthers = !hasChecksum(text)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error

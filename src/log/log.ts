@@ -67,6 +67,8 @@ export interface LogOptions {
   compactedTo?: number
   /** True if the last compaction may have been Apache Kafka's, which leaves the list of gaps outdated. */
   isCompactedByOthers?: boolean
+  /** True if Apache Kafka or an earlier release has had the log last. */
+  isWrittenByOthers?: boolean
   /** True for the metadata log, whose snapshots tell whether its oldest segments are missed. */
   hasSnapshots?: boolean
   /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
@@ -151,6 +153,7 @@ export class Log {
       logStartOffset: options.logStartOffset ?? 0,
       compactedTo: options.compactedTo ?? 0,
       highWatermark: options.highWatermark ?? 0,
+      isWrittenByOthers: options.isWrittenByOthers ?? false,
       isCompactedByOthers: options.isCompactedByOthers ?? false,
       hasSnapshots: options.hasSnapshots ?? false,
       mayBeTiered: options.mayBeTiered ?? false,
@@ -498,7 +501,7 @@ export class Log {
     const segment = state.segments.active
     const nowMs = environment.clock.monotonicMs()
     for (const batch of batches) {
-      state.truncated?.beforeWrite(batch)
+      state.truncated?.beforeAppend(batch)
       const position = segment.append(batch, config['index.interval.bytes'])
       const { baseOffset, lastOffset } = batch
       const kept = tail.add(batch.bytes, baseOffset, lastOffset, segment, position, nowMs)
@@ -640,6 +643,11 @@ export class Log {
       this.#examiner.beforeCut(offset)
       return this.#truncator.truncateTo(offset, keepAs)
     })
+  }
+
+  /** Returns whether the log has cut this batch off, and has had another one in its place. */
+  hasReplaced(batch: BatchView): boolean {
+    return this.#state.truncated?.wasReplaced(batch) ?? false
   }
 
   /** Returns true if the leader epochs around `offset` were damaged, so that a divergence there must be judged anew. */

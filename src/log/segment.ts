@@ -500,6 +500,7 @@ export class Segment {
     const offset = Math.min(wanted, last?.start ?? wanted)
     this.damage = this.damage.filter(({ from }) => from < position)
     this.truncations++
+    if (this.inheritedMaxMs !== -1) this.inheritedMaxMs = undefined
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
     this.txnIndex.truncateTo(offset)

@@ -110,6 +110,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
       partition: parsed.partition,
       topicId: ZERO_UUID,
       clean: dir.clean,
+      isWrittenByOthers: dir.isWrittenByOthers,
       recoveryPoint: recoveryPoints.get(key) ?? 0,
       logStartOffset: logStarts.get(key) ?? 0,
       // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start

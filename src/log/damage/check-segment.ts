@@ -28,7 +28,8 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const scan = yield* scanSegment(
     { sizeBytes, baseOffset, endOffset, acceptsLastGap, isDense: log.gaps.areUnknown, truncated: log.truncated },
     (batch, position, following) => {
-      epochs.check(batch, position, following)
+      // Another epoch would make a truncated batch pass for the one that is to replace it.
+      if (!log.truncated?.has(batch)) epochs.check(batch, position, following)
       visit?.(batch, position)
     },
   )

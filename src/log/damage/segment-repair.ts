@@ -175,8 +175,7 @@ export class SegmentRepair {
     if (bytes === 0) return
     if (target.sizeBytes + bytes > MAX_SEGMENT_BYTES)
       throw new ProtocolError(ErrorCode.RECORD_LIST_TOO_LARGE, `the copy of ${this.#old.path} is larger than 2 GiB`)
-    const { truncated } = this.#log
-    for (const batch of batches) if (truncated?.wasReplaced(batch)) truncated.beforeWrite(batch)
+    for (const batch of batches) this.#log.truncated?.beforeRepair(batch)
     target.write(target.sizeBytes, buffers, bytes)
     target.sizeBytes += bytes
     this.#batchCount += batches.length

@@ -17,6 +17,8 @@ const MAX_RANGES = 100
  * checksums. The list of leader epochs cannot decide that: it has no checksum, and is rebuilt from the batches.
  */
 export class TruncatedBatches {
+  /** Asks for a flush. A change of leader does not wait for the sync of the file. */
+  onUnsynced: (() => void) | undefined
   readonly #disk: Disk
   #path: string
   #ranges: readonly TruncatedRange[] = []
@@ -48,6 +50,10 @@ export class TruncatedBatches {
     return this.#ranges.some(({ from, to }) => from < end && start < to)
   }
 
+  has(batch: BatchView): boolean {
+    return this.#ranges.some((range) => range.epoch === batch.partitionLeaderEpoch && holds(range, batch))
+  }
+
   wasReplaced(batch: BatchView): boolean {
     return this.#ranges.some(
       (range) => range.isReplaced && range.epoch === batch.partitionLeaderEpoch && holds(range, batch),
@@ -68,23 +74,36 @@ export class TruncatedBatches {
     this.#write({ sync: all.length > MAX_RANGES })
   }
 
-  /** Call it before a batch is written. A later leader may bring replaced batches back, which no crash may forget. */
-  beforeWrite(batch: BatchView): void {
+  /** Forgets the ranges of a batch that a repair takes from another replica. */
+  beforeRepair(batch: BatchView): void {
+    if (!this.wasReplaced(batch)) return
+    this.#ranges = this.#ranges.filter((range) => range.epoch !== batch.partitionLeaderEpoch || !holds(range, batch))
+    this.#write({ sync: true })
+  }
+
+  /** Call it before a batch is appended. A later leader may bring replaced batches back, which no crash may forget. */
+  beforeAppend(batch: BatchView): void {
     if (this.#ranges.length === 0 || !this.overlaps(batch.baseOffset, batch.nextOffset)) return
     const before = this.#ranges
+    const isOwn = ({ epoch }: TruncatedRange) => epoch === batch.partitionLeaderEpoch
+    // What followed a replaced batch is replaced with it.
+    const replaces = before.some((range) => !range.isReplaced && !isOwn(range) && holds(range, batch))
     const after = before.map((range) => {
-      if (!holds(range, batch)) return range
-      if (range.epoch === batch.partitionLeaderEpoch) return { ...range, from: batch.nextOffset, isReplaced: false }
-      return range.isReplaced ? range : { ...range, from: Math.max(range.from, batch.baseOffset), isReplaced: true }
+      if (isOwn(range)) return holds(range, batch) ? { ...range, from: batch.nextOffset, isReplaced: false } : range
+      return range.isReplaced || !replaces || range.to <= batch.baseOffset
+        ? range
+        : { ...range, from: Math.max(range.from, batch.baseOffset), isReplaced: true }
     })
     const changed = before.filter(({ isReplaced }, index) => isReplaced !== after[index]!.isReplaced)
-    this.#ranges = after
+    this.#ranges = after.filter(({ from, to }) => from < to)
+    this.#isUnsynced ||= this.#ranges.length < after.length
     if (changed.length > 0) this.#write({ sync: changed.some(({ isReplaced }) => isReplaced) })
   }
 
-  /** Usually the next flush syncs the file, so that a change of leader does not wait. No file is safer than an old one. */
+  /** On a full disk the file is removed, since an outdated one could make intact batches count as damage. */
   #write({ sync }: { sync: boolean }): void {
     this.#isUnsynced = true
+    if (!sync) this.onUnsynced?.()
     try {
       this.#disk.replaceFile(this.#path, encodeTruncations(this.#ranges), { sync })
     } catch (error) {

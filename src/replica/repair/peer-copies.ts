@@ -78,7 +78,9 @@ export class PeerCopies implements CopySource {
     const { isr, log } = this.#partition
     const own = new Set([NO_LEADER_EPOCH, ...log.epochs.entries.map(({ epoch }) => epoch)])
     // The log knows no epochs for damage at its very beginning.
-    const foreign = batches.findIndex((one) => !own.has(one.partitionLeaderEpoch) && log.epochOf(one.baseOffset) >= 0)
+    const foreign = batches.findIndex(
+      (one) => (!own.has(one.partitionLeaderEpoch) && log.epochOf(one.baseOffset) >= 0) || log.hasReplaced(one),
+    )
     return foreign < 0 || isr.includes(brokerId) ? batches : batches.slice(0, foreign)
   }
 

@@ -129,3 +129,28 @@ t.test('no order of truncations, fetches and crashes makes a healthy log look da
   }
   t.same(wrong, [])
 })
+
+t.test('a truncated batch of a later epoch never returns under the epoch of the log', async (t) => {
+  for (const [cut, newEnd, epochs] of [
+    [5, 8, '22222'],
+    [8, 8, '222222223'],
+  ] as const) {
+    const [w, file] = [new LogWorld(), segmentFile(DIR, 0, '.log')]
+    fill(w, 8, 2)
+    fill(w, 9, 3)
+    const before = w.disk.peek(file)
+    w.log.truncateTo(cut)
+    fill(w, newEnd, 4)
+    await w.log.close()
+    w.disk.tamper(file, before)
+    const stored = [...w.open({ clean: true }).batches()]
+    t.equal(stored.map((bytes) => BatchView.at(bytes).partitionLeaderEpoch).join(''), epochs)
+  }
+})
+
+t.test('the list does not count after another program has had the log', async (t) => {
+  const { w, before } = await rewritten(5, 2, 4)
+  w.disk.tamper(FILE, before)
+  await w.reopenClean({ isWrittenByOthers: true })
+  t.same([await read(w, 4), TRUNCATION_FILE in w.files()], [before, false])
+})

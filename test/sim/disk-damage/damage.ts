@@ -121,10 +121,11 @@ export class Damage {
     if (paths.length === 0) return
     const path = this.#random.pick(paths)
     const [old, content] = [earlier.peek(path), node.disk.peek(path)]
-    const rest = this.#random.below(2) === 0 ? [content.subarray(old.length)] : []
+    const log = this.#logs.get(logOfSegment(path)!)
+    // Compaction writes a new file, so its former content can only return as a whole.
+    const rest = this.#random.below(2) === 0 && !log?.isCompacted ? [content.subarray(old.length)] : []
     if (!this.#apply(node, 'lost overwrite', path, (disk) => disk.tamper(path, Buffer.concat([old, ...rest])))) return
     this.#world.count(`file: ${kindOfFile(path)}`)
-    const log = this.#logs.get(logOfSegment(path)!)
     if (log?.isCompacted) log.mayHaveDeletedValues = true
   }
 
