@@ -1,7 +1,7 @@
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
 import type { LogState } from '../log-state.ts'
-import { intactSnapshot } from '../remote/remote-part.ts'
+import { intactSnapshot } from './intact-snapshot.ts'
 
 const NO_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0 }
 

@@ -1,10 +1,9 @@
 // Keeps on disk what a log must know of the records that only the store has (ADR 28).
-import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
-import { DecodeError } from '../../../protocol/errors.ts'
-import { isDiskFull, isUnreadable } from '../../base/disk.ts'
+import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { REMOTE_RANGE_FILE } from '../file-names.ts'
 import type { LogState } from '../log-state.ts'
+import { intactSnapshot } from '../producers/intact-snapshot.ts'
 import { runFilesAsync } from '../read/disk-reader.ts'
 import { replayProducers, scratchProducers } from '../replay.ts'
 import type { RemoteHistory } from './remote-logs.ts'
@@ -69,22 +68,6 @@ export function installHistory(log: LogState, history: RemoteHistory): void {
   log.epochs.saveNow(offset)
   if (producerSnapshot !== undefined) log.producers.snapshots.write(offset, producerSnapshot)
   prepareOffload(log, logStartOffset, offset)
-}
-
-export function intactSnapshot(
-  { producers: { snapshots }, environment }: LogState,
-  offset: number,
-): Buffer | undefined {
-  if (snapshots.latest(offset) !== offset) return undefined
-  try {
-    const bytes = snapshots.read(offset)
-    decodeProducerSnapshot(bytes)
-    return bytes
-  } catch (error) {
-    if (!(error instanceof DecodeError || isUnreadable(error))) throw error
-    snapshots.removeUnreadable(offset, error, environment.logger)
-    return undefined
-  }
 }
 
 /** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */

@@ -1,5 +1,3 @@
-import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
-import { DecodeError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { isUnreadable } from '../../base/disk.ts'
 import { release } from '../../base/slabs.ts'
@@ -10,6 +8,7 @@ import { segmentFile } from '../file-names.ts'
 import type { AbortChecks } from '../indexes/abort-checks.ts'
 import { IndexChecks, type Indexes, storedIndexes } from '../indexes/index-checks.ts'
 import type { LogState } from '../log-state.ts'
+import { intactSnapshot } from '../producers/intact-snapshot.ts'
 import { eachBatch, headerAt, type Reading, type ReadStep } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import type { Pace } from './pace.ts'
@@ -116,15 +115,9 @@ export class SegmentScrub {
   async #checkSnapshot(): Promise<void> {
     const { baseOffset } = this.#segment
     const { snapshots } = this.#log.producers
-    const { disk, logger } = this.#log.environment
-    await reread(disk, snapshots.path(baseOffset))
+    await reread(this.#log.environment.disk, snapshots.path(baseOffset))
     this.#ensureUnchanged()
-    try {
-      if (snapshots.latest(baseOffset) === baseOffset) decodeProducerSnapshot(snapshots.read(baseOffset))
-    } catch (error) {
-      if (!(error instanceof DecodeError || isUnreadable(error))) throw error
-      snapshots.removeUnreadable(baseOffset, error, logger)
-    }
+    intactSnapshot(this.#log, baseOffset)
   }
 
   /** Returns false if the batches may be damaged. */
