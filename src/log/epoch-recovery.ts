@@ -1,4 +1,4 @@
-import type { BatchView } from '../../protocol/records/batch.ts'
+import { type BatchView, NO_LEADER_EPOCH } from '../../protocol/records/batch.ts'
 import type { LogParts } from './damage/check-segment.ts'
 import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -22,26 +22,34 @@ export function lacksEpochs(
 }
 
 /**
- * Returns whether the cache lacks the epochs of the newest records below `end`, as an earlier copy of its file does. The
- * replica would seem to have diverged. One batch is no proof, since its checksum omits the epoch.
+ * Returns whether the cache lacks the epochs of the newest records below `end`, as after damage to its file. The replica
+ * would seem to have diverged, or win an election. One batch is no proof, since its checksum omits the epoch.
  */
-export function lacksLatestEpochs({ latest }: LeaderEpochs, segments: Segments, end: number): boolean {
+export function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: number): boolean {
   const filled = segments.all.filter(({ baseOffset, sizeBytes }) => baseOffset < end && sizeBytes > 0).slice(-2)
-  let lastTwo: number[] = []
+  const differs = (batch: BatchView): boolean => {
+    const { partitionLeaderEpoch: epoch, baseOffset } = batch
+    return (epoch > epochs.latest || !epochs.agrees(epoch, baseOffset)) && !truncated?.wasReplaced(batch)
+  }
+  let lastTwo: boolean[] = []
+  let lastEpoch = NO_LEADER_EPOCH
   const read = (segment: Segment, position: number) =>
     segment.readSync(
-      segment.find(Math.max(0, position), ({ partitionLeaderEpoch }) => {
-        lastTwo = [...lastTwo.slice(-1), partitionLeaderEpoch]
+      segment.find(Math.max(0, position), (batch) => {
+        lastTwo = [...lastTwo.slice(-1), differs(batch)]
+        lastEpoch = batch.partitionLeaderEpoch
         return false
       }),
     )
   const last = filled.at(-1)
   if (last === undefined) return false
   read(last, (last === segments.active ? last.offsetIndex.last() : last.offsetIndex.peekLast()).position)
-  if (lastTwo.some((epoch) => epoch <= latest)) return false
+  const following = lastTwo.at(-1) ? segments.next(last)?.firstBatch() : undefined
+  if (following?.partitionLeaderEpoch === lastEpoch) return true
+  if (lastTwo.includes(false)) return false
   lastTwo = []
   for (const segment of filled) read(segment, 0)
-  return lastTwo.length === 2 && lastTwo.every((epoch) => epoch > latest)
+  return lastTwo.length === 2 && !lastTwo.includes(false)
 }
 
 /**

@@ -204,13 +204,14 @@ class Loader {
     const { recoveryPoint, logStartOffset } = this.#options
     const unread = this.#isClean ? Number.POSITIVE_INFINITY : (this.#segments.holding(recoveryPoint)?.baseOffset ?? 0)
     const lacksOldest = lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })
-    if (!lacksOldest && !lacksLatestEpochs(this.#epochs, this.#segments, unread)) return
+    if (!lacksOldest && !lacksLatestEpochs(this.#parts, unread)) return
     rebuildEpochs(this.#parts)
     this.#environment.logger.warn('leader epochs were missing and have been restored from the log', {
       dir: this.#dir,
       epochs: this.#epochs.entries.length,
       reason:
-        problem ?? `the log has records ${lacksOldest ? 'older than the first' : 'newer than the last'} known epoch`,
+        problem ??
+        (lacksOldest ? 'the log has records older than the first known epoch' : 'the last batches have another epoch'),
     })
   }
 

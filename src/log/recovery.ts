@@ -103,7 +103,7 @@ export class Recovery {
         if (epoch === previous || epoch < 0) return
         previous = epoch
         if (epoch > epochs.latest) epochs.assign(epoch, baseOffset)
-        else if (clean && !epochs.agrees(epoch, baseOffset)) epochs.correct(epoch, baseOffset, nextOffset)
+        else if (!epochs.agrees(epoch, baseOffset)) epochs.correct(epoch, baseOffset, nextOffset)
       },
     })
     this.#keepEpochsIn(segment)

@@ -159,6 +159,16 @@ export class Segment {
     else this.inheritedMaxMs = undefined
   }
 
+  /** Returns true if the file is longer than was known. A copy from before a compaction has needed records there. */
+  growToFile(): boolean {
+    const size = this.#files.use(this.path, (file) => file.size())
+    if (size <= this.sizeBytes) return false
+    this.sizeBytes = size
+    this.writtenBytes = size
+    this.readMarks.clear()
+    return true
+  }
+
   #clearIndexes(): void {
     this.offsetIndex.clear()
     this.timeIndex.clear()

@@ -376,3 +376,30 @@ t.test('zeros that end in the base offset of the second batch do not move that b
   w.disk.open(fileOf(0)).write(100, [Buffer.alloc(BATCH_BYTES + 8 - 100)])
   t.same(await refused(w, original), [0, 1])
 })
+
+t.test('a raised epoch in the list does not become the last epoch, which decides an election', async (t) => {
+  const latest = new Set<number>()
+  for (const end of [8, 9, 10, 12]) {
+    for (let start = 0; start < 8 && end - start >= 2; start++) {
+      for (const options of [{ recoveryPoint: 8 }, { recoveryPoint: end }, { recoveryPoint: end, clean: true }]) {
+        const w = new LogWorld(CONFIG)
+        for (let i = 0; i < end; i++) w.append(batchOf(BATCH_BYTES), { leaderEpoch: i < start ? 1 : 4 })
+        await w.log.close()
+        const file = `${DIR}/leader-epoch-checkpoint`
+        w.disk.replaceFile(file, `${w.disk.readFile(file)}`.replace('\n4 ', '\n6 '))
+        latest.add(w.open(options).latestEpoch)
+      }
+    }
+  }
+  t.same([...latest], [4])
+})
+
+t.test('an open log finds its records in a segment that has come back longer', async (t) => {
+  const { w, original } = await filled()
+  const whole = w.disk.peek(fileOf(4))
+  await w.log.close()
+  w.disk.tamper(fileOf(4), whole.subarray(2 * BATCH_BYTES))
+  w.open({ clean: true })
+  w.disk.tamper(fileOf(4), whole)
+  t.same(await refused(w, original), [])
+})

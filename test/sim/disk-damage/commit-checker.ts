@@ -1,5 +1,6 @@
 import { partitionDirName } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
+import type { MetadataQuorum } from '../../../src/quorum/metadata-quorum.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
@@ -19,6 +20,7 @@ export class CommitChecker implements Checker {
   readonly #undecidable: Excuses
   /** The records that a node has written above its high watermark, by node and log. */
   readonly #pending = new Map<SimNode, Map<string, StoredRecord[]>>()
+  readonly #leading = new Map<SimNode, MetadataQuorum>()
   readonly #leaderEpochs = new Map<string, number>()
 
   constructor(world: World, undecidable: Excuses) {
@@ -37,6 +39,7 @@ export class CommitChecker implements Checker {
 
   check(touched: ReadonlySet<SimNode>): void {
     for (const node of touched) {
+      this.#noteLastCommit(node)
       if (node.components === undefined) continue
       const { quorum, broker } = node.components
       const leads = quorum.leader.id === node.id
@@ -50,6 +53,15 @@ export class CommitChecker implements Checker {
         this.#commit(node, `${topic}-${index}`, log, highWatermark, isLeader)
       }
     }
+  }
+
+  /** A leader of the quorum can commit in the step in which its shutdown takes the components away. */
+  #noteLastCommit(node: SimNode): void {
+    const [former, quorum] = [this.#leading.get(node), node.components?.quorum]
+    if (former && !quorum && node.state === 'stopping')
+      this.#commit(node, METADATA_LOG, former.log, former.highWatermark, true)
+    if (quorum?.leader.id === node.id) this.#leading.set(node, quorum)
+    else this.#leading.delete(node)
   }
 
   /** Call this before the operator gives up the damaged records of a log, which the node then never commits. */
