@@ -35,7 +35,7 @@ import {
 import { AbortChecks } from './indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from './indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from './indexes/offset-index.ts'
-import { CHECKPOINTS } from './log-dir.ts'
+import { CHECKPOINTS, isFromOthers } from './log-dir.ts'
 import { eachBatch, runSync } from './read/disk-reader.ts'
 
 export interface Problem {
@@ -98,7 +98,8 @@ function readLists(disk: Disk, dir: string, names: readonly string[]): StoredLis
       ?.offset ?? 0
   try {
     const compactions = textOf(CHECKPOINTS.compaction)
-    const lists = storedLists(disk, dir, names, offsetIn(compactions))
+    const isWrittenByOthers = isFromOthers(textOf(CHECKPOINTS.recoveryPoint))
+    const lists = storedLists(disk, dir, names, { compactedTo: offsetIn(compactions), isWrittenByOthers })
     if (!hasChecksum(compactions)) lists.gaps.trustedTo = offsetIn(compactions)
     lists.gaps.allow({ from: 0, to: offsetIn(textOf(CHECKPOINTS.logStart)) })
     return lists

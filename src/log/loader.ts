@@ -7,6 +7,7 @@ import { SalvagingFile } from './damage/bad-blocks.ts'
 import type { LogParts } from './damage/check-segment.ts'
 import { LogDamage } from './damage/log-damage.ts'
 import { scanSegment } from './damage/scan-segment.ts'
+import { SuspectedDamage } from './damage/suspected-damage.ts'
 import { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { LogEnvironment } from './environment.ts'
 import { lacksEpochs, lacksLatestEpochs, rebuildEpochs } from './epoch-recovery.ts'
@@ -152,6 +153,7 @@ class Loader {
     const unflushed = this.#isClean ? [] : this.#segments.from(recoveryPoint)
     const holes = yield* this.#findHoles(unflushed[0])
     for (const range of [...listed, ...holes]) for (const segment of this.#affectedBy(range)) damaged.add(segment)
+    yield* this.#findReturned(damaged, unflushed[0])
     const recovery = new Recovery(this.#parts, this.#producers, { ...this.#options, clean: this.#isClean }, listed)
     const recovered = yield* recovery.run(damaged, unflushed)
     if (this.#segments.count > 0 && this.#endOffset() < checkpointedStart) this.#dropAll(checkpointedStart)
@@ -256,7 +258,7 @@ class Loader {
   /**
    * Completes or rolls back a compaction that a crash has interrupted. Compaction writes new segments as .cleaned files
    * and then renames those files to .swap. If all .cleaned files were renamed, the .swap files replace the old
-   * segments. If .cleaned files remain, the old segments are kept.
+   * segments. If .cleaned files remain after `#finishSwapNames`, the old segments are kept.
    */
   #finishReplacements(): void {
     const names = [...this.#names]
@@ -428,6 +430,21 @@ class Loader {
     return holes
   }
 
+  /** Adds the segments before `unflushed` that are back from before a truncation to `damaged`. */
+  *#findReturned(damaged: Set<Segment>, unflushed: Segment | undefined): FilesReading<void> {
+    const { truncated } = this.#parts
+    if (!truncated?.hasFile) return
+    for (const segment of this.#segments.all) {
+      if (segment === unflushed) return
+      try {
+        if (!damaged.has(segment)) yield* inFile(segment.path, truncated.check(segment, this.#segments.next(segment)))
+      } catch (error) {
+        if (!(error instanceof SuspectedDamage)) throw error
+        damaged.add(segment)
+      }
+    }
+  }
+
   /** Returns the segments of a damaged range, and those whose transaction indexes may have been built without it. */
   #affectedBy({ from, to }: SegmentGap): Segment[] {
     const trusted = this.#snapshots.offsets.find((offset) => offset >= to) ?? NONE
@@ -489,7 +506,7 @@ class Loader {
     const isLast = (batch: BatchView, position: number) => position + batch.sizeInBytes === active.sizeBytes
     const last = active.readSync(active.find(active.offsetIndex.last().position, isLast))?.batch
     if (last === undefined || !this.#epochs.agrees(last.partitionLeaderEpoch, last.baseOffset)) return false
-    if (last.maxTimestamp > active.maxTimestamp.timestamp || this.#parts.truncated?.wasReplaced(last)) return false
+    if (last.maxTimestamp > active.maxTimestamp.timestamp) return false
     return last.nextOffset === (this.#snapshots.latest() ?? last.nextOffset)
   }
 

@@ -33,6 +33,9 @@ export const CHECKPOINTS = {
 } as const
 export type Checkpoint = keyof typeof CHECKPOINTS
 
+/** Returns whether Apache Kafka or an earlier release wrote this text of the recovery points. */
+export const isFromOthers = (text: string): boolean => !hasChecksum(text) && decodeOffsetCheckpoint(text).length > 0
+
 export type CheckpointEntry = TopicPartition & { offset: number }
 
 /**
@@ -189,7 +192,7 @@ export class LogDir {
       const text = readOrDamage(this.#disk, file).toString()
       for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
       if (text !== '') this.#intact.add(checkpoint)
-      if (checkpoint === 'recoveryPoint') this.isWrittenByOthers = offsets.size > 0 && !hasChecksum(text)
+      if (checkpoint === 'recoveryPoint') this.isWrittenByOthers = isFromOthers(text)
       if (checkpoint === 'compaction') this.isCompactedByOthers = !hasChecksum(text)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error

@@ -20,11 +20,12 @@ export function findStoredDamage({
   compactedTo = 0,
   recoveryPoint = 0,
   highWatermark = 0,
+  isWrittenByOthers = false,
 }: LogOptions): StoredDamage[] {
   const { disk } = environment
   const names = disk.list(dir).map(({ name }) => name)
   const known = names.includes(DAMAGE_FILE) ? new LogDamage(environment, dir, new Segments()).load() : []
-  const { gaps, truncated } = storedLists(disk, dir, names, compactedTo)
+  const { gaps, truncated } = storedLists(disk, dir, names, { compactedTo, isWrittenByOthers })
   const bases = names.sort().flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (offsetOfFile(name) ?? []) : []))
   return bases.flatMap((baseOffset, index) => {
     const file = new SalvagingFile(disk.open(segmentFile(dir, baseOffset, LOG_SUFFIX), { readOnly: true }))

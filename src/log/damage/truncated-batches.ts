@@ -8,7 +8,10 @@ import { fileIn } from '../../base/file-in.ts'
 import { replaceFileAsync } from '../../base/replace-file.ts'
 import { TRUNCATION_FILE } from '../file-names.ts'
 import type { LogState } from '../log-state.ts'
+import type { Reading } from '../read/disk-reader.ts'
+import type { Segment } from '../segment.ts'
 import { readOrDamage } from './bad-blocks.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
 
 const MAX_RANGES = 100
 
@@ -58,6 +61,18 @@ export class TruncatedBatches {
     return this.#ranges.some(
       (range) => range.isReplaced && range.epoch === batch.partitionLeaderEpoch && holds(range, batch),
     )
+  }
+
+  /**
+   * Checks that the file of a segment is not one from before a truncation, whose timestamps would be too old.
+   * @throws SuspectedDamage
+   */
+  *check(segment: Segment, next: Segment | undefined): Reading<void> {
+    for (const { from, to, isReplaced } of this.#ranges) {
+      if (!isReplaced || to <= segment.baseOffset || (next !== undefined && from >= next.baseOffset)) continue
+      const found = yield* segment.locate(Math.max(from, segment.baseOffset))
+      if (found !== undefined && this.wasReplaced(found.batch)) throw new SuspectedDamage(segment.path, found.position)
+    }
   }
 
   /** Notes that a log of these epochs loses the offsets [start, end). */

@@ -197,6 +197,8 @@ export class LogReader {
    * decompressor can hold 128 MiB of memory.
    */
   async #search(segment: Segment, search: (isAlone: boolean) => Search): Promise<FoundRecord | undefined> {
+    const { truncated, segments } = this.#log
+    if (truncated?.hasFile) await this.#readSegment(segment, () => truncated.check(segment, segments.next(segment)))
     const found = await this.#readSegment(segment, () => search(false))
     if (found !== 'large batch') return found
     return new Promise((resolve, reject) => {

@@ -3,6 +3,7 @@ import { decodeTruncations } from '../../../protocol/checkpoint/truncations.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { pieceOf } from '../../../src/log/damage/copies.ts'
+import { findStoredDamage } from '../../../src/log/damage/stored-damage.ts'
 import { LEADER_EPOCH_FILE, segmentFile, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
 import { findProblems } from '../../../src/log/find-problems.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
@@ -53,6 +54,7 @@ for (const [name, start] of Object.entries(STARTS)) {
         w.disk.tamper(FILE, before)
         t.match([...findProblems(w.disk, DIR)], [{ problem: `the offsets ${cut} to 7 are back` }])
         await start(w)
+        if (name !== 'running') t.same(holesOf(w.log), [{ from: cut, to: 8 }], 'before a read or an upload')
         if (cut > 4) t.equal((await read(w, 4)).length, (cut - 4) * BATCH_BYTES)
         await t.rejects(read(w, 7), { code: ErrorCode.CORRUPT_MESSAGE })
         t.same(holesOf(w.log), [{ from: cut, to: 8 }])
@@ -62,6 +64,48 @@ for (const [name, start] of Object.entries(STARTS)) {
     }
   })
 }
+
+/** Offsets 5 to 7 are replaced after 50 minutes. Returns a function that brings files of their segment back. */
+async function replacedLater(w: LogWorld) {
+  const add = (end: number, leaderEpoch: number) => {
+    while (w.log.logEndOffset < end) w.append(batchOf(BATCH_BYTES, { timestamp: w.time.wallMs() }), { leaderEpoch })
+  }
+  add(8, 2)
+  await w.reopenClean()
+  const before = Object.fromEntries(
+    ['.log', '.timeindex'].map((kind) => [kind, w.disk.peek(segmentFile(DIR, 4, kind))]),
+  )
+  await w.time.advance(50 * 60_000)
+  w.log.truncateTo(5)
+  add(12, 4)
+  await w.log.flush()
+  return (kind: string) => w.disk.tamper(segmentFile(DIR, 4, kind), before[kind]!)
+}
+
+t.test('a search by time does not pass records whose older predecessors are back', async (t) => {
+  for (const [name, start] of Object.entries(STARTS)) {
+    const w = new LogWorld({ 'internal.segment.bytes': 4 * BATCH_BYTES })
+    const bringBack = await replacedLater(w)
+    t.match(await w.log.offsetForTimestamp(w.time.wallMs()), { offset: 5 })
+    bringBack('.log')
+    await start(w)
+    await t.rejects(w.log.offsetForTimestamp(w.time.wallMs()), { code: ErrorCode.CORRUPT_MESSAGE }, name)
+  }
+})
+
+t.test('retention does not take the age of a segment from batches that are back with their time index', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 4 * BATCH_BYTES, 'retention.ms': 60 * 60_000 })
+  const bringBack = await replacedLater(w)
+  await w.log.close()
+  for (const kind of ['.log', '.timeindex']) bringBack(kind)
+  await w.time.advance(12 * 60_000)
+  w.open({ clean: true, highWatermark: 12 })
+  for (let pass = 0; pass < 3; pass++) {
+    w.log.applyRetention()
+    await w.log.readDoubtfulAge()
+  }
+  t.same([w.log.logStartOffset, holesOf(w.log)], [4, [{ from: 5, to: 8 }]])
+})
 
 t.test('one wrong list makes no intact batch unreadable', async (t) => {
   for (const newEpoch of [2, 4]) {
@@ -150,7 +194,11 @@ t.test('a truncated batch of a later epoch never returns under the epoch of the 
 
 t.test('the list does not count after another program has had the log', async (t) => {
   const { w, before } = await rewritten(5, 2, 4)
+  await w.log.close()
   w.disk.tamper(FILE, before)
-  await w.reopenClean({ isWrittenByOthers: true })
+  w.disk.replaceFile('/data/recovery-point-offset-checkpoint', '0\n1\nt 0 12\n')
+  t.same([...findProblems(w.disk, DIR)], [])
+  t.same(findStoredDamage({ environment: w.environment, dir: DIR, isWrittenByOthers: true }), [])
+  w.open({ clean: true, isWrittenByOthers: true })
   t.same([await read(w, 4), TRUNCATION_FILE in w.files()], [before, false])
 })
