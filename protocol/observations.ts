@@ -316,7 +316,7 @@ interface OfPartition {
 }
 
 /** The offsets from `start` up to, but not including, `end`. */
-interface Offsets {
+export interface Offsets {
   readonly start: number
   readonly end: number
 }
@@ -375,6 +375,8 @@ export interface DamageEvidence {
     readonly repaired: number
     readonly lastRepairs: readonly RepairedRange[]
   })[]
+  /** Committed records that were gone at the start, and without which the broker has become the leader. */
+  readonly lost?: readonly (OfPartition & Offsets)[]
   /** True while a repair runs that has met no obstacle. */
   readonly isRepairing: boolean
   readonly scrub: ScrubEvidence

@@ -10,6 +10,7 @@ import { decodeTruncations } from '../../protocol/checkpoint/truncations.ts'
 import { decodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
+import { FirstSegmentMark, isFirstSegmentMark } from './damage/first-segment-mark.ts'
 import { type StoredLists, storedLists } from './damage/stored-lists.ts'
 import {
   CLEANED_SUFFIX,
@@ -20,6 +21,7 @@ import {
   OFFSET_INDEX_SUFFIX,
   offsetOfFile,
   PARTITION_METADATA_FILE,
+  parseDirName,
   partitionDirName,
   REMOTE_RANGE_FILE,
   SALVAGED_SUFFIX,
@@ -35,7 +37,7 @@ import {
 import { AbortChecks } from './indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from './indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from './indexes/offset-index.ts'
-import { CHECKPOINTS, isFromOthers } from './log-dir.ts'
+import { CHECKPOINTS, type Checkpoint, CLEAN_SHUTDOWN_FILE, isFromOthers } from './log-dir.ts'
 import { eachBatch, runSync } from './read/disk-reader.ts'
 
 export interface Problem {
@@ -71,13 +73,18 @@ export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
   }
   const logs = names.filter((name) => name.endsWith(LOG_SUFFIX) && offsetOfFile(name) !== undefined)
   const aborts = new AbortChecks()
-  const lists = readLists(disk, dir, names)
+  const { start, end, ...lists } = readRecord(disk, dir, names) ?? {}
+  const first = logs[0]
+  if (first !== undefined && start !== undefined && start < offsetOfFile(first)!)
+    yield { file: first, problem: `the offsets ${start} to ${offsetOfFile(first)! - 1} before it are missing` }
+  if (first === undefined && end) yield { file: '.', problem: `all segments are missing, up to offset ${end - 1}` }
   for (const [index, name] of logs.entries()) {
     const next = logs[index + 1]
     try {
       yield* segmentProblems(disk, dir, offsetOfFile(name)!, next === undefined ? undefined : offsetOfFile(next), {
         aborts,
         ...lists,
+        logEnd: end ?? 0,
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -87,22 +94,31 @@ export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
   }
 }
 
+/** What the small files say about a log. The segments should cover the offsets [start, end). */
+interface LogRecord extends StoredLists {
+  readonly start: number | undefined
+  readonly end: number
+}
+
+const textOf = (disk: Disk, file: string): string => (disk.exists(file) ? disk.readFile(file).toString() : '')
+
 /** Returns undefined if a list cannot be read, which the check of that file reports. */
-function readLists(disk: Disk, dir: string, names: readonly string[]): StoredLists | undefined {
-  const textOf = (name: string): string => {
-    const file = path.join(dir, '..', name)
-    return disk.exists(file) ? disk.readFile(file).toString() : ''
-  }
-  const offsetIn = (text: string): number =>
-    decodeOffsetCheckpoint(text).find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))
-      ?.offset ?? 0
+function readRecord(disk: Disk, dir: string, names: readonly string[]): LogRecord | undefined {
+  const shared = (checkpoint: Checkpoint) => textOf(disk, path.join(dir, '..', CHECKPOINTS[checkpoint]))
+  const offsetIn = (text: string): number | undefined =>
+    decodeOffsetCheckpoint(text).find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))?.offset
   try {
-    const compactions = textOf(CHECKPOINTS.compaction)
-    const isWrittenByOthers = isFromOthers(textOf(CHECKPOINTS.recoveryPoint))
-    const lists = storedLists(disk, dir, names, { compactedTo: offsetIn(compactions), isWrittenByOthers })
-    if (!hasChecksum(compactions)) lists.gaps.trustedTo = offsetIn(compactions)
-    lists.gaps.allow({ from: 0, to: offsetIn(textOf(CHECKPOINTS.logStart)) })
-    return lists
+    const [compactions, recoveryPoints] = [shared('compaction'), shared('recoveryPoint')]
+    const [compactedTo = 0, logStart = 0, recoveryPoint] = [compactions, shared('logStart'), recoveryPoints].map(
+      offsetIn,
+    )
+    const isWrittenByOthers = isFromOthers(recoveryPoints)
+    const lists = storedLists(disk, dir, names, { compactedTo, isWrittenByOthers })
+    if (!hasChecksum(compactions)) lists.gaps.trustedTo = compactedTo
+    lists.gaps.allow({ from: 0, to: logStart })
+    const isMarked = recoveryPoint !== undefined && !isWrittenByOthers
+    const start = isMarked ? Math.max(new FirstSegmentMark(disk, names).offset, logStart) : undefined
+    return { ...lists, start, end: Math.min(recoveryPoint ?? 0, offsetIn(shared('highWatermark')) ?? 0) }
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
     return undefined
@@ -111,9 +127,26 @@ function readLists(disk: Disk, dir: string, names: readonly string[]): StoredLis
 
 /** Checks the files that are shared by all logs in a log directory: the checkpoint files and meta.properties. */
 export function* findSharedProblems(disk: Disk, dir: string): Generator<Problem> {
-  for (const name of filesIn(disk, dir)) {
-    const problem = problemOfContent(disk, path.join(dir, name))
+  const names = filesIn(disk, dir)
+  const present = new Set(
+    disk
+      .list(dir)
+      .flatMap(({ name }) => parseDirName(name) ?? [])
+      .map(partitionDirName),
+  )
+  for (const name of names) {
+    const file = path.join(dir, name)
+    const problem = problemOfContent(disk, file)
     if (problem !== undefined) yield { file: name, problem }
+    // After a crash, the file may still list deleted logs.
+    else if (name === CHECKPOINTS.recoveryPoint && names.includes(CLEAN_SHUTDOWN_FILE)) {
+      for (const log of decodeOffsetCheckpoint(textOf(disk, file)))
+        if (log.offset > 0 && !present.has(partitionDirName(log)))
+          yield {
+            file: partitionDirName(log),
+            problem: `it is missing, and had records up to offset ${log.offset - 1}`,
+          }
+    }
   }
 }
 
@@ -138,7 +171,9 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     return names.includes(log) || names.includes(log + SWAP_SUFFIX) ? undefined : `its segment ${log} is missing`
   }
   const isKnown = (offset !== undefined && name.endsWith(SNAPSHOT_SUFFIX)) || OTHERS.test(name)
-  return isKnown || SIDE_FILES.includes(name) ? undefined : 'it does not belong to a log; move it elsewhere'
+  return isKnown || isFirstSegmentMark(name) || SIDE_FILES.includes(name)
+    ? undefined
+    : 'it does not belong to a log; move it elsewhere'
 }
 
 const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown][] = [
@@ -197,7 +232,7 @@ function* segmentProblems(
   dir: string,
   base: number,
   nextBase: number | undefined,
-  { aborts, gaps, truncated }: Partial<StoredLists> & { aborts: AbortChecks },
+  { aborts, gaps, truncated, logEnd }: Partial<StoredLists> & { aborts: AbortChecks; logEnd: number },
 ): Generator<Problem> {
   const found: Problem[] = []
   const nameOf = (suffix: string) => path.basename(segmentFile(dir, base, suffix))
@@ -241,7 +276,7 @@ function* segmentProblems(
     )
     if (returned)
       report(LOG_SUFFIX, `the offsets ${returned.first} to ${returned.last} are back from before a truncation`)
-    const rest = { from: next, to: nextBase ?? next }
+    const rest = { from: next, to: nextBase ?? logEnd }
     if (end < size) report(LOG_SUFFIX, `${size - end} bytes at position ${end} are no batch`)
     else if (rest.from < rest.to && gaps?.explains(rest, false) === false)
       report(

@@ -5,6 +5,7 @@ import { DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import { SalvagingFile } from './damage/bad-blocks.ts'
 import type { LogParts } from './damage/check-segment.ts'
+import { FirstSegmentMark } from './damage/first-segment-mark.ts'
 import { LogDamage } from './damage/log-damage.ts'
 import { scanSegment } from './damage/scan-segment.ts'
 import { SuspectedDamage } from './damage/suspected-damage.ts'
@@ -58,6 +59,7 @@ export interface LoadOptions {
   highWatermark: number
   isCompactedByOthers: boolean
   isWrittenByOthers: boolean
+  isWrittenByUs: boolean
   hasSnapshots: boolean
   mayBeTiered: boolean
   producerIdExpirationMs: number
@@ -76,6 +78,7 @@ export interface LoadedLog {
   gaps: SegmentGaps
   txnChecksums: TxnIndexChecksums
   truncated: TruncatedBatches | undefined
+  firstSegmentMark: FirstSegmentMark | undefined
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
@@ -142,7 +145,10 @@ class Loader {
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
     const savedEpochs = this.#epochs.entries
     if (this.#names.has(TRUNCATION_FILE)) this.#loadTruncations()
-    if (!this.#options.hasSnapshots && (this.#isClean || !wasRemoving)) this.#markLostStart()
+    const firstSegmentMark = this.#options.hasSnapshots
+      ? undefined
+      : new FirstSegmentMark(this.#environment.disk, this.#names)
+    if (firstSegmentMark !== undefined) this.#markLostStart(firstSegmentMark, wasRemoving)
     this.#removeOrphans()
     const listed = this.#loadLists()
     this.#snapshots.load([...this.#names])
@@ -158,6 +164,7 @@ class Loader {
     const recovered = yield* recovery.run(damaged, unflushed)
     if (this.#segments.count > 0 && this.#endOffset() < checkpointedStart) this.#dropAll(checkpointedStart)
     if (this.#segments.count === 0) this.#createFirst(Math.max(checkpointedStart, this.#remoteEnd()))
+    if (firstSegmentMark !== undefined) this.#renew(firstSegmentMark)
     const endOffset = this.#endOffset()
     const logStartOffset = Math.max(checkpointedStart, this.#remoteRange ? 0 : this.#segments.first.baseOffset)
     this.#parts.truncated?.add(savedEpochs, endOffset, recoveryPoint)
@@ -182,6 +189,7 @@ class Loader {
       gaps: this.#gaps,
       txnChecksums: this.#txnChecksums,
       truncated: this.#parts.truncated,
+      firstSegmentMark,
       damage: this.#damage,
       isIncomplete: this.#damage.ranges.length > 0 || recovery.hasCutRecords || endOffset < recoveryPoint,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
@@ -398,19 +406,38 @@ class Loader {
 
   /**
    * Puts an empty segment in the place of lost oldest segments, which makes them a hole. The loss would otherwise pass
-   * for retention, and the followers would remove their copies. Indexes that are left show the loss, and after a clean
-   * shutdown so does the first leader epoch. A tiered log has noted where its segments begin.
+   * for retention, and the followers would remove their copies.
    */
-  #markLostStart(): void {
+  #markLostStart(mark: FirstSegmentMark, wasRemoving: boolean): void {
     const first = this.#lowestOffset(LOG_SUFFIX)
-    const firstEpoch =
-      this.#isClean && this.#remoteRange === undefined ? this.#epochs.entries[0]?.startOffset : undefined
-    const noted = this.#remoteRange?.to ?? NONE
-    const start = noted < NONE ? noted : Math.min(this.#lowestIndexed, firstEpoch ?? NONE)
+    const start = this.#expectedStart(first, mark, wasRemoving)
     if (first === NONE || Math.max(start, this.#options.logStartOffset) >= first) return
     const file = segmentFile(this.#dir, start, LOG_SUFFIX)
     this.#environment.disk.open(file, { create: true }).close()
     this.#names.add(path.basename(file))
+  }
+
+  /**
+   * Returns the offset at which the segments should begin, or NONE if that is unknown. A tiered log has noted it. After a
+   * clean shutdown the first leader epoch shows it too. Other programs keep no mark, but a loss may leave indexes.
+   */
+  #expectedStart(first: number, mark: FirstSegmentMark, wasRemoving: boolean): number {
+    const { isWrittenByUs, isWrittenByOthers } = this.#options
+    const firstEpoch = this.#epochs.entries[0]?.startOffset ?? NONE
+    const noted = this.#remoteRange?.to ?? NONE
+    const closed = this.#isClean && this.#remoteRange === undefined ? firstEpoch : NONE
+    const isMarked = isWrittenByUs || (mark.offset > 0 && !isWrittenByOthers)
+    // The first leader epoch stands in for a lost mark.
+    if (isMarked && noted === NONE) return firstEpoch === first ? first : Math.min(mark.offset, closed)
+    if (wasRemoving && !this.#isClean) return NONE
+    return noted < NONE ? noted : Math.min(this.#lowestIndexed, closed)
+  }
+
+  /** A raised mark must be durable before the checkpoints say that this program keeps it. */
+  #renew(mark: FirstSegmentMark): void {
+    const before = mark.offset
+    mark.set(this.#dir, this.#segments.first.baseOffset)
+    if (mark.offset > before) this.#environment.disk.syncDir(this.#dir)
   }
 
   /** Compares the end of each closed segment before `unflushed` with the base offset of the next segment. */
@@ -456,8 +483,9 @@ class Loader {
    * records that were already flushed.
    */
   #checkEnd(endOffset: number): void {
-    const { recoveryPoint } = this.#options
+    const { recoveryPoint, highWatermark } = this.#options
     if (endOffset >= recoveryPoint) return
+    this.#damage.formerEnd = Math.min(recoveryPoint, highWatermark)
     this.#environment.logger.error('records are missing: the log ends below its recovery point', {
       dir: this.#dir,
       endOffset,

@@ -20,7 +20,7 @@ import { partitionDirName, type TopicPartition } from './file-names.ts'
 
 const LOCK_FILE = '.lock'
 export const META_FILE = 'meta.properties'
-const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
+export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
 /** Offset checkpoint files of a log directory. */
 export const CHECKPOINTS = {

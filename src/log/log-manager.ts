@@ -112,6 +112,8 @@ export class LogManager {
   #defaults: TopicConfig | undefined
   #flushed: number | undefined
   #hasLostRecords = false
+  /** The committed ends of the logs whose directories were gone at the start, by name and topic id. */
+  readonly #formerEnds = new Map<string, number>()
   /** The logs that may belong either to an assigned topic, or to a deleted one of the same name. */
   readonly #unidentified = new WeakSet<Log>()
   /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
@@ -256,6 +258,7 @@ export class LogManager {
       onMissing: () => {
         this.#hasLostRecords = true
       },
+      onGone: (name, topicId, formerEnd) => this.#formerEnds.set(`${name} ${topicId}`, formerEnd),
       onDeleted: (dir) => this.#retired.removeLater(dir),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
@@ -328,6 +331,7 @@ export class LogManager {
     this.#counts = counts
     const dir = this.#dirs.forNew(preferredDirId, this.#requestedDirs.get(name), counts)
     const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
+    log.damage.formerEnd = this.#formerEnds.get(`${name} ${topicId}`) ?? 0
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
     this.#saveTopicIdsSoon()

@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
+import type { FirstSegmentMark } from './damage/first-segment-mark.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import type { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { LogEnvironment } from './environment.ts'
@@ -40,6 +41,8 @@ export class LogState {
   readonly txnChecksums: TxnIndexChecksums
   /** The metadata log needs none, since each of its epochs begins with a control batch. */
   readonly truncated: TruncatedBatches | undefined
+  /** The metadata log needs none either, since its snapshots tell where it must begin. */
+  readonly firstSegmentMark: FirstSegmentMark | undefined
   readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
@@ -90,6 +93,7 @@ export class LogState {
     this.txnChecksums = loaded.txnChecksums
     this.remoteRange = loaded.remoteRange
     this.truncated = loaded.truncated
+    this.firstSegmentMark = loaded.firstSegmentMark
     this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)

@@ -89,6 +89,7 @@ export class LogTruncator {
     log.producers.snapshots.removeWhere(() => true)
     if (history === undefined) saveRemoteRange(log, { from: offset, to: offset })
     else installHistory(log, history)
+    log.firstSegmentMark?.set(log.dir, offset)
     this.#roller.addSegment(offset)
     log.environment.disk.syncDir(log.dir)
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
@@ -183,6 +184,7 @@ export class LogTruncator {
     this.#log.layoutVersion++
     if (areUploaded) prepareOffload(this.#log, this.#log.logStartOffset, next.baseOffset)
     else saveRemoteRange(this.#log, { from: next.baseOffset, to: next.baseOffset })
+    this.#log.firstSegmentMark?.set(this.#log.dir, next.baseOffset)
     segments.remove(gone)
     if (!areUploaded) this.#log.advanceLogStart(next.baseOffset)
     else if (this.#log.damage.ranges.length > 0) this.#log.damageChanged()

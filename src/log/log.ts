@@ -70,6 +70,8 @@ export interface LogOptions {
   isCompactedByOthers?: boolean
   /** True if Apache Kafka or an earlier release has had the log last. */
   isWrittenByOthers?: boolean
+  /** True if this release has had the log last. Without checkpoint files, neither is known. */
+  isWrittenByUs?: boolean
   /** True for the metadata log, whose snapshots tell whether its oldest segments are missed. */
   hasSnapshots?: boolean
   /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
@@ -155,6 +157,7 @@ export class Log {
       compactedTo: options.compactedTo ?? 0,
       highWatermark: options.highWatermark ?? 0,
       isWrittenByOthers: options.isWrittenByOthers ?? false,
+      isWrittenByUs: options.isWrittenByUs ?? false,
       isCompactedByOthers: options.isCompactedByOthers ?? false,
       hasSnapshots: options.hasSnapshots ?? false,
       mayBeTiered: options.mayBeTiered ?? false,

@@ -4,7 +4,7 @@ import { fileIn } from '../base/file-in.ts'
 import type { LogEnvironment } from './environment.ts'
 import { parseDirName, partitionDirName } from './file-names.ts'
 import { Log, type LogOptions } from './log.ts'
-import type { LogDir } from './log-dir.ts'
+import { CHECKPOINTS, type LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
 import { isOfOtherTopic, recordedTopicIds } from './topic-ids.ts'
 
@@ -30,6 +30,8 @@ export interface StoredLogsOptions {
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
+  /** Called for a log of this topic id that had committed records below `formerEnd`, and whose directory is gone. */
+  onGone(name: string, topicId: string, formerEnd: number): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
   onDeleted(dir: string): void
   onFailure(dir: LogDir, error: DiskError): void
@@ -83,7 +85,8 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
   if (refusal !== undefined) throw refusal.error
 }
 
-type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMissing' | 'onDeleted'>
+type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMissing' | 'onDeleted'> &
+  Partial<Pick<StoredLogsOptions, 'onGone'>>
 
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
 export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false): LogOptions[] {
@@ -93,6 +96,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   const logStarts = readLogStarts(dir, environment)
   const highWatermarks = dir.readCheckpoint('highWatermark')
   const compactions = dir.readCheckpoint('compaction')
+  const hasCheckpoints = recoveryPoints.size > 0 || environment.disk.exists(fileIn(dir.path, CHECKPOINTS.topicId))
   const found: LogOptions[] = []
   for (const name of dir.partitionDirs()) {
     if (FOREIGN_DIRS.has(name)) continue
@@ -111,6 +115,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
       topicId: ZERO_UUID,
       clean: dir.clean,
       isWrittenByOthers: dir.isWrittenByOthers,
+      isWrittenByUs: hasCheckpoints && !dir.isWrittenByOthers,
       recoveryPoint: recoveryPoints.get(key) ?? 0,
       logStartOffset: logStarts.get(key) ?? 0,
       // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
@@ -120,7 +125,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
       ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
     })
   }
-  if (dir.clean) findMissing(dir, recoveryPoints, found, options)
+  findMissing(dir, { recoveryPoints, highWatermarks }, found, options)
   return found
 }
 
@@ -131,17 +136,22 @@ function readLogStarts(dir: LogDir, { disk }: LogEnvironment): Map<string, numbe
   return new Map(starts.filter(([name]) => !isOfOtherTopic(disk, fileIn(dir.path, name), ids.get(name))))
 }
 
+/** After a crash, the checkpoints may also list logs that were deleted or moved. */
 function findMissing(
   dir: LogDir,
-  recoveryPoints: ReadonlyMap<string, number>,
+  { recoveryPoints, highWatermarks }: Record<'recoveryPoints' | 'highWatermarks', ReadonlyMap<string, number>>,
   found: readonly LogOptions[],
-  { environment, onMissing }: FindOptions,
+  { environment, onMissing, onGone }: FindOptions,
 ): void {
   // Without the recovery points, a log that is missing or cut short would go unnoticed.
-  if (!dir.wasIntact('recoveryPoint')) onMissing()
+  if (dir.clean && !dir.wasIntact('recoveryPoint')) onMissing()
   const present = new Set(found.map(partitionDirName))
+  let ids: ReadonlyMap<string, string> | undefined
   for (const [name, recoveryPoint] of recoveryPoints) {
     if (recoveryPoint === 0 || present.has(name)) continue
+    ids ??= recordedTopicIds(dir.linesOf('topicId'))
+    onGone?.(name, ids.get(name) ?? ZERO_UUID, Math.min(recoveryPoint, highWatermarks.get(name) ?? 0))
+    if (!dir.clean) continue
     environment.logger.warn('the directory of a log is missing', { dir: fileIn(dir.path, name), recoveryPoint })
     onMissing()
   }

@@ -38,6 +38,9 @@ export function damageOf(
         const ranges = damage.ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)
         return { topic, partition, found, ranges, obstacle, repaired, lastRepairs }
       }),
+    lost: [...logs.all()].flatMap(({ topic, partition, damage: { lost } }) =>
+      lost ? { topic, partition, ...lost } : [],
+    ),
     isRepairing: [...logs.all()].some(({ damage }) => damage.found > 0 && damage.hasRepairJob && !damage.obstacle),
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],

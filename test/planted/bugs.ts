@@ -32,6 +32,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'lost-start-passes-for-retention',
+    breaks: 'oldest segments that are gone after a crash are a hole',
+    simulatorFlags: ['--disk-damage'],
+    patches: [
+      { file: 'src/log/loader.ts', find: 'if (isMarked && noted === NONE)', replace: 'if (isMarked && !isMarked)' },
+    ],
+  },
+  {
     name: 'damage-read-as-segment-end',
     breaks: 'a reader gets an error at damage, and is not led on to the next segment',
     simulatorFlags: ['--disk-damage'],
@@ -175,7 +183,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       },
       {
         file: 'src/log/loader.ts',
-        find: 'if (!lacksOldest && !lacksLatestEpochs(this.#epochs, this.#segments, unread)) return',
+        find: 'if (!lacksOldest && !lacksLatestEpochs(this.#parts, unread)) return',
         replace: 'if (problem === undefined) return',
       },
     ],

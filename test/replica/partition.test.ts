@@ -17,6 +17,7 @@ class StubLog {
   highWatermark = 0
   epochs: [number, number][] = []
   compaction = {}
+  damage = { noteLeading() {} }
 
   assignEpoch(epoch: number, startOffset: number): void {
     this.epochs.push([epoch, startOffset])

@@ -97,6 +97,35 @@ for (const complete of BROKERS) {
   })
 }
 
+t.test('a crashed broker that has lost its oldest segment does not make the others remove theirs', async (t) => {
+  const c = await filled(t, { topics: { t: { replicas: [BROKERS], configs: { 'internal.segment.bytes': '80' } } } })
+  await c.run(200)
+  const written = c.bytes(1)
+  await kill(c, [1])
+  for (const suffix of ['.log', '.index', '.timeindex']) c.node(1).disk.lose(SEGMENT.replace('.log', suffix))
+  await c.boot(1)
+  await c.allInSync()
+  for (const id of [2, 3]) await c.stop(id)
+  t.equal((await bootAndRead(c, [2, 3]))[0], VALUES[0])
+  t.equal(c.bytes(1), written)
+  t.same(
+    BROKERS.map((id) => c.replica(id).log.logStartOffset),
+    [0, 0, 0],
+  )
+})
+
+t.test('a replica that fetches what its disk has lost reports no loss when it leads', async (t) => {
+  const c = await filled(t)
+  await c.stop(1)
+  c.node(1).disk.removeTree('/data/t-0')
+  await c.boot(1)
+  await c.allInSync()
+  t.equal(c.replica(1).log.damage.formerEnd, VALUES.length)
+  for (const id of [2, 3]) await c.stop(id)
+  await c.until(() => c.replica(1).isLeader, 'broker 1 leads')
+  t.equal(c.replica(1).log.damage.lost, undefined)
+})
+
 /** Leaves broker 1 dead, with two records that were never committed. The others commit one record instead. */
 async function diverge(c: ScenarioCluster): Promise<void> {
   c.cut(1, BROKERS)

@@ -68,13 +68,15 @@ function visibleDamage(services: Services, all: DamageEvidence, mayDescribe: Rig
   const shown = {
     ...all,
     logs: visible(all.logs),
+    lost: visible(all.lost ?? []),
     scrub: { ...all.scrub, flaws: visible(all.scrub.flaws) },
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),
     waiting: visible(all.waiting),
     hiddenDamage: 0,
   }
-  return { ...shown, hiddenDamage: unrepairedIn(all) - unrepairedIn(shown) }
+  const hiddenLosses = (all.lost?.length ?? 0) - shown.lost.length
+  return { ...shown, hiddenDamage: unrepairedIn(all) - unrepairedIn(shown) + hiddenLosses }
 }
 
 function entriesOf(name: string, answer: unknown): ConfigEntry[] {

@@ -1,6 +1,7 @@
+import { dirname } from 'node:path'
 import { decodeSegmentGaps, encodeSegmentGaps, type SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { RepairedRange } from '../../../protocol/observations.ts'
+import type { Offsets, RepairedRange } from '../../../protocol/observations.ts'
 import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../environment.ts'
@@ -37,6 +38,10 @@ export class LogDamage {
   onFound: (() => void) | undefined
   /** Gaps below this offset are in the compacted part of a log that has no list of its gaps. */
   unlistedTo = 0
+  /** Before the start, records were committed and synced up to here. It is 0 unless the start found fewer. */
+  formerEnd = 0
+  /** The committed offsets that this replica lacked when it began to lead. New records get them again. */
+  lost: Offsets | undefined
   readonly #environment: LogEnvironment
   readonly #segments: Segments
   #path: string
@@ -73,6 +78,16 @@ export class LogDamage {
 
   at(offset: number): DamagedRange | undefined {
     return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
+  }
+
+  /** Call it when the replica becomes the leader. Until then it could have fetched what it lacks. */
+  noteLeading(logEndOffset: number): void {
+    if (logEndOffset < this.formerEnd) {
+      this.lost = { start: logEndOffset, end: this.formerEnd }
+      const fields = { dir: dirname(this.#path), firstOffset: logEndOffset, lastOffset: this.formerEnd - 1 }
+      this.#environment.logger.error('committed records are lost: this replica leads without them', fields)
+    }
+    this.formerEnd = 0
   }
 
   noteRepair(range: RepairedRange): void {

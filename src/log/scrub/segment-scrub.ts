@@ -69,6 +69,8 @@ export class SegmentScrub {
       if (!isRepaired || (segment.damage.length === 0 && !segment.hasUnlistedEpochs))
         this.#flaw ??= { file: segment.path, reason: 'a read failed, or a leader epoch was wrong', isRepaired }
     }
+    if (segment.damage.length > 0 && !segment.hasDamagedOffsets)
+      this.#flaw ??= { file: segment.path, reason: 'it has bytes that belong to no batch' }
     // A round would otherwise leave every segment file open.
     if (this.#flaw === undefined && segment !== this.#log.segments.active) segment.closeFile()
     return this.#flaw

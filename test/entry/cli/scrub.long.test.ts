@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startBroker, startCluster } from '../../../src/index.ts'
@@ -74,6 +74,37 @@ t.test(
     t.same(readFileSync(file), original)
   },
 )
+
+const GONE: Record<string, (dataDir: string) => void> = {
+  'last batch': (dataDir) => truncateSync(segmentIn(dataDir), 0),
+  segment: (dataDir) => {
+    for (const suffix of ['.log', '.index', '.timeindex']) rmSync(segmentIn(dataDir, suffix))
+  },
+  directory: (dataDir) => rmSync(join(dataDir, 'orders-0'), { recursive: true }),
+}
+
+for (const [what, lose] of Object.entries(GONE)) {
+  t.test(`no command calls a broker healthy whose only replica has lost its ${what}`, async (t) => {
+    const dataDir = mkdtempSync(join(home, 'data-'))
+    const before = await startBroker({ dataDir, topics: { orders: 1 } })
+    await before.produce('orders', ['a', 'b'])
+    await before.stop()
+    t.match(await run(['dump-log', '--verify', dataDir]), { code: 0 })
+    lose(dataDir)
+    const verified = await run(['dump-log', '--verify', dataDir])
+    t.match([verified.code === 0, verified.stdout], [false, /orders-0.*missing/])
+    const broker = await startBroker({ dataDir })
+    t.teardown(() => broker.stop())
+    t.match(await scrub(broker.bootstrapServers), {
+      code: 2,
+      stdout: /^orders-0 on broker 1: offsets 0 to 1 were gone at the start; lost\n.*nothing repaired, 1 lost/,
+    })
+    t.match(await run(['doctor', '-b', broker.bootstrapServers]), {
+      code: 2,
+      stdout: /\[records-lost\] Partition orders-0 has lost its committed records at offsets 0 to 1/,
+    })
+  })
+}
 
 t.test('a broker on a temporary directory runs no round until the interval is set', async (t) => {
   const broker = await startBroker({ console: true })

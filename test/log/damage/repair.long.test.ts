@@ -174,6 +174,57 @@ t.test('after a crash, its time index alone shows that the oldest segment is los
   t.match(w.reopenUnclean(), { logStartOffset: 0, damage: { ranges: [{ start: 0, end: 4 }] } })
 })
 
+t.test('after a crash, oldest segments that are gone with all their files are a hole', async (t) => {
+  for (const expired of [0, 1]) {
+    for (const others of [[], ['leader-epoch-checkpoint']]) {
+      const { w } = await filled()
+      w.log.removeOldest(expired)
+      for (const name of Object.keys(w.files()))
+        if (others.includes(name) || Number.parseInt(name, 10) < 8) w.disk.lose(`${DIR}/${name}`)
+      const start = 4 * expired
+      t.match(w.reopenUnclean({ isWrittenByUs: true }), {
+        logStartOffset: start,
+        damage: { ranges: [{ start, end: 8 }] },
+      })
+    }
+  }
+})
+
+t.test('no kill during retention or a new beginning leaves a hole', async (t) => {
+  const changes = [
+    (w: LogWorld) => w.log.removeOldest(1),
+    (w: LogWorld) => w.log.truncateFullyAndStartAt(100),
+    (w: LogWorld) => w.log.truncateFullyAndStartAt(2),
+  ]
+  for (const change of changes) {
+    const { w } = await filled()
+    w.log.removeOldest(1)
+    const states: MemoryDisk[] = []
+    w.disk.observer = () => void states.push(w.disk.copy())
+    change(w)
+    const holes = [...states, w.disk.copy()].map(
+      (disk) => new LogWorld(CONFIG, { disk, isWrittenByUs: true }).log.damage.ranges,
+    )
+    t.ok(holes.length > 5)
+    t.same(holes.flat(), [])
+  }
+})
+
+t.test('the mark of the first segment may be lost, or outdated by another program', async (t) => {
+  const { w } = await filled()
+  w.log.removeOldest(1)
+  await w.log.close()
+  w.disk.lose(`${DIR}/first-segment-4`)
+  t.match(w.open({ isWrittenByUs: true }), { logStartOffset: 4, wasIncomplete: false })
+  t.ok('first-segment-4' in w.files())
+  for (const suffix of ['.log', '.index', '.timeindex']) w.disk.remove(fileOf(4, suffix))
+  t.match(w.reopenUnclean({ isWrittenByOthers: true }), { logStartOffset: 8, wasIncomplete: false })
+  t.same(
+    Object.keys(w.files()).filter((name) => name.startsWith('first')),
+    ['first-segment-8'],
+  )
+})
+
 t.test('a raised base offset is damage although the file is cut behind its batch', async (t) => {
   const { w } = await filled()
   flip(w, fileOf(4), 7, 0)

@@ -6,6 +6,7 @@ import { pieceOf } from '../../../src/log/damage/copies.ts'
 import { findStoredDamage } from '../../../src/log/damage/stored-damage.ts'
 import { LEADER_EPOCH_FILE, segmentFile, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
 import { findProblems } from '../../../src/log/find-problems.ts'
+import type { LogOptions } from '../../../src/log/log.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
@@ -198,7 +199,7 @@ t.test('the list does not count after another program has had the log', async (t
   w.disk.tamper(FILE, before)
   w.disk.replaceFile('/data/recovery-point-offset-checkpoint', '0\n1\nt 0 12\n')
   t.same([...findProblems(w.disk, DIR)], [])
-  t.same(findStoredDamage({ environment: w.environment, dir: DIR, isWrittenByOthers: true }), [])
+  t.same(findStoredDamage({ environment: w.environment, dir: DIR, isWrittenByOthers: true } as LogOptions), [])
   w.open({ clean: true, isWrittenByOthers: true })
   t.same([await read(w, 4), TRUNCATION_FILE in w.files()], [before, false])
 })

@@ -94,6 +94,18 @@ t.test('a round restores the files that follow from intact records', async (t) =
   }
 })
 
+t.test('a round removes foreign bytes that a start has taken for a part of their segment', async (t) => {
+  for (const at of [BATCH_BYTES, Number.POSITIVE_INFINITY]) {
+    const w = await filled()
+    await w.log.close()
+    const original = w.disk.peek(fileOf(4))
+    w.disk.tamper(fileOf(4), Buffer.concat([original.subarray(0, at), Buffer.alloc(99, 7), original.subarray(at)]))
+    w.open({ clean: true, highWatermark: 12 })
+    t.match(await scrub(w), { length: 1, 0: { isRepaired: true } })
+    t.same([w.disk.peek(fileOf(4)).equals(original), await scrub(w), holesOf(w.log)], [true, [], []])
+  }
+})
+
 t.test('the transaction index of the active segment is written whole again if its file was cut', async (t) => {
   const w = await filled()
   const file = fileOf(8, '.txnindex')

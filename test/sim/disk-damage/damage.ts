@@ -20,7 +20,7 @@ const FILE_DAMAGE = [
   'earlier file',
 ] as const
 /** These happen only while a node is down. */
-const TREE_DAMAGE = ['lost directory', 'earlier directory', 'empty disk', 'earlier disk'] as const
+const TREE_DAMAGE = ['lost segments', 'lost directory', 'earlier directory', 'empty disk', 'earlier disk'] as const
 type FileDamage = (typeof FILE_DAMAGE)[number]
 type TreeDamage = (typeof TREE_DAMAGE)[number]
 
@@ -130,6 +130,10 @@ export class Damage {
   }
 
   toTree(node: SimNode, kind: TreeDamage): void {
+    if (kind === 'lost segments') {
+      this.#loseSegments(node)
+      return
+    }
     const backup = this.#random.pick(this.#backups.get(node)!)
     const dirs = backup.list(DATA_DIR).filter(({ isDirectory }) => isDirectory)
     if (dirs.length === 0) return
@@ -141,6 +145,26 @@ export class Damage {
     })
     const log = this.#logs.get(path.split('/').at(-1)!)
     if (isDone && kind === 'earlier directory' && log?.isCompacted) log.mayHaveDeletedValues = true
+  }
+
+  /** Removes neighbouring segments with their indexes and snapshots, mostly at one end of a log. */
+  #loseSegments(node: SimNode): void {
+    const random = this.#random
+    const all = node.disk.paths().filter((path) => logOfSegment(path) !== undefined)
+    if (all.length === 0) return
+    const log = logOfSegment(random.pick(all))
+    const stems = all
+      .filter((path) => logOfSegment(path) === log)
+      .map((path) => path.replace(/log$/, ''))
+      .sort()
+    const count = 1 + random.below(Math.min(3, stems.length))
+    const from = random.pick([0, 0, stems.length - count, random.below(stems.length)])
+    const lost = stems.slice(from, from + count)
+    const paths = node.disk.paths().filter((path) => lost.some((stem) => path.startsWith(stem)))
+    const lose: Change = (disk) => {
+      for (const path of paths) disk.lose(path)
+    }
+    this.#apply(node, 'lost segments', `${lost[0]}*`, lose, ` and ${lost.length - 1} more`)
   }
 
   /** Prefers the fields of a batch that its checksum does not cover, and the borders between batches. */

@@ -32,6 +32,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
   'one stopped node': async (scene) => {
     const [stopped, running] = scene.nodes
     await takeDown(scene, stopped)
+    if (scene.random.below(3) === 0) scene.damage.toTree(stopped, 'lost segments')
     damageSome(scene, stopped)
     damageSome(scene, running)
     await scene.world.sleep(scene.random.below(1000))

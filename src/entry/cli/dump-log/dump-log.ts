@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { CommandModule } from 'yargs'
 import { DiskError } from '../../../base/disk.ts'
 import { createSystemDisk } from '../../../base/system/disk.ts'
+import { PARTITION_METADATA_FILE } from '../../../log/file-names.ts'
 import { findProblems, findSharedProblems } from '../../../log/find-problems.ts'
 import { SET_ASIDE_DIR } from '../../../log/set-aside.ts'
 import { CommandError } from '../common/command-error.ts'
@@ -72,7 +73,7 @@ function verifyAll(paths: readonly string[]): void {
   let [logs, problems] = [0, unreadable.length]
   for (const problem of unreadable) process.stdout.write(`${problem}\n`)
   for (const directory of directories) {
-    const isLog = readdirSync(directory).some(isSegment)
+    const isLog = readdirSync(directory).some((name) => isSegment(name) || name === PARTITION_METADATA_FILE)
     if (isLog) logs++
     for (const { file, problem } of isLog ? findProblems(disk, directory) : findSharedProblems(disk, directory)) {
       problems++

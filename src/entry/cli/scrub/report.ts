@@ -33,14 +33,21 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
     file: total(nodes, ({ first, last }) => last.scrub.repairedFiles - first.scrub.repairedFiles),
   })
   const left = total(nodes, ({ last }) => unrepairedIn(last))
-  const remains = left === 0 ? 'none lost' : `${withCommas(left)} still damaged`
-  const result = repaired === '' && left === 0 ? 'no damage' : `${repaired || 'nothing'} repaired, ${remains}`
+  const lost = total(nodes, ({ last }) => last.lost?.length ?? 0)
+  const remains = [left > 0 && `${withCommas(left)} still damaged`, lost > 0 && `${withCommas(lost)} lost`].filter(
+    Boolean,
+  )
+  const isDamaged = remains.length > 0
+  const result =
+    repaired === '' && !isDamaged
+      ? 'no damage'
+      : `${repaired || 'nothing'} repaired, ${remains.join(', ') || 'none lost'}`
   const lines = [
     ...nodes.flatMap((node) => damageLines(node, nameOf(node.first.nodeId))),
     ...leftOut,
     `Checked ${byteSize(total(checked, bytesRead))} on ${where}: ${result}.`,
   ]
-  return { lines, isDamaged: left > 0, isComplete: leftOut.length === 0 }
+  return { lines, isDamaged, isComplete: leftOut.length === 0 }
 }
 
 const counts = (byNoun: Readonly<Record<string, number>>): string =>
@@ -60,7 +67,7 @@ const offsets = (start: number, end: number, [one, many]: readonly [string, stri
     : `offsets ${withCommas(start)} to ${withCommas(end - 1)} ${many}`
 
 function damageLines(node: NodeScrub, name: string): string[] {
-  const { scrub, hiddenDamage } = node.last
+  const { scrub, hiddenDamage, lost = [] } = node.last
   const ranges = repairsOf(node).flatMap(({ log, added }) =>
     [
       ...(added > 0 ? log.lastRepairs.slice(-added) : []).map(
@@ -72,6 +79,10 @@ function damageLines(node: NodeScrub, name: string): string[] {
       ),
     ].map((text) => `${partitionKey(log)} on ${name}: ${text}`),
   )
+  for (const one of lost)
+    ranges.push(
+      `${partitionKey(one)} on ${name}: ${offsets(one.start, one.end, ['was', 'were'])} gone at the start; lost`,
+    )
   const files = scrub.flaws
     .filter(({ isRepaired, roundMs }) => !isRepaired || roundMs >= (node.first.scrub.running?.startedMs ?? 0))
     .map(({ file, reason, isRepaired }) => `${file} on ${name}: ${reason}; ${isRepaired ? 'repaired' : 'not repaired'}`)

@@ -19,6 +19,7 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
   const nodes = await gather(survey)
   const damage = nodes.flatMap((node) => [
     ...damagedLogs(node, survey),
+    ...lostEnds(node),
     ...repairedLogs(node),
     ...damagedFiles(node),
     ...stuckReplicas(node),
@@ -89,6 +90,18 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
       partition,
     }
   })
+
+const lostEnds = ({ nodeId, lost = [] }: DamageEvidence): Finding[] =>
+  lost.map(({ topic, partition, start, end }) => ({
+    kind: 'records-lost',
+    severity: 'error',
+    summary: `Partition ${topic}-${partition} has lost its committed records at ${offsetRange(start, end)}.`,
+    evidence: [`They were gone when broker ${nodeId} started, and it became the leader without them.`],
+    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(nodeId)} ${MANUAL}`,
+    nodeId,
+    topic,
+    partition,
+  }))
 
 function repairedLogs({ nodeId, logs, scrub }: DamageEvidence): Finding[] {
   const repaired = logs.filter(({ ranges }) => ranges.length === 0)
