@@ -3,7 +3,7 @@ import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 import type { ReferenceLog } from './reference-log.ts'
-import { Census, DATA_DIR, METADATA_LOG, type StoredRecord } from './stored-records.ts'
+import { Census, DATA_DIR, logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
 const HOLDS_RECORDS = /(\.log(\.swap|\.salvaged)?|\d\.checkpoint|-\d+)$/
@@ -70,12 +70,23 @@ export class CopyChecker implements Checker {
     })
   }
 
+  /** After an undecidable case the reference log stops growing, so only the disks know the newer values of a key. */
+  #isSuperseded({ isCompacted, name, end }: ReferenceLog, { key }: StoredRecord): boolean {
+    if (!isCompacted || !this.#undecidable.hasHappened) return false
+    return this.#world.nodes.some(({ disk }) =>
+      disk
+        .paths()
+        .filter((path) => logOfSegment(path) === name)
+        .some((path) => recordsIn(disk.peek(path)).some((later) => later.key === key && later.offset >= end)),
+    )
+  }
+
   #checkLog(log: ReferenceLog, operation: string): void {
     const { nodes } = this.#world
     const gone = this.missing(
       log,
       nodes.map(({ disk }) => disk),
-    ).filter((record) => log.isNeeded(record))
+    ).filter((record) => log.isNeeded(record) && !this.#isSuperseded(log, record))
     if (gone.length === 0) return
     const holds = nodes.map(({ disk }) => this.#census.anywhere(disk, log.name))
     for (const record of gone) {
