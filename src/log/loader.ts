@@ -136,7 +136,11 @@ class Loader {
   *load(): FilesReading<LoadedLog> {
     const { recoveryPoint } = this.#options
     this.#list()
-    const checkpointedStart = this.#loadStart()
+    const firstSegmentMark = this.#options.hasSnapshots
+      ? undefined
+      : new FirstSegmentMark(this.#environment.disk, this.#names)
+    const formerStart = firstSegmentMark?.offset ?? 0
+    const checkpointedStart = this.#loadStart(firstSegmentMark)
     if (this.#names.size === 0) this.#environment.disk.makeDir(this.#dir)
     const wasRemoving = this.#isHalfRemoved()
     this.#finishSalvage()
@@ -145,9 +149,6 @@ class Loader {
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
     const savedEpochs = this.#epochs.entries
     if (this.#names.has(TRUNCATION_FILE)) this.#loadTruncations()
-    const firstSegmentMark = this.#options.hasSnapshots
-      ? undefined
-      : new FirstSegmentMark(this.#environment.disk, this.#names)
     if (firstSegmentMark !== undefined) this.#markLostStart(firstSegmentMark, wasRemoving)
     this.#removeOrphans()
     const listed = this.#loadLists()
@@ -176,7 +177,7 @@ class Loader {
     this.#damage.update(logStartOffset)
     this.#damage.save()
     this.#producers.isPartial &&= this.#damage.ranges.length > 0
-    this.#checkEnd(endOffset)
+    this.#checkEnd(formerStart, endOffset)
     return {
       segments: this.#segments,
       epochs: this.#epochs,
@@ -198,9 +199,9 @@ class Loader {
   }
 
   /** The topic's settings are not known yet, so the files must tell whether the log begins in tiered storage. */
-  #loadStart(): number {
+  #loadStart(mark: FirstSegmentMark | undefined): number {
     if (this.#names.has(REMOTE_RANGE_FILE)) this.#remoteRange = readRemoteRange(this.#environment.disk, this.#dir)
-    else if (this.#options.mayBeTiered) this.#remoteRange = UNKNOWN_RANGE
+    else if (this.#options.mayBeTiered || mark?.isTiered) this.#remoteRange = UNKNOWN_RANGE
     return Math.max(this.#options.logStartOffset, this.#remoteRange?.from ?? 0)
   }
 
@@ -428,7 +429,8 @@ class Loader {
     const closed = this.#isClean && this.#remoteRange === undefined ? firstEpoch : NONE
     const isMarked = isWrittenByUs || (mark.offset > 0 && !isWrittenByOthers)
     // The first leader epoch stands in for a lost mark.
-    if (isMarked && noted === NONE) return firstEpoch === first ? first : Math.min(mark.offset, closed)
+    if (isMarked && noted === NONE)
+      return first <= firstEpoch && firstEpoch < NONE ? first : Math.min(mark.offset, closed)
     if (wasRemoving && !this.#isClean) return NONE
     return noted < NONE ? noted : Math.min(this.#lowestIndexed, closed)
   }
@@ -436,7 +438,7 @@ class Loader {
   /** A raised mark must be durable before the checkpoints say that this program keeps it. */
   #renew(mark: FirstSegmentMark): void {
     const before = mark.offset
-    mark.set(this.#dir, this.#segments.first.baseOffset)
+    mark.set(this.#dir, this.#segments.first.baseOffset, mark.isTiered || Number.isFinite(this.#remoteRange?.to))
     if (mark.offset > before) this.#environment.disk.syncDir(this.#dir)
   }
 
@@ -482,10 +484,10 @@ class Loader {
    * Logs an error if the log ends below the recovery point. In that case, something other than the broker has destroyed
    * records that were already flushed.
    */
-  #checkEnd(endOffset: number): void {
+  #checkEnd(formerStart: number, endOffset: number): void {
     const { recoveryPoint, highWatermark } = this.#options
     if (endOffset >= recoveryPoint) return
-    this.#damage.formerEnd = Math.min(recoveryPoint, highWatermark)
+    this.#damage.former = { start: formerStart, end: Math.min(recoveryPoint, highWatermark) }
     this.#environment.logger.error('records are missing: the log ends below its recovery point', {
       dir: this.#dir,
       endOffset,

@@ -331,7 +331,8 @@ export class LogManager {
     this.#counts = counts
     const dir = this.#dirs.forNew(preferredDirId, this.#requestedDirs.get(name), counts)
     const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
-    log.damage.formerEnd = this.#formerEnds.get(`${name} ${topicId}`) ?? 0
+    const end = this.#formerEnds.get(`${name} ${topicId}`)
+    if (end !== undefined) log.damage.former = { start: 0, end }
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
     this.#saveTopicIdsSoon()

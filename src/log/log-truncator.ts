@@ -89,7 +89,7 @@ export class LogTruncator {
     log.producers.snapshots.removeWhere(() => true)
     if (history === undefined) saveRemoteRange(log, { from: offset, to: offset })
     else installHistory(log, history)
-    log.firstSegmentMark?.set(log.dir, offset)
+    this.#markFirst(offset)
     this.#roller.addSegment(offset)
     log.environment.disk.syncDir(log.dir)
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
@@ -184,13 +184,18 @@ export class LogTruncator {
     this.#log.layoutVersion++
     if (areUploaded) prepareOffload(this.#log, this.#log.logStartOffset, next.baseOffset)
     else saveRemoteRange(this.#log, { from: next.baseOffset, to: next.baseOffset })
-    this.#log.firstSegmentMark?.set(this.#log.dir, next.baseOffset)
+    this.#markFirst(next.baseOffset)
     segments.remove(gone)
     if (!areUploaded) this.#log.advanceLogStart(next.baseOffset)
     else if (this.#log.damage.ranges.length > 0) this.#log.damageChanged()
     for (const segment of gone) producers.snapshots.markDeleted(segment.baseOffset)
     this.#retire(gone)
     return gone.reduce((bytes, segment) => bytes + segment.sizeBytes, 0)
+  }
+
+  #markFirst(baseOffset: number): void {
+    const { firstSegmentMark, dir, remoteRange } = this.#log
+    firstSegmentMark?.set(dir, baseOffset, remoteRange !== undefined)
   }
 
   /**
@@ -247,6 +252,7 @@ export class LogTruncator {
       segment.movedTo(log.dir)
       segment.removeFiles()
       log.producers.snapshots.removeMarked(segment.baseOffset)
+      this.#markFirst(log.segments.first.baseOffset)
     } catch (error) {
       log.fail(error)
     }

@@ -809,6 +809,7 @@ export class Log {
     })
     state.advanceLogStart(other.logStartOffset)
     state.compactedTo = other.compactedTo
+    state.damage.lost = other.damage.lost
     state.highWatermark = other.highWatermark
     state.producers.verifications = other.producers.verifications
   }

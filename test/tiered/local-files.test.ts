@@ -64,6 +64,17 @@ t.test('nothing is uploaded to a store that has none of the earlier segments, un
   t.equal(topic.tiering.status()[0]!.readFailure, undefined)
 })
 
+t.test('a log keeps its records in the store although both notes of its start are lost in a crash', async (t) => {
+  const topic = await tiered(t)
+  const { disk } = topic.cluster.node(1)
+  await topic.fill()
+  await topic.restart('stop', () => {
+    for (const file of [RANGE_FILE, '/data/log-start-offset-checkpoint', '/data/.kafka_cleanshutdown']) disk.lose(file)
+  })
+  await topic.rounds()
+  t.same(await topic.read(), numbered(0, 10))
+})
+
 t.test('wrong indexes and snapshots are rebuilt before an upload, and damaged records are not uploaded', async (t) => {
   const topic = await tiered(t)
   const { disk } = topic.cluster.node(1)

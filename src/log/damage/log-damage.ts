@@ -38,8 +38,8 @@ export class LogDamage {
   onFound: (() => void) | undefined
   /** Gaps below this offset are in the compacted part of a log that has no list of its gaps. */
   unlistedTo = 0
-  /** Before the start, records were committed and synced up to here. It is 0 unless the start found fewer. */
-  formerEnd = 0
+  /** The offsets that were committed and synced before the start, if that has found fewer. */
+  former: Offsets | undefined
   /** The committed offsets that this replica lacked when it began to lead. New records get them again. */
   lost: Offsets | undefined
   readonly #environment: LogEnvironment
@@ -82,12 +82,13 @@ export class LogDamage {
 
   /** Call it when the replica becomes the leader. Until then it could have fetched what it lacks. */
   noteLeading(logEndOffset: number): void {
-    if (logEndOffset < this.formerEnd) {
-      this.lost = { start: logEndOffset, end: this.formerEnd }
-      const fields = { dir: dirname(this.#path), firstOffset: logEndOffset, lastOffset: this.formerEnd - 1 }
-      this.#environment.logger.error('committed records are lost: this replica leads without them', fields)
-    }
-    this.formerEnd = 0
+    const { start = 0, end = 0 } = this.former ?? {}
+    const firstOffset = Math.max(start, logEndOffset)
+    this.former = undefined
+    if (firstOffset >= end) return
+    this.lost = { start: firstOffset, end }
+    const fields = { dir: dirname(this.#path), firstOffset, lastOffset: end - 1 }
+    this.#environment.logger.error('committed records are lost: this replica leads without them', fields)
   }
 
   noteRepair(range: RepairedRange): void {

@@ -41,6 +41,7 @@ export function applyTiering(log: LogState): void {
     log.advanceLogStart(localLogStartOffset)
     log.environment.disk.remove(fileIn(log.dir, REMOTE_RANGE_FILE))
     log.remoteRange = undefined
+    log.firstSegmentMark?.set(log.dir, log.segments.first.baseOffset, false)
   }
 }
 

@@ -210,6 +210,25 @@ t.test('no kill during retention or a new beginning leaves a hole', async (t) =>
   }
 })
 
+t.test('a mark that a full disk has refused is written when the segments are gone', async (t) => {
+  const { w } = await filled()
+  w.disk.hook = ({ path }) => (path.includes('first-segment') ? new DiskError('ENOSPC', 'full') : undefined)
+  w.log.removeOldest(1)
+  w.disk.hook = undefined
+  await w.time.advance(w.config['file.delete.delay.ms'] + 1000)
+  t.match(w.reopenUnclean({ isWrittenByUs: true }), { logStartOffset: 4, wasIncomplete: false })
+})
+
+t.test('records that retention had removed do not count as lost', async (t) => {
+  const { w } = await filled()
+  w.log.removeOldest(1)
+  await w.log.close()
+  for (const name of Object.keys(w.files())) if (/^\d/.test(name)) w.disk.lose(`${DIR}/${name}`)
+  const { damage, logEndOffset } = w.open({ clean: true, isWrittenByUs: true, recoveryPoint: 12, highWatermark: 12 })
+  damage.noteLeading(logEndOffset)
+  t.same(damage.lost, { start: 4, end: 12 })
+})
+
 t.test('the mark of the first segment may be lost, or outdated by another program', async (t) => {
   const { w } = await filled()
   w.log.removeOldest(1)
