@@ -75,11 +75,27 @@ class EpochOrder {
   check(batch: BatchView, position: number, following = this.#afterSegment): void {
     const { partitionLeaderEpoch: stored, baseOffset: offset } = batch
     if (stored === NO_LEADER_EPOCH || stored === this.#previous) return
-    const epoch = this.#rightEpoch(stored, this.#epochAt(offset), following)
+    const listed = this.#epochAt(offset)
+    const epoch =
+      listed !== undefined && this.#beginsTooEarly(batch, listed, following)
+        ? listed
+        : this.#rightEpoch(stored, listed, following)
     this.#previous = epoch
     if (epoch === stored) return
     batch.setPartitionLeaderEpoch(epoch)
     this.#corrections.push({ position, offset, epoch })
+  }
+
+  /**
+   * Returns whether one flipped bit has given a batch the epoch that begins with the next batch. It counts only if no
+   * flipped bit in the text of the list could have moved that beginning instead.
+   */
+  #beginsTooEarly({ partitionLeaderEpoch: stored, baseOffset }: BatchView, listed: number, next?: BatchView): boolean {
+    if (next?.partitionLeaderEpoch !== stored || listed !== this.#previous || flippedBits(stored, listed) !== 1)
+      return false
+    if (this.#epochAt(next.baseOffset) !== stored || this.#epochAt(next.baseOffset - 1) !== listed) return false
+    const [own, noted] = [Buffer.from(String(baseOffset)), Buffer.from(String(next.baseOffset))]
+    return own.length !== noted.length || own.reduce((bits, digit, at) => bits + flippedBits(digit, noted[at]!), 0) > 1
   }
 
   #rightEpoch(stored: number, listed: number | undefined, next: BatchView | undefined): number {

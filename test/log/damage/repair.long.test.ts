@@ -168,6 +168,25 @@ t.test('a flipped epoch that stays in order is corrected from a list that has th
   t.equal(w.reopenUnclean({ recoveryPoint: 3 }).epochOf(1), 0)
 })
 
+t.test(
+  'a batch that has got the epoch of the next one is corrected, unless the list may be the damaged one',
+  async (t) => {
+    for (const [last, epoch] of [
+      [3, 0],
+      [2, 1],
+    ] as const) {
+      const w = new LogWorld()
+      for (let offset = 0; offset <= last + 1; offset++)
+        w.append(batchOf(BATCH_BYTES), { leaderEpoch: +(offset > last) })
+      await w.log.flush()
+      flip(w, fileOf(0), last * BATCH_BYTES + 15, 0)
+      w.forgetTail()
+      const stored = [...w.log.batches()].map((bytes) => BatchView.at(bytes).partitionLeaderEpoch)
+      t.same([stored[last], w.log.epochOf(last)], [epoch, epoch])
+    }
+  },
+)
+
 t.test('after a crash, its time index alone shows that the oldest segment is lost', async (t) => {
   const { w } = await filled()
   for (const suffix of ['.log', '.index']) w.disk.lose(fileOf(0, suffix))
