@@ -209,7 +209,8 @@ t.test(
     const restartOnFailure = async (error: Error) => {
       // Count only the crashes that the bad record causes. With `retries: 1`, the consumer can also crash while it is
       // joining the group.
-      if (error.message.includes('cannot parse')) crashes++
+      if (!error.message.includes('cannot parse')) return true
+      crashes++
       return mayRestart
     }
     const retry = { retries: 1, initialRetryTime: 30, maxRetryTime: 30, restartOnFailure }
