@@ -1,6 +1,6 @@
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
-import type { LogManager } from '../log/log-manager.ts'
+import type { LogManager } from '../log/dirs/log-manager.ts'
 import type { OpenListener } from '../net/server.ts'
 import type { MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import type { SaslServer } from '../security/sasl-server.ts'

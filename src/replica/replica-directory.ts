@@ -1,4 +1,4 @@
-import type { DirInfo } from '../log/log-manager.ts'
+import type { DirInfo } from '../log/dirs/log-manager.ts'
 import { DIRECTORY } from '../metadata/directory-id.ts'
 import { NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 

@@ -36,7 +36,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'oldest segments that are gone after a crash are a hole',
     simulatorFlags: ['--disk-damage'],
     patches: [
-      { file: 'src/log/loader.ts', find: 'if (isMarked && noted === NONE)', replace: 'if (isMarked && !isMarked)' },
+      {
+        file: 'src/log/load/loader.ts',
+        find: 'if (isMarked && noted === NONE)',
+        replace: 'if (isMarked && !isMarked)',
+      },
     ],
   },
   {
@@ -68,7 +72,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--tiered'],
     patches: [
       {
-        file: 'src/log/loader.ts',
+        file: 'src/log/load/loader.ts',
         find: 'this.#remoteRange ? 0 : this.#segments.first.baseOffset',
         replace: 'this.#segments.first.baseOffset',
       },
@@ -148,7 +152,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       'replicas in a log directory that cannot be opened stay offline, and are not created anew in another directory',
     patches: [
       {
-        file: 'src/log/log-dirs.ts',
+        file: 'src/log/dirs/log-dirs.ts',
         find: 'this.#dirs.push({ path: dirPath, isOnline: false, failure: this.#failure })',
         replace: '',
       },
@@ -182,7 +186,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         replace: 'if (replaces()) this.#disk.replaceFile(this.#path, text)',
       },
       {
-        file: 'src/log/loader.ts',
+        file: 'src/log/load/loader.ts',
         find: 'if (!lacksOldest && !lacksLatestEpochs(this.#parts, unread)) return',
         replace: 'if (problem === undefined) return',
       },
@@ -649,7 +653,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       // The patch above plants the bug: a crash can leave an offset gap in the log. Log recovery would detect the gap
       // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
       {
-        file: 'src/log/loader.ts',
+        file: 'src/log/load/loader.ts',
         find: 'holes.push({',
         replace: 'void ({',
       },

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
-import { findProblems } from '../../src/log/find-problems.ts'
+import { findProblems } from '../../src/log/load/find-problems.ts'
 import { resolveConfig } from '../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../src/node/storage/accept-storage-loss.ts'
 import { numbered, tiered } from './harness.ts'

@@ -1,5 +1,5 @@
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
-import { rebuildEpochs } from '../epoch-recovery.ts'
+import { rebuildEpochs } from '../load/epoch-recovery.ts'
 import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { Roller } from '../roll.ts'

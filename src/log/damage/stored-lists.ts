@@ -1,6 +1,6 @@
 import type { Disk } from '../../base/disk.ts'
 import { SEGMENT_GAP_FILE, TRUNCATION_FILE } from '../file-names.ts'
-import type { LoadOptions } from '../loader.ts'
+import type { LoadOptions } from '../load/loader.ts'
 import { SegmentGaps } from '../segment-gaps.ts'
 import { TruncatedBatches } from './truncated-batches.ts'
 

@@ -1,5 +1,5 @@
 import { counter, gauge, type Metric, QUANTILES } from '../../base/metrics.ts'
-import type { LogManager } from '../../log/log-manager.ts'
+import type { LogManager } from '../../log/dirs/log-manager.ts'
 import type { NetServer } from '../../net/server.ts'
 
 export function loginMetrics(failedLogins: ReadonlyMap<string, number>): Metric[] {

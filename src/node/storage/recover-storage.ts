@@ -2,9 +2,9 @@ import { basename, join, resolve } from 'node:path'
 import type { Disk } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
+import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
 import { parseDirName } from '../../log/file-names.ts'
-import { LogDir, META_FILE } from '../../log/log-dir.ts'
 import { METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import {
   EPOCH_JUMP,

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { LogManager } from '../../log/dirs/log-manager.ts'
 import { canMove } from '../../log/file-names.ts'
-import type { LogManager } from '../../log/log-manager.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition } from '../partition.ts'
 import type { WantedDirectory } from '../types.ts'

@@ -1,4 +1,4 @@
-import type { LogManager } from '../../../src/log/log-manager.ts'
+import type { LogManager } from '../../../src/log/dirs/log-manager.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batch, DIR, LogWorld, NOW_MS } from './world.ts'
+import { batch, DIR, LogWorld, NOW_MS } from '../world.ts'
 
 const SMALL = { 'internal.segment.bytes': 1500 }
 const FILE = `${DIR}/leader-epoch-checkpoint`

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { buildMarker } from '../../protocol/records/control.ts'
-import { buildMessageSet } from '../../protocol/records/legacy.ts'
-import { silentLogger } from '../../src/base/logger.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from './world.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
+import { buildMessageSet } from '../../../protocol/records/legacy.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
 
 /**
  * Creates a log of ten batches: three segments with three batches each, followed by one more batch. Each batch has 300

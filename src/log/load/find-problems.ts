@@ -1,17 +1,18 @@
 import path from 'node:path'
-import { decodeLeaderEpochCheckpoint } from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { decodeMetaProperties } from '../../protocol/checkpoint/meta-properties.ts'
-import { decodeOffsetCheckpoint, hasChecksum } from '../../protocol/checkpoint/offset-checkpoint.ts'
-import { decodePartitionMetadata } from '../../protocol/checkpoint/partition-metadata.ts'
-import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
-import { decodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
-import { decodeSegmentGaps } from '../../protocol/checkpoint/segment-gaps.ts'
-import { decodeTruncations } from '../../protocol/checkpoint/truncations.ts'
-import { decodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
-import { DecodeError } from '../../protocol/errors.ts'
-import { type Disk, DiskError } from '../base/disk.ts'
-import { FirstSegmentMark, isFirstSegmentMark } from './damage/first-segment-mark.ts'
-import { type StoredLists, storedLists } from './damage/stored-lists.ts'
+import { decodeLeaderEpochCheckpoint } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
+import { decodeMetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
+import { decodeOffsetCheckpoint, hasChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { decodePartitionMetadata } from '../../../protocol/checkpoint/partition-metadata.ts'
+import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
+import { decodeSegmentGaps } from '../../../protocol/checkpoint/segment-gaps.ts'
+import { decodeTruncations } from '../../../protocol/checkpoint/truncations.ts'
+import { decodeTxnIndexChecksums } from '../../../protocol/checkpoint/txn-index-checksums.ts'
+import { DecodeError } from '../../../protocol/errors.ts'
+import { type Disk, DiskError } from '../../base/disk.ts'
+import { FirstSegmentMark, isFirstSegmentMark } from '../damage/first-segment-mark.ts'
+import { type StoredLists, storedLists } from '../damage/stored-lists.ts'
+import { CHECKPOINTS, type Checkpoint, CLEAN_SHUTDOWN_FILE, isFromOthers } from '../dirs/log-dir.ts'
 import {
   CLEANED_SUFFIX,
   DAMAGE_FILE,
@@ -33,12 +34,11 @@ import {
   TRUNCATION_FILE,
   TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
-} from './file-names.ts'
-import { AbortChecks } from './indexes/abort-checks.ts'
-import { IndexChecks, storedIndexes } from './indexes/index-checks.ts'
-import { OFFSET_ENTRY_BYTES } from './indexes/offset-index.ts'
-import { CHECKPOINTS, type Checkpoint, CLEAN_SHUTDOWN_FILE, isFromOthers } from './log-dir.ts'
-import { eachBatch, runSync } from './read/disk-reader.ts'
+} from '../file-names.ts'
+import { AbortChecks } from '../indexes/abort-checks.ts'
+import { IndexChecks, storedIndexes } from '../indexes/index-checks.ts'
+import { OFFSET_ENTRY_BYTES } from '../indexes/offset-index.ts'
+import { eachBatch, runSync } from '../read/disk-reader.ts'
 
 export interface Problem {
   /** The name of the file, without its directory. */

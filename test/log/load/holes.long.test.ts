@@ -1,10 +1,10 @@
 import t from 'tap'
-import { buildMarker } from '../../protocol/records/control.ts'
-import { DiskError } from '../../src/base/disk.ts'
-import type { LogOptions } from '../../src/log/log.ts'
-import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { until } from '../until.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from './world.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
+import { DiskError } from '../../../src/base/disk.ts'
+import type { LogOptions } from '../../../src/log/log.ts'
+import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { until } from '../../until.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
 
 const name = (offset: number, suffix = '.log') => `${DIR}/${String(offset).padStart(20, '0')}${suffix}`
 const offsetsOf = ({ log }: LogWorld): number[] => [...log.batches()].map((one) => Number(one.readBigInt64BE()))

@@ -1,22 +1,22 @@
-import { decodeCleanShutdown, encodeCleanShutdown } from '../../protocol/checkpoint/clean-shutdown.ts'
+import { decodeCleanShutdown, encodeCleanShutdown } from '../../../protocol/checkpoint/clean-shutdown.ts'
 import {
   decodeMetaProperties,
   encodeMetaProperties,
   type MetaProperties,
-} from '../../protocol/checkpoint/meta-properties.ts'
+} from '../../../protocol/checkpoint/meta-properties.ts'
 import {
   decodeOffsetCheckpoint,
   encodeOffsetCheckpoint,
   hasChecksum,
   withChecksum,
-} from '../../protocol/checkpoint/offset-checkpoint.ts'
-import { DecodeError } from '../../protocol/errors.ts'
-import { type Disk, DiskError, isUnreadable } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import type { Logger } from '../base/logger.ts'
-import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
-import { readOrDamage } from './damage/bad-blocks.ts'
-import { partitionDirName, type TopicPartition } from './file-names.ts'
+} from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { DecodeError } from '../../../protocol/errors.ts'
+import { type Disk, DiskError, isUnreadable } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import type { Logger } from '../../base/logger.ts'
+import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
+import { readOrDamage } from '../damage/bad-blocks.ts'
+import { partitionDirName, type TopicPartition } from '../file-names.ts'
 
 const LOCK_FILE = '.lock'
 export const META_FILE = 'meta.properties'

@@ -1,11 +1,11 @@
 import path from 'node:path'
-import { DiskError, isBusy } from '../base/disk.ts'
-import type { PeriodicTasks } from '../base/periodic-tasks.ts'
-import { Slices } from '../base/slices.ts'
-import { pause } from '../base/time.ts'
-import type { LogEnvironment } from './environment.ts'
-import { suffixedDirName } from './file-names.ts'
-import type { Log } from './log.ts'
+import { DiskError, isBusy } from '../../base/disk.ts'
+import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { Slices } from '../../base/slices.ts'
+import { pause } from '../../base/time.ts'
+import type { LogEnvironment } from '../environment.ts'
+import { suffixedDirName } from '../file-names.ts'
+import type { Log } from '../log.ts'
 import { setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */

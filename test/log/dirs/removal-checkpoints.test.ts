@@ -1,8 +1,8 @@
 import t from 'tap'
-import { PeriodicTasks } from '../../src/base/periodic-tasks.ts'
-import type { Checkpoints } from '../../src/log/checkpoints.ts'
-import { RemovalCheckpoints } from '../../src/log/removal-checkpoints.ts'
-import { ManualTime } from '../../src/testing/manual-time.ts'
+import { PeriodicTasks } from '../../../src/base/periodic-tasks.ts'
+import type { Checkpoints } from '../../../src/log/dirs/checkpoints.ts'
+import { RemovalCheckpoints } from '../../../src/log/dirs/removal-checkpoints.ts'
+import { ManualTime } from '../../../src/testing/manual-time.ts'
 
 t.test('deleting many logs rewrites the checkpoint files at most once a second', async (t) => {
   const time = new ManualTime()

@@ -1,5 +1,5 @@
-import type { PeriodicTasks } from '../base/periodic-tasks.ts'
-import type { Timers } from '../base/time.ts'
+import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import type { Timers } from '../../base/time.ts'
 import type { Checkpoints } from './checkpoints.ts'
 
 /**

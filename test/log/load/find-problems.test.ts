@@ -1,7 +1,7 @@
 import t from 'tap'
-import { buildMarker } from '../../protocol/records/control.ts'
-import { findProblems } from '../../src/log/find-problems.ts'
-import { batch, DIR, LogWorld, NOW_MS } from './world.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
+import { findProblems } from '../../../src/log/load/find-problems.ts'
+import { batch, DIR, LogWorld, NOW_MS } from '../world.ts'
 
 /** Returns a closed log with several segments, indexes, an aborted transaction and a producer snapshot. */
 async function closedLog(): Promise<LogWorld> {

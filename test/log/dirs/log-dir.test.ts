@@ -1,10 +1,10 @@
 import t from 'tap'
-import { DiskError } from '../../src/base/disk.ts'
-import { silentLogger } from '../../src/base/logger.ts'
-import { parseDirName } from '../../src/log/file-names.ts'
-import { LogDir } from '../../src/log/log-dir.ts'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { loadLogs } from '../replica/world.ts'
+import { DiskError } from '../../../src/base/disk.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { LogDir } from '../../../src/log/dirs/log-dir.ts'
+import { parseDirName } from '../../../src/log/file-names.ts'
+import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { loadLogs } from '../../replica/world.ts'
 
 const PARTITION = { topic: 't', partition: 0 }
 

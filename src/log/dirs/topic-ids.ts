@@ -1,11 +1,11 @@
-import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { Disk } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import { type Logger, silentLogger } from '../base/logger.ts'
-import { PARTITION_METADATA_FILE, partitionDirName } from './file-names.ts'
-import type { Log } from './log.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import type { Disk } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { type Logger, silentLogger } from '../../base/logger.ts'
+import { PARTITION_METADATA_FILE, partitionDirName } from '../file-names.ts'
+import type { Log } from '../log.ts'
+import { TopicIdFile } from '../topic-id-file.ts'
 import type { LogDir } from './log-dir.ts'
-import { TopicIdFile } from './topic-id-file.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */
 const MAX_DAMAGED_CHARACTERS = 4

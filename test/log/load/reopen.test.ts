@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { buildMarker } from '../../protocol/records/control.ts'
-import { DiskError } from '../../src/base/disk.ts'
-import { batch, LogWorld, NOW_MS } from './world.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
+import { DiskError } from '../../../src/base/disk.ts'
+import { batch, LogWorld, NOW_MS } from '../world.ts'
 
 const step = fc.record({
   kind: fc.constantFrom(

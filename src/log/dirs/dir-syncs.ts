@@ -1,4 +1,4 @@
-import type { Disk } from '../base/disk.ts'
+import type { Disk } from '../../base/disk.ts'
 
 /**
  * Lets many logs share one fsync of their parent directory. Callers that arrive while an fsync is running all wait for

@@ -1,9 +1,9 @@
-import { type BatchView, NO_LEADER_EPOCH } from '../../protocol/records/batch.ts'
-import type { LogParts } from './damage/check-segment.ts'
-import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
-import type { LeaderEpochs } from './leader-epochs.ts'
-import type { Segment } from './segment.ts'
-import type { Segments } from './segments.ts'
+import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import type { LogParts } from '../damage/check-segment.ts'
+import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
+import type { LeaderEpochs } from '../leader-epochs.ts'
+import type { Segment } from '../segment.ts'
+import type { Segments } from '../segments.ts'
 
 /**
  * Returns whether the leader epoch cache lacks the epochs of the oldest records. A power failure can destroy the file
