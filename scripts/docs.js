@@ -10,6 +10,7 @@ import { Dispatcher } from '../dist/src/api/dispatch/dispatcher.js'
 import { topicConfig } from '../dist/src/log/topic-config.js'
 import { acceptedKeys } from '../dist/src/node/config/accepted-keys.js'
 import { brokerConfig } from '../dist/src/node/config/config.js'
+import { DEVELOPMENT_DEFAULTS } from '../dist/src/node/config/profiles.js'
 
 const brokerKeys = { ...brokerConfig, ...acceptedKeys() }
 const GENERATED = '<!-- Written by npm run docs. -->'
@@ -39,6 +40,19 @@ function keyTable(keys, isInert) {
   return table(['Key', 'Type', 'Default', 'Dynamic', isInert ? 'Meaning, or why it has no effect' : 'Effect'], rows)
 }
 
+function developmentTable() {
+  const cell = (row, textOf) =>
+    Object.keys(row)
+      .map((name) => `\`${textOf(name)}\``)
+      .join('<br>')
+  const rows = DEVELOPMENT_DEFAULTS.map((row) => [
+    cell(row, (name) => name),
+    cell(row, (name) => brokerConfig[name].format(row[name]) ?? 'unset'),
+    cell(row, (name) => brokerConfig[name].format(brokerConfig[name].default) ?? 'unset'),
+  ])
+  return table(['Key', 'Development', 'Production'], rows)
+}
+
 const configurationReference = () => `# Configuration reference
 
 ${GENERATED}
@@ -50,6 +64,12 @@ Names, types and defaults are those of Apache Kafka; keys that begin with \`odra
   cluster. \`per broker\`: only for one broker at a time.
 - Without \`log.dirs\` and \`log.dir\` data is kept in a temporary directory.
 - Keys that Apache Kafka 4 removed, such as \`zookeeper.connect\`, are accepted without effect.
+
+## Defaults in development
+
+The [profile](configuration.md#profiles) \`development\` has these defaults. If one key of a row is set, the row does not apply.
+
+${developmentTable()}
 
 ## Broker configs
 

@@ -32,7 +32,7 @@ fi
   fi
 } >/tmp/admin.properties
 
-set -- "$@" -c "node.id=$id" -c "process.roles=$roles" -c "listeners=$listeners" -c "advertised.listeners=$advertised"
+set -- -c odradek.profile=production "$@" -c "node.id=$id" -c "process.roles=$roles" -c "listeners=$listeners" -c "advertised.listeners=$advertised"
 if [[ -v MAINTENANCE ]]; then
   printf '%s\n' "$@" | sed '/^-c$/d; s/\\/\\\\/g' >/tmp/server.properties
   echo 'The node is stopped for maintenance. Its settings are in /tmp/server.properties.'

@@ -16,11 +16,11 @@ import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
 import type { TopicToCreate } from './config/config-sources.ts'
+import { withTestDefaults } from './config/defaults.ts'
 import { isBroker, isController, type NodeListeners, nodeListeners } from './config/listeners.ts'
 import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
-import { withTestDefaults } from './config/test-defaults.ts'
 import { tlsUses } from './config/tls-uses.ts'
 import { type NodeConnectors, nodeConnectors } from './connectors.ts'
 import { heapBytesOf, maxSchemasBytesOf } from './heap-share.ts'
@@ -111,6 +111,10 @@ export class Node {
 
   get clusterId(): string {
     return this.#logs?.clusterId ?? ''
+  }
+
+  get profile(): string | null {
+    return this.#live.values['odradek.profile']
   }
 
   /** The open listeners on which this node accepts connections from clients. */

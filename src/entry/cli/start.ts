@@ -5,6 +5,7 @@ import { brokerConfig } from '../../node/config/config.ts'
 import { readNodeConfig } from '../../node/config/config-files.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { DEFAULT_CONSOLE_PORT } from '../../node/config/console.ts'
+import { PROFILE_KEY, PROFILES, type Profile } from '../../node/config/profiles.ts'
 import { DEFAULT_REGISTRY_PORT } from '../../registry/config.ts'
 import { maybeOpenDump } from '../../tools/instruments/load-dump/start-load.ts'
 import { imageVolume } from '../docker/container/environment.ts'
@@ -26,6 +27,7 @@ export interface StartArguments {
   host: string | undefined
   dataDir: string | undefined
   config: string | undefined
+  profile: Profile | undefined
   asVersion: string | undefined
   set: string[] | undefined
   topic: string[] | undefined
@@ -58,6 +60,10 @@ export const START_OPTIONS = {
     describe: 'directory for data [default: a temporary directory, removed at exit]',
   },
   config: { alias: 'config-file', type: 'string', describe: 'a server.properties or .env file' },
+  profile: {
+    choices: PROFILES,
+    describe: 'set of defaults [default: development, or production if a controller quorum is configured]',
+  },
   'as-version': {
     type: 'string',
     choices: brokerConfig['odradek.as.version'].values,
@@ -196,6 +202,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     environment: { ...environment, ...process.env },
     flags: {
       ...settings(args.set ?? []),
+      ...given(args.profile, PROFILE_KEY),
       ...given(args.asVersion, 'odradek.as.version'),
       ...given(args.tieredStorage, 'odradek.tiered.storage'),
       ...httpSettings(args),

@@ -18,6 +18,11 @@ export interface CommonOptions {
   port?: number
   /** A directory for data that outlives `stop`. Default: a temporary directory, which `stop` removes. */
   dataDir?: string
+  /**
+   * The set of defaults. In development, the default, clients wait less: for a killed member of their group, or for an
+   * empty Fetch. In production they wait as on Apache Kafka.
+   */
+  profile?: 'development' | 'production'
   /** Broker configs, with the same keys as in Apache Kafka. In a cluster they apply to all nodes. */
   config?: Config
   /**
@@ -74,6 +79,7 @@ export interface CommonOptions {
 export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'port',
   'dataDir',
+  'profile',
   'config',
   'topics',
   'load',

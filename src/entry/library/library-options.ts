@@ -3,6 +3,7 @@ import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
 import { maybeOpenDump } from '../../tools/instruments/load-dump/start-load.ts'
 import { seededTopic } from '../../tools/instruments/seeds.ts'
 import type { CommonOptions } from './common.ts'
@@ -26,6 +27,7 @@ export async function commonSetup(options: CommonOptions) {
   const registry = await registryOf(options.schemaRegistry, config)
   const flags = {
     ...configTexts('config', config),
+    ...profileSetting(options.profile),
     ...asVersionSetting(options.asVersion),
     ...tieredStorageSetting(options.tieredStorage),
     ...controlsSettings(options.controls),
@@ -39,6 +41,12 @@ export async function commonSetup(options: CommonOptions) {
 function checkLogLevel(level: string): void {
   if (!LOG_LEVELS.some((known) => known === level))
     throw new ConfigError(`logLevel ${level}: choose one of ${LOG_LEVELS.join(', ')}`)
+}
+
+function profileSetting(profile: string | undefined): Record<string, string> {
+  if (profile === undefined) return {}
+  if (PROFILES.some((known) => known === profile)) return { [PROFILE_KEY]: profile }
+  throw new ConfigError(`profile ${profile}: choose one of ${PROFILES.join(', ')}`)
 }
 
 /**

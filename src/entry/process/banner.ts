@@ -20,6 +20,7 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
         `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}`,
     ),
     dataLine(data),
+    profileLine(node),
     ...clientLines(data),
     ...addressLine('schemaRegistry', [own]),
     ...addressLine('metrics', [own]),
@@ -35,11 +36,12 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
  * Returns the startup banner for a cluster whose nodes all run in this process. The banner is printed once the cluster
  * is ready.
  */
-export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[], data: DataDirs): string {
+export function clusterBanner(first: Node, nodes: readonly NodeAddresses[], data: DataDirs): string {
   return text([
-    `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${clusterId}`,
+    `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${first.clusterId}`,
     ...addressLine('bootstrap', nodes),
     dataLine(data),
+    profileLine(first),
     ...clientLines(data),
     ...addressLine('schemaRegistry', nodes),
     ...addressLine('metrics', nodes),
@@ -52,6 +54,9 @@ const text = (lines: readonly string[]): string => `${lines.join('\n')}\nready i
 
 const dataLine = ({ temporary, dataDirs }: DataDirs): string =>
   `data: ${temporary ? 'a temporary directory, removed at exit (keep it with --data-dir)' : dataDirs.join(', ')}`
+
+const profileLine = ({ profile }: Node): string =>
+  `profile: ${profile}${profile === 'development' ? ' (for real use, give --profile production)' : ''}`
 
 const clientLines = ({ clientDir }: DataDirs): string[] =>
   clientDir === undefined

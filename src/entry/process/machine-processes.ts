@@ -3,6 +3,7 @@ import { createLogger } from '../../base/system/logger.ts'
 import { ClientHold } from '../../node/client-hold.ts'
 import { machineNodes } from '../../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../../node/config/options.ts'
+import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { noteListener } from '../docker/container/readiness.ts'
@@ -23,7 +24,8 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
  */
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)
-  const { first, others, unused } = machineNodes(withContainerDefaults(options, false), count)
+  const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
+  const { first, others, unused } = machineNodes(withContainerDefaults(inProduction, false), count)
   const { clientDir, dump } = options
   refuseUnfinishedLoad(first.dataDirs[0]!, dump)
   const logger = loggerOf(first)

@@ -158,8 +158,8 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
     () => cluster.flushedLogs,
   )
   const nodes = await starting
-  const { clusterId } = cluster
-  announce(options.owned ? readyLine(clusterId, nodes, options.clientDir) : clusterBanner(clusterId, nodes, data))
+  const first = cluster.nodes[0]!.broker!
+  announce(options.owned ? readyLine(first.clusterId, nodes, options.clientDir) : clusterBanner(first, nodes, data))
 }
 
 /** A cluster that has been set up to run inside this process, but has not been started yet. */

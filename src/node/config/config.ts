@@ -35,9 +35,10 @@ import { problemOfControls, warningOfControls } from '../metrics/admin-server.ts
 import { acceptedKeys } from './accepted-keys.ts'
 import { ConfigError, type ConfigSources, mergeSources } from './config-sources.ts'
 import { consoleConfig } from './console.ts'
+import { withDefaultsFor } from './defaults.ts'
 import { jaasFileIn } from './jaas-file.ts'
+import { PROFILES } from './profiles.ts'
 import { providedValues, providersConfig } from './providers.ts'
-import { withDefaultsOf } from './release-defaults.ts'
 import { settingWarnings } from './setting-warnings.ts'
 
 export { readPropertiesFile } from './config-files.ts'
@@ -88,6 +89,11 @@ const nodeConfigTable = configTable({
   'odradek.metrics.partitions': boolean({
     default: false,
     doc: 'Whether /metrics includes series for each replica.',
+  }),
+  'odradek.profile': enumeration({
+    default: null,
+    values: PROFILES,
+    doc: 'Set of defaults: development or production. Unset: production if controller.quorum.voters or controller.quorum.bootstrap.servers is set.',
   }),
   'odradek.as.version': enumeration({
     default: null,
@@ -163,10 +169,7 @@ export function resolveConfig(sources: {
   if (nodeId !== undefined) settings.set('node.id', nodeId)
   if (settings.has('odradek.tiered.storage')) settings.set(TIERING, 'true')
 
-  // Find the Kafka release that the broker is to imitate. An unknown release is treated as unset here, and
-  // `parseConfig` reports it as an error below.
-  const release = KAFKA_RELEASES.find((known) => known === settings.get('odradek.as.version')) ?? null
-  const table = withDefaultsOf(release, brokerConfig)
+  const table = withDefaultsFor(settings, brokerConfig)
   const { values, errors, unknown } = parseConfig(table, Object.fromEntries(settings))
   const accepted = unknown.filter((key) => Object.hasOwn(acceptedKeys(), key))
   for (const key of accepted) {

@@ -7,8 +7,8 @@ import { groupKeys } from '../../metadata/group-config.ts'
 import { type MetadataImage, RESOURCE, resourceKey, resourceOf } from '../../metadata/image.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { type BrokerConfig, brokerConfig, type ResolvedConfig } from './config.ts'
+import { withDefaultsFor } from './defaults.ts'
 import { refersToProvider, withHiddenValues } from './providers.ts'
-import { withDefaultsOf } from './release-defaults.ts'
 import { overridesWithoutEffect, settingWarnings } from './setting-warnings.ts'
 
 const NOTHING: ReadonlyMap<string, string> = new Map()
@@ -32,12 +32,11 @@ export class LiveConfig {
 
   constructor({ values, given, provided }: ResolvedConfig, logger: Logger) {
     const nodeId = values['node.id']
-    const release = values['odradek.as.version']
     this.values = { ...values }
     this.effective = new EffectiveConfig(nodeId, {
       topicTable: topicConfig,
-      brokerTable: withHiddenValues(withDefaultsOf(release, brokerConfig), provided),
-      acceptedKeys: () => withHiddenValues(withDefaultsOf(release, acceptedKeys()), provided),
+      brokerTable: withHiddenValues(withDefaultsFor(given, brokerConfig), provided),
+      acceptedKeys: () => withHiddenValues(withDefaultsFor(given, acceptedKeys()), provided),
       given,
       values,
     })

@@ -32,6 +32,7 @@ t.test('the summary that a node prints at startup', async (t) => {
     t.match(program.stdout, new RegExp(`^bootstrap: ${host}:${port}$`, 'm'))
     t.match(program.stdout, new RegExp(`^listening PLAINTEXT .*:${port}.* -> advertised as ${host}:${port}$`, 'm'))
     t.ok(program.stdout.includes(`data: ${dataDir}`))
+    t.match(program.stdout, /^profile: development/m)
     t.match(program.stdout, /^ready in \d+ ms\n$/m)
     t.ok(port > 0)
     t.equal(program.stderr, '', 'no warnings')

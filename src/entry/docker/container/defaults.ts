@@ -1,10 +1,13 @@
 // The defaults that apply only in the Docker image. Any command-line flag, environment variable or config file
 // overrides these defaults.
+import { hostname } from 'node:os'
+import { isLoopback } from '../../../base/loopback.ts'
 import { isWildcard } from '../../../net/listener.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../../../node/config/config.ts'
 import { mergeSources } from '../../../node/config/config-sources.ts'
-import { isController, nodeListeners } from '../../../node/config/listeners.ts'
+import { isBroker, isController, nodeListeners } from '../../../node/config/listeners.ts'
 import { DEFAULT_PORT, type StartOptions, setUp } from '../../../node/config/options.ts'
+import { PROFILE_KEY } from '../../../node/config/profiles.ts'
 import { imageCredentials } from './credentials.ts'
 import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
@@ -55,7 +58,7 @@ export function withContainerDefaults<T extends StartOptions>(
   const options = withFallbacks({ ...given, environment }, mounted === undefined ? {} : readPropertiesFile(mounted))
   const warned = { ...options, warnings: variableWarnings(environment, settingsOf(options)) }
   const bound = withListeners(withDataDir(warned, container), isCluster)
-  return withConsoleDefault(withRegistryDefaults(withAddresses(withCredentials(bound, files))))
+  return withConsoleDefault(withRegistryDefaults(withAddresses(withProfile(withCredentials(bound, files)))))
 }
 
 function settingsOf({ flags = {}, environment = {}, file = {} }: StartOptions): Setting {
@@ -99,6 +102,22 @@ function withCredentials<T extends StartOptions>(options: T, files: ContainerFil
     scramUsers: options.scramUsers ?? scramUsers,
   }
 }
+
+/** Compose files give even a single container a quorum configuration, since Apache Kafka needs one. */
+function withProfile<T extends StartOptions>(options: T): T {
+  const { values } = resolveConfig(options)
+  const ownHosts = [hostname(), ...(values['advertised.listeners'] ?? []).concat(values.listeners).map(hostOf)]
+  const isOwn = (server: string) => isLoopback(hostOf(server)) || ownHosts.includes(hostOf(server))
+  const isSoleVoter =
+    isBroker(values) &&
+    isController(values) &&
+    values['controller.quorum.voters'].length <= 1 &&
+    values['controller.quorum.bootstrap.servers'].length <= 1 &&
+    values['controller.quorum.bootstrap.servers'].every(isOwn)
+  return isSoleVoter ? withFallbacks(options, { [PROFILE_KEY]: 'development' }) : options
+}
+
+const hostOf = (address: string): string => address.replace(/^.*:\/\/|:\d+$/g, '')
 
 function withAddresses<T extends StartOptions>(options: T): T {
   if (settingsOf(options)('advertised.listeners') !== undefined) return options

@@ -270,3 +270,20 @@ t.test('ODRADEK_USERS_DIR gives a user for each file, and only nodes may log in 
   t.throws(() => started(environment, { files: { ...files, '/users/shop': 'a\nb' } }), /it has several lines/)
   t.throws(() => started({ ODRADEK_USERS_DIR: '/users' }, { files }), /no listener asks for a login/)
 })
+
+t.test('a container is in development if it is a broker and the sole voter', async (t) => {
+  const profileOf = (variables: Record<string, string>) =>
+    started({ KAFKA_LISTENERS: 'PLAINTEXT://:9092,CONTROLLER://kafka:9093', ...variables }).values['odradek.profile']
+  const sole = { KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka:9093' }
+  const servers = (list: string) => ({
+    ...sole,
+    KAFKA_CONTROLLER_QUORUM_VOTERS: '',
+    KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: list,
+  })
+  t.equal(started({}).values['odradek.profile'], 'development')
+  t.equal(profileOf(sole), 'development')
+  t.equal(profileOf(servers('kafka:9093')), 'development')
+  t.equal(profileOf(servers('other:9093')), 'production')
+  t.equal(profileOf({ ...sole, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka:9093,2@b:9093,3@c:9093' }), 'production')
+  t.equal(profileOf({ ...sole, KAFKA_ODRADEK_PROFILE: 'production' }), 'production')
+})

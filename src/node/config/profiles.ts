@@ -1,0 +1,36 @@
+import type { BrokerConfig } from './config.ts'
+
+export const PROFILE_KEY = 'odradek.profile'
+export const PROFILES = ['development', 'production'] as const
+export type Profile = (typeof PROFILES)[number]
+
+/**
+ * The defaults in which development differs from production (ADR 29). No other code asks for the profile.
+ * The keys of one row must fit each other, such as an interval and its minimum: if one is set, the row does not apply.
+ */
+export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
+  // A member learns of a rebalance from its next heartbeat.
+  { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },
+  { 'group.consumer.assignment.interval.ms': 0, 'group.consumer.min.assignment.interval.ms': 0 },
+  { 'group.share.heartbeat.interval.ms': 200, 'group.share.min.heartbeat.interval.ms': 200 },
+  { 'group.share.assignment.interval.ms': 0, 'group.share.min.assignment.interval.ms': 0 },
+  { 'group.streams.heartbeat.interval.ms': 200, 'group.streams.min.heartbeat.interval.ms': 200 },
+  { 'group.streams.assignment.interval.ms': 0, 'group.streams.min.assignment.interval.ms': 0 },
+  { 'group.streams.initial.rebalance.delay.ms': 0 },
+]
+
+/** Returns the profile that the settings name. Without one, a node that has a quorum configuration is in production. */
+function profileOf(settings: ReadonlyMap<string, string>): Profile {
+  const named = PROFILES.find((profile) => profile === settings.get(PROFILE_KEY)?.trim())
+  const hasQuorum = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers'].some((key) =>
+    settings.get(key)?.trim(),
+  )
+  return named ?? (hasQuorum ? 'production' : 'development')
+}
+
+export function defaultsOfProfile(settings: ReadonlyMap<string, string>): Partial<BrokerConfig> {
+  const profile = profileOf(settings)
+  const rows = profile === 'development' ? DEVELOPMENT_DEFAULTS : []
+  const unset = rows.filter((row) => Object.keys(row).every((name) => !settings.has(name)))
+  return Object.assign({ [PROFILE_KEY]: profile }, ...unset)
+}
