@@ -32,6 +32,8 @@ export const ApiVersionsResponse = message(
     finalizedFeaturesEpoch: int64.default(-1n).tag(1, 3).ignorable(),
     finalizedFeatures: array({ name: string, maxVersionLevel: int16, minVersionLevel: int16 }).tag(2, 3).ignorable(),
     zkMigrationReady: boolean.default(false).tag(3, 3).ignorable(),
+    // Odradek's own field, which only other nodes get: the id of the node that answers.
+    nodeId: int32.default(-1).tag(10_000, 3).ignorable(),
   },
 )
 export type ApiVersionsResponse = typeof ApiVersionsResponse.T

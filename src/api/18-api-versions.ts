@@ -14,6 +14,7 @@
  * - v5 may carry the cluster id and the node id that the client expects. A broker responds with REBOOTSTRAP_REQUIRED if
  *   its own ids differ. A controller does not compare the ids. A request that has only one of the two ids gets
  *   INVALID_REQUEST.
+ * - Another Odradek node gets this node's id on every listener, or INCONSISTENT_CLUSTER_ID if it expects another cluster.
  *
  * Version notes:
  * - v3 uses the flexible encoding, but its response header stays at v0 (KIP-511).
@@ -24,6 +25,7 @@ import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-a
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { isSameClusterId } from '../../protocol/wire/uuid.ts'
+import { isFromNode } from '../base/request.ts'
 import { FEATURE } from '../metadata/features.ts'
 import { handlerFor } from './handler.ts'
 import type { HandlerDispatcher } from './handlers.ts'
@@ -53,12 +55,16 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
         connection.softwareVersion = clientSoftwareVersion
       }
       if ((clusterId === null) !== (nodeId === -1)) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
-      const isMisrouted =
-        clusterId !== null && (!isSameClusterId(clusterId, services.clusterId) || nodeId !== services.nodeId)
-      if (isMisrouted && dispatcher.kind === 'broker') throw new ProtocolError(ErrorCode.REBOOTSTRAP_REQUIRED)
+      const isNode = isFromNode(connection)
+      const isOtherCluster = clusterId !== null && !isSameClusterId(clusterId, services.clusterId)
+      if (isOtherCluster && isNode) throw new ProtocolError(ErrorCode.INCONSISTENT_CLUSTER_ID)
+      const isMisrouted = isOtherCluster || (clusterId !== null && nodeId !== services.nodeId)
+      if (isMisrouted && !isNode && dispatcher.kind === 'broker')
+        throw new ProtocolError(ErrorCode.REBOOTSTRAP_REQUIRED)
       const { features, offset } = services.image()
       const answer = {
         errorCode: ErrorCode.NONE,
+        nodeId: isNode ? services.nodeId : -1,
         apiKeys: dispatcher.served.filter(
           ({ apiKey }) => !TELEMETRY.includes(apiKey) || services.telemetry.hasSubscriptions,
         ),

@@ -1,10 +1,16 @@
 import type { HostPort } from '../base/network.ts'
 import { Peer, type PeerOptions } from './peer.ts'
+import type { NodeAddress } from './peer-check.ts'
 
 /** The TLS settings and the login that a client needs for a listener. Empty for PLAINTEXT. */
 export type ClientSecurity = Pick<PeerOptions, 'login' | 'tls' | 'onRefused'>
 
 export type ConnectOptions = Omit<PeerOptions, 'system' | 'address' | keyof ClientSecurity>
+
+/** Opens connections from a node to other nodes, each of which checks which node it has reached. */
+export interface NodeConnector {
+  connect(address: NodeAddress, options: ConnectOptions): Promise<Peer>
+}
 
 /**
  * Opens connections to a named listener on any node of the cluster. Each connection uses TLS and logs in if the

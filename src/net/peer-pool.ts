@@ -1,22 +1,22 @@
 import type { ApiKey, ApiOf } from '../../protocol/api/index.ts'
 import { EncodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
-import type { HostPort } from '../base/network.ts'
-import type { ConnectOptions, Connector } from './connector.ts'
+import type { ConnectOptions, NodeConnector } from './connector.ts'
 import { formatHostPort } from './listener.ts'
 import { type Peer, PeerError } from './peer.ts'
+import { keyOf, type NodeAddress } from './peer-check.ts'
 
 /**
- * A pool of connections to other nodes, with one connection per address. Each connection is opened when a request first
+ * A pool of connections to other nodes, with one connection per node. Each connection is opened when a request first
  * needs it.
  */
 export class PeerPool {
-  readonly #connector: Connector
+  readonly #connector: NodeConnector
   readonly #options: ConnectOptions
   readonly #connections = new Map<string, Promise<Peer>>()
   #isClosed = false
 
   /** If `options` has no timeout, each connection uses the timeout of the request that opens it. */
-  constructor(connector: Connector, options: ConnectOptions) {
+  constructor(connector: NodeConnector, options: ConnectOptions) {
     this.#connector = connector
     this.#options = options
   }
@@ -27,7 +27,7 @@ export class PeerPool {
    * a version that both sides support.
    */
   async send<Key extends ApiKey>(
-    address: HostPort,
+    address: NodeAddress,
     apiKey: Key,
     body: ApiOf<Key>['request']['Input'],
     timeoutMs: number,
@@ -49,8 +49,8 @@ export class PeerPool {
   }
 
   /** Closes the connections to all addresses that are not in `addresses`. */
-  retainOnly(addresses: readonly HostPort[]): void {
-    const retained = new Set(addresses.map(formatHostPort))
+  retainOnly(addresses: readonly NodeAddress[]): void {
+    const retained = new Set(addresses.map(keyOf))
     for (const [name, connection] of this.#connections) {
       if (retained.has(name)) continue
       this.#connections.delete(name)
@@ -63,10 +63,12 @@ export class PeerPool {
     this.retainOnly([])
   }
 
-  #connect(address: HostPort, timeoutMs: number): Promise<Peer> {
-    const name = formatHostPort(address)
+  #connect(address: NodeAddress, timeoutMs: number): Promise<Peer> {
+    const name = keyOf(address)
     if (this.#isClosed)
-      return Promise.reject(new PeerError('ECLOSED', `not connecting to ${name}: this node is stopping`))
+      return Promise.reject(
+        new PeerError('ECLOSED', `not connecting to ${formatHostPort(address)}: this node is stopping`),
+      )
     const known = this.#connections.get(name)
     if (known) return known
     const connecting = this.#connector.connect(address, {

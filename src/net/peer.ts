@@ -34,6 +34,15 @@ export interface PeerTraffic {
   bytesIn: number
 }
 
+/** Judges whether a connection has reached the right node. An error that it returns closes the connection. */
+export interface PeerCheck {
+  /** The ids for ApiVersions (KIP-1242). */
+  readonly expected: { readonly clusterId: string; readonly nodeId: number }
+  greeted(response: ApiVersionsResponse, version: number): PeerError | undefined
+  /** Gets each response that `send` returns. */
+  answered(response: unknown): PeerError | undefined
+}
+
 export interface PeerOptions {
   system: Pick<System, 'network' | 'timers'>
   address: HostPort
@@ -44,6 +53,7 @@ export interface PeerOptions {
    * release for ordinary clients (`odradek.as.version`).
    */
   software?: { name: string; version: string }
+  check?: PeerCheck | undefined
   /** Credentials for a listener with SASL. */
   login?: SaslClientAuthenticator | undefined
   tls?: TlsClient | undefined
@@ -70,6 +80,7 @@ export interface PeerOptions {
  * - EOVERLOAD: too many requests are waiting to be sent.
  * - ETLS: the TLS connection failed.
  * - EAUTH: this client or the server could not be authenticated.
+ * - EWRONGNODE, EWRONGCLUSTER: the address has not led to the expected node.
  */
 export class PeerError extends NetworkError {
   override name = 'PeerError'
@@ -197,7 +208,10 @@ export class Peer {
     while (this.#returned.length > 0) release(this.#returned.pop()!)
     const frame = await this.#exchange(apiByKey(key), version, body, options.timeoutMs)
     if (this.#options.slabs !== undefined) this.#returned.push(frame)
-    return this.#decode(apiByKey(key), version, frame)
+    const response = this.#decode(apiByKey(key), version, frame)
+    const doubt = this.#options.check?.answered(response)
+    if (doubt !== undefined) this.#abort(doubt)
+    return response
   }
 
   /**
@@ -225,8 +239,12 @@ export class Peer {
 
   /** Closes the connection immediately. Requests that have no response yet are rejected. */
   close(): void {
+    this.#abort(new PeerError('ECLOSED', `the connection to ${formatHostPort(this.address)} was closed by this client`))
+  }
+
+  #abort(error: PeerError): void {
     this.#socket.destroy()
-    this.#fail(new PeerError('ECLOSED', `the connection to ${formatHostPort(this.address)} was closed by this client`))
+    this.#fail(error)
   }
 
   /**
@@ -238,12 +256,16 @@ export class Peer {
       name: NODE_SOFTWARE_NAME,
       version: '0',
     }
+    const { check } = this.#options
     const api = apiByKey(ApiVersionsRequest.key) as Api
     const request = async (version: number): Promise<ApiVersionsResponse> => {
-      const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion } : {}
+      const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...check?.expected } : {}
       const frame = await this.#exchange(api, version, body, undefined)
       const unsupported = frame.length >= 6 && frame.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
-      return this.#decode(api, unsupported ? 0 : version, frame) as ApiVersionsResponse
+      const response = this.#decode(api, unsupported ? 0 : version, frame) as ApiVersionsResponse
+      const wrong = check?.greeted(response, version)
+      if (wrong !== undefined) throw wrong
+      return response
     }
     let response = await request(ApiVersionsRequest.newest)
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
@@ -289,8 +311,7 @@ export class Peer {
     try {
       await this.#authenticate(login)
     } catch (error) {
-      this.#socket.destroy()
-      this.#fail(error instanceof PeerError ? error : new PeerError('EAUTH', (error as Error).message, error as Error))
+      this.#abort(error instanceof PeerError ? error : new PeerError('EAUTH', (error as Error).message, error as Error))
     }
   }
 
@@ -395,9 +416,8 @@ export class Peer {
   #receive(chunk: Buffer): void {
     if (this.#closed !== undefined) return
     if (this.versions.size === 0 && chunk.length === TLS_ALERT_BYTES && chunk.readUInt16BE(0) === TLS_ALERT_START) {
-      this.#socket.destroy()
       const where = formatHostPort(this.address)
-      this.#fail(new PeerError('ETLS', `${where} uses TLS; connect with the security protocol SSL or SASL_SSL`))
+      this.#abort(new PeerError('ETLS', `${where} uses TLS; connect with the security protocol SSL or SASL_SSL`))
       return
     }
     if (this.#options.traffic) this.#options.traffic.bytesIn += chunk.length
@@ -406,8 +426,7 @@ export class Peer {
       for (let frame = this.#frames.take(); frame !== undefined; frame = this.#frames.take()) this.#answer(frame)
     } catch (error) {
       if (!(error instanceof FrameError || error instanceof PeerError)) throw error
-      this.#socket.destroy()
-      this.#fail(error instanceof PeerError ? error : this.#invalid(error.message, error))
+      this.#abort(error instanceof PeerError ? error : this.#invalid(error.message, error))
     }
   }
 

@@ -1,7 +1,8 @@
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
-import { type ClientSecurity, Connector } from '../net/connector.ts'
+import { type ClientSecurity, Connector, type NodeConnector } from '../net/connector.ts'
 import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../net/listener.ts'
+import { PeerChecks } from '../net/peer-check.ts'
 import type { OwnCredentials } from '../security/sasl-settings.ts'
 import { ConfigError } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
@@ -14,21 +15,31 @@ const REFUSALS_MS = 10_000
 
 /** The connectors with which this node reaches the inter-broker listener and the controller listener of other nodes. */
 export interface NodeConnectors {
-  readonly toBrokers: Connector
-  readonly toControllers: Connector
+  readonly toBrokers: NodeConnector
+  readonly toControllers: NodeConnector
+}
+
+interface ConnectorParts {
+  readonly sasl: NodeSasl
+  readonly tls: NodeTls | undefined
+  readonly logger: Logger
+  clusterId(): string
 }
 
 export function nodeConnectors(
   system: System,
   { interBroker, controller }: NodeListeners,
-  { sasl, tls, logger }: { sasl: NodeSasl; tls: NodeTls | undefined; logger: Logger },
+  { sasl, tls, logger, clusterId }: ConnectorParts,
 ): NodeConnectors {
-  const connector = (listener: string | undefined, credentials: OwnCredentials | undefined) =>
-    new Connector(system, {
+  const checks = new PeerChecks({ clock: system.clock, logger: logger.child({}, 'odradek.net'), clusterId })
+  const connector = (listener: string | undefined, credentials: OwnCredentials | undefined): NodeConnector => {
+    const unchecked = new Connector(system, {
       login: credentials && nodeLogin(system, credentials),
       tls: tls?.client(listener),
       onRefused: warnOccasionally(system, logger),
     })
+    return { connect: (address, options) => unchecked.connect(address, { ...options, check: checks.of(address) }) }
+  }
   return { toBrokers: connector(interBroker, sasl.toBrokers), toControllers: connector(controller, sasl.toControllers) }
 }
 

@@ -3,7 +3,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { pause } from '../base/time.ts'
-import type { Connector } from '../net/connector.ts'
+import type { NodeConnector } from '../net/connector.ts'
 import { PeerError } from '../net/peer.ts'
 import { PeerPool } from '../net/peer-pool.ts'
 
@@ -22,7 +22,7 @@ export interface ChannelOptions {
   readonly system: Pick<System, 'timers' | 'clock'>
   readonly nodeId: number
   readonly clientId: string
-  readonly connector: Connector
+  readonly connector: NodeConnector
   /**
    * Returns the active controller, which is the leader of the metadata quorum. The id is -1 if this node knows no
    * leader.
@@ -75,7 +75,8 @@ export class ControllerChannel {
   /** Drops the connection to the quorum's former leader. If that node has died, the connection may still look open. */
   leaderChanged(): void {
     const { id, endpoint } = this.#options.leader()
-    if (id >= 0) this.#pool.retainOnly(endpoint === undefined || id === this.#options.nodeId ? [] : [endpoint])
+    if (id >= 0)
+      this.#pool.retainOnly(endpoint === undefined || id === this.#options.nodeId ? [] : [{ ...endpoint, id }])
   }
 
   close(): void {
@@ -93,8 +94,9 @@ export class ControllerChannel {
     try {
       if (id === nodeId) return (await callLocal(key, body)) as object
       if (endpoint === undefined) return undefined
-      this.#pool.retainOnly([endpoint])
-      return await this.#pool.send(endpoint, key, body as never, timeoutMs)
+      const address = { ...endpoint, id }
+      this.#pool.retainOnly([address])
+      return await this.#pool.send(address, key, body as never, timeoutMs)
     } catch (error) {
       if (error instanceof ProtocolError && error.code === ErrorCode.NOT_CONTROLLER) return undefined
       if (error instanceof PeerError) return undefined

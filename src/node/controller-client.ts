@@ -152,7 +152,7 @@ export class ControllerClient {
     const listener = this.#resources.setup.config.values['controller.listener.names']?.split(',')[0]?.trim()
     const endpoint = endpoints.find(({ name }) => name === listener?.toUpperCase()) ?? endpoints[0]
     if (endpoint === undefined) throw new Error(`voter ${id} has no address`)
-    return this.#toVoters.send(endpoint, key, body, timeoutMs)
+    return this.#toVoters.send({ ...endpoint, id }, key, body, timeoutMs)
   }
 
   close(): void {

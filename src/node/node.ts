@@ -191,7 +191,12 @@ export class Node {
     this.#sasl = sasl
     await warnOfKeySets(this.#system, sasl, this.#logger)
     this.#tls = await this.#openTls(this.#listeners)
-    this.#connectors = nodeConnectors(this.#system, this.#listeners, { sasl, tls: this.#tls, logger: this.#logger })
+    this.#connectors = nodeConnectors(this.#system, this.#listeners, {
+      sasl,
+      tls: this.#tls,
+      logger: this.#logger,
+      clusterId: () => this.clusterId,
+    })
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)

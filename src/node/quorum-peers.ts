@@ -1,7 +1,7 @@
 import type { ApiKey } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { HandshakeTimeout } from '../base/network.ts'
-import type { Connector } from '../net/connector.ts'
+import type { NodeConnector } from '../net/connector.ts'
 import { formatHostPort } from '../net/listener.ts'
 import { PeerError, type PeerTraffic } from '../net/peer.ts'
 import { PeerPool } from '../net/peer-pool.ts'
@@ -13,7 +13,7 @@ export interface NodeQuorumPeers extends QuorumPeers {
 }
 
 /** Creates the client that sends this node's Raft requests to the other nodes of the metadata quorum. */
-export function quorumPeers(connector: Connector, nodeId: number, traffic?: PeerTraffic): NodeQuorumPeers {
+export function quorumPeers(connector: NodeConnector, nodeId: number, traffic?: PeerTraffic): NodeQuorumPeers {
   const pool = new PeerPool(connector, { clientId: `raft-client-${nodeId}`, traffic })
   const failures = new Map<string, string>()
   return {
@@ -34,6 +34,8 @@ export function quorumPeers(connector: Connector, nodeId: number, traffic?: Peer
 
 /** Tells a silent peer from an unreachable one, whose timeout has the failed connection attempt as its cause. */
 function rethrow(error: unknown): never {
+  if (error instanceof PeerError && error.code === 'EWRONGCLUSTER')
+    throw new ProtocolError(ErrorCode.INCONSISTENT_CLUSTER_ID, error.message, { cause: error })
   const isSilent =
     error instanceof PeerError &&
     error.code === 'ETIMEDOUT' &&

@@ -54,6 +54,8 @@ export class MemoryNetwork {
   readonly #down = new Set<string>()
   /** The connections that `block` holds back, as `from to:port`. */
   readonly #blocked = new Set<string>()
+  /** The hosts to which `misdirect` makes names lead. */
+  readonly #names = new Map<string, string>()
   /** Connection attempts that are stuck on a cut network link. Calling an entry retries the attempt. */
   #stalled: (() => void)[] = []
   readonly #connections = new Set<MemoryConnection>()
@@ -107,6 +109,15 @@ export class MemoryNetwork {
   /** Holds back the connections from a host to one port of another, as a firewall does, until `healAll`. */
   block(from: string, { host, port }: HostPort): void {
     this.#blocked.add(`${from} ${host}:${port}`)
+  }
+
+  /** Makes new connections from `from` to the host `name` reach the host `to`, as an outdated DNS answer does. */
+  misdirect(from: string, name: string, to: string): void {
+    this.#names.set(`${from} ${name}`, to)
+  }
+
+  correctNames(): void {
+    this.#names.clear()
   }
 
   #isBlocked(from: string, to: string, port: number): boolean {
@@ -197,7 +208,7 @@ export class MemoryNetwork {
   }
 
   #connect(from: string, address: HostPort, timeoutMs: number): Promise<Socket> {
-    const to = isLoopback(address.host) ? from : address.host
+    const to = isLoopback(address.host) ? from : (this.#names.get(`${from} ${address.host}`) ?? address.host)
     return new Promise((resolve, reject) => {
       let expired = false
       const deadline = this.#timers.after(timeoutMs, () => {

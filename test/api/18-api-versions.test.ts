@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
 import { rawRequest, SERVED, SOFTWARE, TestBroker, versionsOf } from './harness.ts'
 
 t.test('ApiVersions', async (t) => {
@@ -57,6 +58,17 @@ t.test('ApiVersions', async (t) => {
     t.match(await ask({ clusterId }), refusal(ErrorCode.INVALID_REQUEST), 'a cluster id alone')
     t.match(await ask({ nodeId }), refusal(ErrorCode.INVALID_REQUEST), 'a node id alone')
     t.equal((await ask({ clusterId, nodeId })).errorCode, ErrorCode.NONE, 'on the same connection')
+  })
+
+  t.test('only another node learns the id of this node, and is refused if it expects another cluster', async (t) => {
+    const { clusterId, nodeId } = broker.broker
+    const ask = (clientSoftwareName: string, ids: object) =>
+      broker.send(API_KEY.API_VERSIONS, 5, { ...SOFTWARE, clientSoftwareName, ...ids })
+    t.match(await ask(NODE_SOFTWARE_NAME, { clusterId, nodeId: nodeId + 1 }), { errorCode: ErrorCode.NONE, nodeId })
+    t.match(await ask(NODE_SOFTWARE_NAME, { clusterId: 'other', nodeId }), {
+      errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID,
+    })
+    t.match(await ask('client', { clusterId, nodeId }), { errorCode: ErrorCode.NONE, nodeId: -1 })
   })
 
   t.test(

@@ -207,6 +207,7 @@ export const API_VERSIONS = {
   finalizedFeaturesEpoch: -1n,
   finalizedFeatures: [],
   zkMigrationReady: false,
+  nodeId: -1,
 }
 
 const API_NAMES: Readonly<Record<number, string>> = {

@@ -84,6 +84,7 @@ export class Nemesis {
     this.#world.trace.note('nemesis', 'pauses')
     for (const undo of [...this.#active]) undo()
     this.#world.network.healAll()
+    this.#world.network.correctNames()
     this.#world.extraLatencyMs.clear()
     for (const node of this.#world.nodes) {
       node.repairDir()
@@ -175,6 +176,7 @@ export class Nemesis {
       { weight: weight(), begin: () => this.#delayMessages(this.#node(), this.#node()) },
       { weight: weight(), begin: () => this.#splitNetwork() },
       { weight: weight(), begin: () => this.#resetConnections() },
+      { weight: weight(), begin: () => this.#misdirectNames() },
       { weight: weight(), begin: () => this.#slowNetwork() },
       { weight: skipsFaults ? random.below(2) : 1, begin: () => this.#failWrites(this.#node()) },
       { weight: weight(), begin: () => this.#breakDir(this.#node()) },
@@ -371,6 +373,23 @@ export class Nemesis {
     if (a === b) return
     this.#note(`resets connections of ${a.host} and ${b.host}`)
     this.#world.network.reset(a.host, b.host)
+  }
+
+  /** Makes the names of the nodes lead to each other's addresses, and breaks the connections so that this matters. */
+  #misdirectNames(): () => void {
+    const { nodes, network } = this.#world
+    for (const { host: name } of nodes) {
+      const { host: to } = this.#node()
+      this.#note(`leads the name ${name} to ${to}`)
+      for (const { host: from } of nodes) {
+        network.misdirect(from, name, to)
+        if (to !== name) network.reset(from, name)
+      }
+    }
+    return () => {
+      this.#note('corrects the names')
+      network.correctNames()
+    }
   }
 
   #slowNetwork(): () => void {

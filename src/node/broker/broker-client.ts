@@ -1,7 +1,7 @@
 import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
-import type { HostPort } from '../../base/network.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { Connector } from '../../net/connector.ts'
+import type { NodeConnector } from '../../net/connector.ts'
+import type { NodeAddress } from '../../net/peer-check.ts'
 import { PeerPool } from '../../net/peer-pool.ts'
 
 export interface BrokerClientOptions {
@@ -9,7 +9,7 @@ export interface BrokerClientOptions {
   readonly clientId: string
   /** Name of the inter-broker listener. */
   readonly listener: string
-  readonly connector: Connector
+  readonly connector: NodeConnector
   image(): MetadataImage
   /** Handles a request that this broker sends to itself. Such a request does not go over the network. */
   callLocal(key: ApiKey, body: unknown): Promise<unknown>
@@ -95,7 +95,9 @@ export class BrokerClient {
   brokersChanged(): void {
     const { listener, image } = this.#options
     const live = [...image().cluster.brokers.values()].filter(({ fenced }) => !fenced)
-    const addresses = live.flatMap(({ endpoints }) => endpoints.find(({ name }) => name === listener) ?? [])
+    const addresses = live.flatMap(({ id, endpoints }) =>
+      endpoints.filter(({ name }) => name === listener).map((endpoint) => ({ ...endpoint, id })),
+    )
     for (const pool of this.#pools) pool.retainOnly(addresses)
   }
 
@@ -105,8 +107,8 @@ export class BrokerClient {
   }
 }
 
-export function brokerAddress(image: MetadataImage, brokerId: number, listener: string): HostPort {
+export function brokerAddress(image: MetadataImage, brokerId: number, listener: string): NodeAddress {
   const address = image.cluster.brokers.get(brokerId)?.endpoints.find(({ name }) => name === listener)
   if (address === undefined) throw new Error(`broker ${brokerId} has no listener ${listener}`)
-  return address
+  return { ...address, id: brokerId }
 }

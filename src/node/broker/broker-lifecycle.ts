@@ -2,6 +2,7 @@ import type { BrokerRegistrationRequest } from '../../../protocol/api/62-broker-
 import type { BrokerHealth, BrokerHeartbeatResponse, SteppedBack } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName, ProtocolError } from '../../../protocol/errors.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
@@ -90,6 +91,10 @@ const FINAL_ERRORS: readonly number[] = [
   ErrorCode.INVALID_REGISTRATION,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
 ]
+
+class RegistrationError extends ExpectedError {
+  override name = 'RegistrationError'
+}
 
 /** Registers a broker with the controller, sends its heartbeats, and does its controlled shutdown (KIP-631). */
 export class BrokerLifecycle {
@@ -223,13 +228,16 @@ export class BrokerLifecycle {
     const request = this.#registration(listeners)
     for (let retryMs = FIRST_REGISTRATION_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LAST_REGISTRATION_RETRY_MS)) {
       const leftMs = deadlineMs - system.clock.monotonicMs()
-      if (leftMs <= 0) throw new Error(`No controller has registered this broker within ${limitMs} ms.`)
+      if (leftMs <= 0)
+        throw new RegistrationError(
+          `No controller has registered this broker within ${limitMs} ms (initial.broker.registration.timeout.ms).`,
+        )
       const { errorCode, brokerEpoch = -1n } = await channel
         .send(API_KEY.BROKER_REGISTRATION, request, { timeoutMs: leftMs })
         .catch(timedOut)
       if (errorCode === ErrorCode.NONE) return brokerEpoch
       if (FINAL_ERRORS.includes(errorCode)) {
-        throw new Error(`The controller refused the registration of this broker: ${errorName(errorCode)}.`)
+        throw new RegistrationError(`The controller refused the registration of this broker: ${errorName(errorCode)}.`)
       }
       const isDuplicate = errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION
       const reason = isDuplicate

@@ -1,7 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { SlabPool } from '../../base/slabs.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { Connector } from '../../net/connector.ts'
+import type { NodeConnector } from '../../net/connector.ts'
 import type { LeaderLink, LeaderLinks } from '../../replica/ports.ts'
 import { brokerAddress } from './broker-client.ts'
 
@@ -10,7 +10,7 @@ export interface BrokerLinksOptions {
   /** Name of the inter-broker listener. */
   readonly listener: string
   readonly config: { readonly 'replica.socket.timeout.ms': number }
-  readonly connector: Connector
+  readonly connector: NodeConnector
   readonly slabs: SlabPool
   image(): MetadataImage
 }

@@ -1,6 +1,6 @@
 import type { HostPort } from '../../base/network.ts'
 import type { BrokerImage } from '../../metadata/image.ts'
-import type { Connector } from '../../net/connector.ts'
+import type { NodeConnector } from '../../net/connector.ts'
 import type { Peer } from '../../net/peer.ts'
 import type { BrokerConfig } from '../config/config.ts'
 
@@ -13,7 +13,7 @@ export interface BrokerAccess {
   /** Name of the inter-broker listener. It is empty on a node without the broker role. */
   readonly listener: string
   readonly config: Pick<BrokerConfig, 'inter.broker.listener.name'>
-  readonly connector: Connector
+  readonly connector: NodeConnector
 }
 
 /** Opens a connection from the controller. Returns undefined if the broker has no listener that this node can use. */
@@ -21,7 +21,7 @@ export function connectToBroker(broker: BrokerImage, purpose: string, access: Br
   const address = addressOf(broker, access)
   const clientId = `controller-${access.nodeId}-${purpose}`
   const options = { clientId, connectTimeoutMs: TIMEOUT_MS, requestTimeoutMs: TIMEOUT_MS }
-  return address && access.connector.connect(address, options)
+  return address && access.connector.connect({ ...address, id: broker.id }, options)
 }
 
 function addressOf({ endpoints }: BrokerImage, { listener, config }: BrokerAccess): HostPort | undefined {

@@ -5,7 +5,7 @@ import { CONDITIONAL_PRODUCER } from '../../api/conditional-append.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
-import type { Connector } from '../../net/connector.ts'
+import type { NodeConnector } from '../../net/connector.ts'
 import { CODE, RegistryError } from '../../registry/errors.ts'
 import { type Position, SCHEMAS_TOPIC, type SchemasTopic } from '../../registry/ports.ts'
 import { BrokerClient } from '../broker/broker-client.ts'
@@ -32,7 +32,7 @@ export interface SchemasTopicOptions {
   readonly live: LiveConfig
   /** Name of the inter-broker listener. */
   readonly listener: string
-  readonly connector: Connector
+  readonly connector: NodeConnector
   /** Returns the components of the node, or undefined while the node is not running. */
   components(): NodeComponents | undefined
 }

@@ -298,11 +298,13 @@ export class Fetcher {
     this.isAnswered = false
     if (error instanceof NetworkError && error.code === 'ETIMEDOUT')
       this.#deadline.timedOut(this.#context.config['replica.socket.timeout.ms'])
-    this.#backOffAll(error instanceof Error ? error.message : String(error))
+    // The connection has reported a wrong peer itself, and only once.
+    const isReported = error instanceof NetworkError && error.code.startsWith('EWRONG')
+    this.#backOffAll(error instanceof Error ? error.message : String(error), isReported ? 'debug' : 'warn')
   }
 
-  #backOffAll(reason: string): void {
-    this.#logger.warn('fetch from the leader failed', { reason })
+  #backOffAll(reason: string, level: 'debug' | 'warn' = 'warn'): void {
+    this.#logger[level]('fetch from the leader failed', { reason })
     for (const state of this.#states.values()) this.#backOff(state)
   }
 
