@@ -20,6 +20,8 @@ async function world(greeting: { errorCode?: number; nodeId?: number }) {
         partitionIndex,
         errorCode,
         highWatermark: 0,
+        abortedTransactions: null,
+        records: null,
       }))
       const body =
         apiKey === API_KEY.FETCH
