@@ -2,15 +2,19 @@
  * DeleteRecords: v0-2
  *
  * Behavior:
- * - Requires DELETE on each topic. Rejects internal topics.
+ * - Requires DELETE on each topic. Rejects internal topics, and unlike Apache Kafka `__remote_log_metadata` while a
+ *   topic is tiered.
  * - Raises the log start offset of partitions that this broker leads. Responds when every live replica has done the
  *   same or the timeout expires (KIP-107).
  *
  * Version notes:
  * - v2 uses the flexible encoding.
  */
+
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../protocol/api/21-delete-records.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { tieredTopics } from '../metadata/tiered-topics.ts'
+import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { DeleteRecordsEntry, DeleteRecordsResult } from '../replica/types.ts'
 import { senderOf } from './audit.ts'
 import { rightTo } from './authorize.ts'
@@ -27,13 +31,17 @@ export const deleteRecords = (services: Services) =>
 
     async handle(request, context) {
       const mayDelete = rightTo(services, context, 'DELETE', 'TOPIC')
+      let isTiering: boolean | undefined
+      const hasTieredTopic = () => (isTiering ??= tieredTopics(services.image()).length > 0)
       const refused: DeleteRecordsResult[] = []
       const entries: DeleteRecordsEntry[] = []
       for (const { name: topic, partitions } of request.topics) {
+        const listsSegments = topic === REMOTE_METADATA_TOPIC && hasTieredTopic()
         for (const { partitionIndex: partition, offset } of partitions) {
           const refuse = (errorCode: ErrorCode) => refused.push({ topic, partition, errorCode, lowWatermark: -1 })
           if (!mayDelete(topic)) refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
           else if (isInternalTopic(topic)) refuse(ErrorCode.INVALID_TOPIC_EXCEPTION)
+          else if (listsSegments) refuse(ErrorCode.POLICY_VIOLATION)
           else entries.push({ topic, partition, offset })
         }
       }

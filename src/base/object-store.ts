@@ -44,6 +44,12 @@ interface DirectoryLocation {
   readonly noteDirs?: readonly string[]
 }
 
+export interface Credentials {
+  readonly accessKeyId: string
+  readonly secretAccessKey: string
+  readonly sessionToken?: string
+}
+
 export interface BucketLocation {
   readonly kind: 's3'
   readonly bucket: string
@@ -52,7 +58,8 @@ export interface BucketLocation {
   /** The URL of the bucket, which ends with a slash. */
   readonly url: string
   readonly region: string
-  readonly credentials: { accessKeyId: string; secretAccessKey: string; sessionToken?: string }
+  /** A file is read before each attempt, so that its credentials can be renewed. */
+  readonly credentials: Credentials | { readonly file: string; readonly profile: string }
   /** An object of more bytes is uploaded in parts of this size. */
   readonly partBytes: number
   /** An attempt fails if the server takes or sends nothing for this long. */
@@ -70,7 +77,7 @@ export type OpenObjectStore = (location: StoreLocation) => Promise<ObjectStore>
  * - `unsupported`: the object is intact, but compressed or encrypted.
  * - `refused`: the credentials, the permissions or the settings are wrong.
  * - `full`: the store has no space.
- * - `unavailable`: the store is down, too slow, throttling or closed.
+ * - `unavailable`: the store is down, too slow, throttling or closed, or the credentials await their renewal.
  */
 export type StoreFailure = 'missing' | 'damaged' | 'unsupported' | 'refused' | 'full' | 'unavailable'
 
@@ -90,3 +97,16 @@ export const STORE_CLOSED = 'the store is closed'
 
 export const isMissingObject = (error: unknown): boolean =>
   error instanceof ObjectStoreError && error.code === 'missing'
+
+/** Returns undefined without a key or a secret. */
+export function checkedCredentials(parts: readonly (string | null | undefined)[]): Credentials | undefined {
+  const [accessKeyId, secretAccessKey, sessionToken] = parts
+  if (!accessKeyId || !secretAccessKey) return undefined
+  // Node's own error for an invalid header would show the value.
+  if (/[^!-~]/.test(accessKeyId + (sessionToken ?? '')))
+    throw new ObjectStoreError(
+      'refused',
+      'the access key or the session token has a blank, or a character that is not ASCII',
+    )
+  return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) }
+}

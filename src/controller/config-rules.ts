@@ -1,8 +1,10 @@
 import { type ConfigTable, nearestKey, parseValue } from '../base/config.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
 import { RESOURCE } from '../metadata/image.ts'
+import { tieredTopics } from '../metadata/tiered-topics.ts'
+import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { ConfigRules } from './ports.ts'
-import { problemOfTiering } from './tiering-rules.ts'
+import { problemOfSegmentList, problemOfTiering } from './tiering-rules.ts'
 
 /** The maximum length of a config value, in characters. */
 const MAX_VALUE_LENGTH = 32_767
@@ -40,8 +42,14 @@ export function configRules(
         const parsed = keyOf(RESOURCE.TOPIC, name) && parseValue(tables.topic, name, raw)
         if (parsed?.ok) values[name] = parsed.value
       }
+      const valuesOf = (name: string) => effective.topicValues(tables.topic, image, name)
+      if (topic === REMOTE_METADATA_TOPIC && image.topics.byName.has(topic)) {
+        const tiered = tieredTopics(image).map(({ name }) => valuesOf(name))
+        const problem = problemOfSegmentList(valuesOf(topic), values, tiered)
+        if (problem !== undefined) return problem
+      }
       return problemOfTiering(values, {
-        wasTiered: effective.topicValues(tables.topic, image, topic)['remote.storage.enable'] === true,
+        wasTiered: valuesOf(topic)['remote.storage.enable'] === true,
         hasStore: effective.brokerValues(image)['remote.log.storage.system.enable'] === true,
       })
     },

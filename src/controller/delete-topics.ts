@@ -2,8 +2,9 @@ import type { DeleteTopicsRequest, DeleteTopicsResponse } from '../../protocol/a
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { record } from '../metadata/record.ts'
+import { tieredTopics } from '../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
 import { Refusal } from './refusal.ts'
@@ -97,13 +98,8 @@ function deleteTopic(
   if (name !== null && !access.mayDescribe(name)) return unauthorized
   if (topic === undefined) return name === null ? unknownId : unknownName
   if (!access.mayDelete(topic.name)) return unauthorized
-  return topic.name === REMOTE_METADATA_TOPIC && hasTieredTopic(image) ? listsRemoteRecords : topic
+  return topic.name === REMOTE_METADATA_TOPIC && tieredTopics(image).length > 0 ? listsRemoteRecords : topic
 }
-
-const hasTieredTopic = ({ topics, configs }: MetadataImage): boolean =>
-  [...topics.byName.keys()].some(
-    (name) => configs.of(RESOURCE.TOPIC, name).get('remote.storage.enable')?.trim().toLowerCase() === 'true',
-  )
 
 /** Apache Kafka allows this deletion. */
 const listsRemoteRecords = new Refusal(

@@ -41,3 +41,21 @@ function problemOfLimits(values: Values, unit: 'bytes' | 'ms'): string | undefin
     'identical value because there will be no more logs copied to the remote storage.'
   )
 }
+
+/**
+ * Refuses a change of `__remote_log_metadata` after which it would forget the segments of these tiered topics. Apache
+ * Kafka allows it. A wrong value that stays is accepted, so that the others can be corrected one by one.
+ */
+export function problemOfSegmentList(before: Values, after: Values, tiered: readonly Values[]): string | undefined {
+  const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value))
+  const forgets = {
+    'cleanup.policy': (after['cleanup.policy'] as readonly string[]).includes('compact'),
+    'retention.bytes': Number(after['retention.bytes']) >= 0,
+    'retention.ms':
+      Number(after['retention.ms']) >= 0 &&
+      tiered.some((one) => limit(one['retention.ms']) >= limit(after['retention.ms'])),
+  }
+  const [key] = Object.entries(forgets).find(([key, does]) => does && `${after[key]}` !== `${before[key]}`) ?? []
+  if (key === undefined || tiered.length === 0) return undefined
+  return `with ${key}=${after[key]} the records in tiered storage would become unreachable; delete the tiered topics first`
+}

@@ -85,6 +85,9 @@ t.test('a wrong address or setting stops the start, and the message has no crede
     [at('s3://logs'), { AWS_SECRET_ACCESS_KEY: '' }, /set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY/],
     [at('s3://logs'), { AWS_SESSION_TOKEN: 'hush\nhush' }, /has a blank/],
     [at('s3://logs'), { AWS_ENDPOINT_URL: 'http://id:hush@localhost' }, /URL without credentials/],
+    [at('s3://logs/q'), { AWS_ENDPOINT_URL: 'http://localhost:9000/logs' }, /ends with the bucket.*remove \/logs/],
+    [{ ...at('data/tier-2'), 'log.dirs': 'other,data' }, {}, /lies in the log directory data/],
+    [{ ...ofClass('Local', { dir: 'data' }), 'log.dir': 'data' }, {}, /lies in the log directory data/],
     [{ ...at('s3://logs'), 'rsm.config.chunk.size': 'big' }, {}, /rsm.config.chunk.size=big: expected/],
   ] as const) {
     const error = await open(flags, variables).catch((error) => error)

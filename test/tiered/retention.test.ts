@@ -1,5 +1,6 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { encodeSegmentRecord, SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
@@ -187,12 +188,19 @@ t.test(
       responses: [{ errorMessage: /unreachable/ }],
     })
     const topics = [{ name: REMOTE_METADATA_TOPIC, partitions: [{ partitionIndex: 0, offset: -1 }] }]
-    await topic.cluster.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 1000 })
+    t.match(await topic.cluster.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 1000 }), {
+      topics: [{ partitions: [{ errorCode: ErrorCode.POLICY_VIOLATION }] }],
+    })
+    for (const change of [{ 'retention.ms': '86400000' }, { 'retention.bytes': '9' }, { 'cleanup.policy': 'compact' }])
+      t.equal(await topic.configure(change, REMOTE_METADATA_TOPIC), 'INVALID_CONFIG')
+    t.equal(await topic.configure({ 'retention.ms': '999999999999' }, REMOTE_METADATA_TOPIC), 'NONE')
+    const list = topic.cluster.replica(1, REMOTE_METADATA_TOPIC).log
+    list.advanceLogStart(list.highWatermark)
     await topic.restart('stop')
     await topic.rounds(SWEEP_ROUNDS + 1)
     t.same(await topic.read(), ['KAFKA_STORAGE_ERROR'])
     t.match(topic.tiering.status(), [{ lastError: /lists no segment for the oldest/ }])
-    await topic.configure({ 'retention.ms': '60000' }, REMOTE_METADATA_TOPIC)
+    await topic.configure({ 'retention.ms': '-1' })
     await topic.write(numbered(10, 13))
     await topic.rounds()
     t.equal(topic.keys().length, 3)

@@ -30,7 +30,7 @@ import { securityConfig } from '../../security/config.ts'
 import type { JaasFile } from '../../security/jaas.ts'
 import { tlsConfig } from '../../security/tls/config.ts'
 import { tieringConfig } from '../../tiered/config.ts'
-import { problemOfStoreAddress, storeConfig } from '../../tiered/store/config.ts'
+import { problemOfStoreAddress, problemOfStorePlace, storeConfig } from '../../tiered/store/config.ts'
 import { problemOfControls, warningOfControls } from '../metrics/admin-server.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { ConfigError, type ConfigSources, mergeSources } from './config-sources.ts'
@@ -183,6 +183,10 @@ export function resolveConfig(sources: {
   const given = new Map([...settings].filter(([key]) => !unknown.includes(key) || accepted.includes(key)))
   const jaasFile = jaasFileIn(environment.KAFKA_OPTS)
   const ofStore = takeStoreSettings(settings, values['remote.log.storage.manager.impl.prefix'], environment)
+  const logDirs = values['log.dirs'] ?? (given.has('log.dir') ? values['log.dir'] : [])
+  const store = values['odradek.tiered.storage'] ?? ofStore.settings.dir ?? ofStore.settings['storage.root']
+  const misplaced = problemOfStorePlace(store, logDirs)
+  if (misplaced !== undefined) throw new ConfigError(`Tiered storage: ${misplaced}.`)
   const ofRemoteMetadata = takeStoreSettings(settings, values['remote.log.metadata.manager.impl.prefix'], {}).settings
   const warnings = [
     ...settingWarnings(brokerConfig, settings, environment),

@@ -1,12 +1,9 @@
 import { defaultsOf } from '../../base/config.ts'
-import type { BucketLocation } from '../../base/object-store.ts'
+import { type BucketLocation, checkedCredentials } from '../../base/object-store.ts'
 import { problemOfStoreAddress } from './config.ts'
 import { type Environment, invalidSetting, type StoreSettings, storeSettings } from './settings.ts'
 
 const RETRY_DELAYS_MS = [50, 300, 1000, 3000]
-
-/** Returns whether an address has a scheme, so that `gs://bucket` and `s3//bucket` are not taken for a directory. */
-export const isUrl = (address: string): boolean => /^[a-z][\w+.-]+:\/\/|^s3(:|;?\/\/)/i.test(address)
 
 /** Resolves `s3://bucket/prefix`. Throws an ObjectStoreError for an invalid address or setting. */
 export function locationOfUrl(
@@ -22,7 +19,7 @@ export function locationOfUrl(
   return bucketLocation(bucket, path === '' || path.endsWith('/') ? path : `${path}/`, environment, settings)
 }
 
-/** Settings go before variables. Nothing else is asked for credentials: no profile and no instance metadata. */
+/** Settings go before variables. */
 export function bucketLocation(
   bucket: string,
   prefix: string,
@@ -59,6 +56,10 @@ function bucketUrl(endpoint: string, bucket: string, isInPath: boolean): string 
     throw invalidSetting('the endpoint of S3 must be a URL without credentials, such as http://localhost:9000')
   const { protocol, host, pathname } = new URL(endpoint)
   const path = pathname.replace(/\/?$/, '/')
+  if (path.endsWith(`/${bucket}/`))
+    throw invalidSetting(
+      `the endpoint of S3 ends with the bucket, which would then be named twice: remove /${bucket} from it; what was uploaded with it lies below s3://${bucket}/${bucket}/`,
+    )
   const inHost = `${protocol}//${bucket}.${host}${path}`
   // An IP address has no subdomains.
   return isInPath || !URL.canParse(inHost) ? `${protocol}//${host}${path}${bucket}/` : inHost
@@ -73,19 +74,15 @@ function credentialsOf(
     settings['storage.aws.secret.access.key'],
     settings['storage.aws.session.token'],
   ]
+  const variables = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(variable)
   const isConfigured = configured.some(Boolean)
-  const [accessKeyId, secretAccessKey, sessionToken] = isConfigured
-    ? configured
-    : ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(variable)
-  if (!accessKeyId || !secretAccessKey) {
-    throw invalidSetting(
-      isConfigured
-        ? 'set both rsm.config.storage.aws.access.key.id and rsm.config.storage.aws.secret.access.key'
-        : 'a bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (profiles and roles are not used)',
-    )
-  }
-  // Node's own error for an invalid header would show the value.
-  if (/[^!-~]/.test(accessKeyId + (sessionToken ?? '')))
-    throw invalidSetting('the access key or the session token has a blank, or a character that is not ASCII')
-  return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) }
+  const file = settings['storage.aws.credentials.file'] || (!variables[0] && variable('AWS_SHARED_CREDENTIALS_FILE'))
+  if (file && !isConfigured) return { file, profile: variable('AWS_PROFILE') || 'default' }
+  const credentials = checkedCredentials(isConfigured ? configured : variables)
+  if (credentials !== undefined) return credentials
+  throw invalidSetting(
+    isConfigured
+      ? 'set both rsm.config.storage.aws.access.key.id and rsm.config.storage.aws.secret.access.key'
+      : 'a bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE (roles are not used)',
+  )
 }

@@ -1,3 +1,4 @@
+import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { configTable, string } from '../../base/config.ts'
 
 export const storeConfig = configTable({
@@ -24,3 +25,19 @@ export const problemOfStoreAddress = (address: string | null): string | undefine
     ? 'the address of a bucket takes no credentials or parameters: write s3://bucket/prefix, and set ' +
       'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL'
     : undefined
+
+/** Returns whether an address has a scheme, so that `gs://bucket` and `s3//bucket` are not taken for a directory. */
+export const isUrl = (address: string): boolean => /^[a-z][\w+.-]+:\/\/|^s3(:|;?\/\/)/i.test(address)
+
+/** A start takes the folders of a log directory for partitions, and renames or refuses the others. */
+export function problemOfStorePlace(
+  address: string | null | undefined,
+  logDirs: readonly string[],
+): string | undefined {
+  if (!address || isUrl(address)) return undefined
+  const around = logDirs.find((dir) => {
+    const way = relative(resolve(dir), resolve(address))
+    return way.split(sep)[0] !== '..' && !isAbsolute(way)
+  })
+  return around && `the store ${address} lies in the log directory ${around}: choose or move it to a place outside`
+}

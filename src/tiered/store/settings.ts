@@ -27,6 +27,7 @@ export const storeSettings = configTable({
   'storage.aws.access.key.id': password({ default: null, doc: 'Access key.' }),
   'storage.aws.secret.access.key': password({ default: null, doc: 'Secret of the access key.' }),
   'storage.aws.session.token': password({ default: null, doc: 'Token of temporary credentials.' }),
+  'storage.aws.credentials.file': string({ default: null, doc: 'File with credentials, read for each request.' }),
 })
 export type StoreSettings = ConfigOf<typeof storeSettings>
 

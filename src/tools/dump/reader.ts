@@ -1,6 +1,6 @@
 import { crc32c } from '../../../protocol/checksum.ts'
 import { type BatchView, batches, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
-import { isUrl } from '../../tiered/store/bucket-location.ts'
+import { isUrl } from '../../tiered/store/config.ts'
 import { bucketSource } from './bucket-source.ts'
 import { directorySource } from './directory-source.ts'
 import {

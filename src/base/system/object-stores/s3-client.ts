@@ -1,7 +1,8 @@
 import http, { type ClientRequest, type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { AwsV4Signer } from 'aws4fetch'
-import { type BucketLocation, ObjectStoreError, STORE_CLOSED } from '../../object-store.ts'
+import { type BucketLocation, type Credentials, ObjectStoreError, STORE_CLOSED } from '../../object-store.ts'
+import { readCredentials } from './credentials-file.ts'
 import { errorOfResponse, notS3, reasonOf } from './s3-errors.ts'
 
 /** An attempt ends after this many timeouts even if bytes still trickle. */
@@ -60,11 +61,11 @@ export class S3Client {
     }
   }
 
-  /** Returns the XML of the response, whose root must be `root`. S3 may report an error under the status 200. */
-  document(request: S3Request, root: string): Promise<string> {
+  /** Returns the XML of the response, which must have this element. S3 may report an error under the status 200. */
+  document(request: S3Request, element: string): Promise<string> {
     return this.send(request, async (response) => {
       const xml = String(await bodyOf(response))
-      if (xml.includes(`</${root}>`)) return xml
+      if (xml.includes(`</${element}>`)) return xml
       throw xml.includes('</Error>') ? errorOfResponse(200, xml) : notS3()
     })
   }
@@ -76,8 +77,9 @@ export class S3Client {
   }
 
   async #attempt<T>(request: S3Request, receive: (response: IncomingMessage) => Promise<T>): Promise<T> {
-    const { timeoutMs, region } = this.#location
-    const outgoing = await this.#open(request)
+    const { timeoutMs, region, credentials: given } = this.#location
+    const credentials = 'file' in given ? await readCredentials(given.file, given.profile) : given
+    const outgoing = await this.#open(request, credentials)
     let interruption: Error | undefined
     const interrupt = (reason = STORE_CLOSED) => {
       interruption = new Error(reason)
@@ -94,7 +96,11 @@ export class S3Client {
       const status = response.statusCode!
       if (status < 300 || (status === RANGE_NOT_SATISFIABLE && request.headers?.range)) return await receive(response)
       const actual = String(response.headers['x-amz-bucket-region'] ?? region)
-      throw errorOfResponse(status, String(await bodyOf(response)), actual === region ? undefined : actual)
+      throw errorOfResponse(status, String(await bodyOf(response)), {
+        otherRegion: actual === region ? undefined : actual,
+        requestId: response.headers['x-amz-request-id'],
+        secrets: Object.values(credentials),
+      })
     } catch (error) {
       outgoing.destroy()
       throw interruption ?? error
@@ -104,8 +110,11 @@ export class S3Client {
     }
   }
 
-  async #open({ method, key, query = {}, headers = {}, body }: S3Request): Promise<ClientRequest> {
-    const { url: bucketUrl, region, credentials, timeoutMs } = this.#location
+  async #open(
+    { method, key, query = {}, headers = {}, body }: S3Request,
+    credentials: Credentials,
+  ): Promise<ClientRequest> {
+    const { url: bucketUrl, region, timeoutMs } = this.#location
     const search = Object.entries(query).map(([name, value]) => `${name}=${encoded(value)}`)
     const url = `${bucketUrl}${key.split('/').map(encoded).join('/')}?${search.join('&')}`
     const datetime = new Date(Date.now()).toISOString().replace(/[:-]|\.\d+/g, '')

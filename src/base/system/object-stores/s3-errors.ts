@@ -6,7 +6,7 @@ const HINTS = new Map([
   ['InvalidAccessKeyId', CREDENTIALS],
   ['SignatureDoesNotMatch', CREDENTIALS],
   ['AccessDenied', 'allow these credentials to list the bucket, and to get, put and delete its objects'],
-  ['ExpiredToken', 'start again with a new session token'],
+  ['ExpiredToken', 'give the broker a new session token'],
   ['InvalidObjectState', 'restore the object from its archive storage class'],
   ['NoSuchBucket', 'create the bucket first'],
   ['RequestTimeTooSkewed', "set this machine's clock"],
@@ -14,20 +14,41 @@ const HINTS = new Map([
 ])
 
 /** Errors with a status below 500 that another attempt may not meet. */
-const PASSING = /RequestTimeout|BadDigest|IncompleteBody|OperationAborted|Throttl|SlowDown/
+const PASSING =
+  /RequestTimeout|BadDigest|IncompleteBody|OperationAborted|Throttl|SlowDown|RequestTimeTooSkewed|ExpiredToken/
+const MAX_MESSAGE_LENGTH = 500
 
-/** Uses only the code of an error document, since its other elements may repeat the credentials. */
-export function errorOfResponse(status: number, xml: string, otherRegion?: string): ObjectStoreError {
+interface Circumstances {
+  readonly otherRegion?: string | undefined
+  readonly requestId?: unknown
+  /** A server's message may repeat the credentials. */
+  readonly secrets?: readonly string[]
+}
+
+export function errorOfResponse(status: number, xml: string, more: Circumstances = {}): ObjectStoreError {
+  const { otherRegion, requestId = textOf(xml, 'RequestId'), secrets } = more
   const code = /^[\w.]{1,64}$/.exec(textOf(xml, 'Code') ?? '')?.[0] ?? ''
-  const hint = otherRegion && status <= 400 ? `the bucket is in the region ${otherRegion}` : HINTS.get(code)
-  const message = `HTTP status ${status}${code && ` (${code})`}${hint ? `: ${hint}` : ''}`
+  const said = code === 'AccessDenied' && secrets !== undefined ? explanationIn(xml, secrets) : undefined
+  const hint = otherRegion && status <= 400 ? `the bucket is in the region ${otherRegion}` : (said ?? HINTS.get(code))
+  const id = /^[\w+/=-]{1,128}$/.test(String(requestId ?? '')) && `request id ${requestId}`
+  const details = [code, id].filter(Boolean).join(', ')
+  const message = `HTTP status ${status}${details && ` (${details})`}${hint ? `: ${hint}` : ''}`
   return new ObjectStoreError(failureOf(status, code), message)
+}
+
+/** Returns the server's message, if it says more than the code, such as the permission that is missing. */
+function explanationIn(xml: string, secrets: readonly string[]): string | undefined {
+  const text = (textOf(xml, 'Message') ?? '').replace(/[^ -~]+/g, ' ').replace(/[. ]+$/, '')
+  if (/^(access denied)?$/i.test(text)) return undefined
+  return secrets.reduce((rest, secret) => rest.replaceAll(secret, '[hidden]'), text).slice(0, MAX_MESSAGE_LENGTH)
 }
 
 function failureOf(status: number, code: string): StoreFailure {
   if (code === 'NoSuchKey' || code === 'NoSuchUpload') return 'missing'
   if (status === 507 || /Quota|StorageFull/.test(code)) return 'full'
-  const isPassing = [200, 408, 429].includes(status) || (status >= 500 && status !== 501) || PASSING.test(code)
+  // A reverse proxy answers so while the server behind it restarts.
+  if (status === 404 && code === '') return 'unavailable'
+  const isPassing = [200, 307, 408, 429].includes(status) || (status >= 500 && status !== 501) || PASSING.test(code)
   return isPassing ? 'unavailable' : 'refused'
 }
 
@@ -40,3 +61,6 @@ export function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 
 export const notS3 = (): ObjectStoreError =>
   new ObjectStoreError('refused', 'the answer is not that of an S3 server: check the endpoint')
+
+/** A server may also answer so to a request that it does not implement. */
+export const isPlainNotFound = (error: unknown): boolean => /HTTP status 404\b/.test((error as Error).message)

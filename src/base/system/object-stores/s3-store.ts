@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import {
   type BucketLocation,
-  isMissingObject,
   type ObjectContent,
   type ObjectStore,
   ObjectStoreError,
@@ -9,7 +8,7 @@ import {
 } from '../../object-store.ts'
 import { freeBuffer } from './free-buffer.ts'
 import { bodyOf, RANGE_NOT_SATISFIABLE, S3Client, type S3Request } from './s3-client.ts'
-import { PartBuffers, S3Upload } from './s3-upload.ts'
+import { abortUploads, deleteIfExists, PartBuffers, S3Upload } from './s3-upload.ts'
 import { elements, textOf } from './s3-xml.ts'
 
 /** The objects under one prefix of a bucket. */
@@ -62,28 +61,12 @@ export class S3Store implements ObjectStore {
 
   async delete(key: string): Promise<void> {
     const target = this.#target('delete', key)
-    const unfinished = await this.#unfinishedUploads(target)
-    for (const query of [...unfinished.map((uploadId) => ({ uploadId })), {}]) {
-      await this.#client.send({ ...target, method: 'DELETE', query }, bodyOf).catch((error) => {
-        if (!isMissingObject(error)) throw error
-      })
-    }
+    await abortUploads(this.#client, target)
+    await deleteIfExists(this.#client, target)
   }
 
   close(): void {
     this.#client.close()
-  }
-
-  /** Returns none if the server or the permissions do not allow the question. */
-  async #unfinishedUploads({ what, key }: Pick<S3Request, 'what' | 'key'>): Promise<string[]> {
-    const request = { what, method: 'GET', key: '', query: { uploads: '', prefix: key } } as const
-    try {
-      const uploads = elements(await this.#client.document(request, 'ListMultipartUploadsResult'), 'Upload')
-      return uploads.flatMap((upload) => (textOf(upload, 'Key') === key && textOf(upload, 'UploadId')) || [])
-    } catch (error) {
-      if ((error as ObjectStoreError).code === 'unavailable') throw error
-      return []
-    }
   }
 
   #target(verb: string, relative: string): Pick<S3Request, 'what' | 'key'> {

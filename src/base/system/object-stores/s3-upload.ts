@@ -1,8 +1,8 @@
 import { createHash, type Hash } from 'node:crypto'
-import type { ObjectContent } from '../../object-store.ts'
+import { isMissingObject, type ObjectContent, type ObjectStoreError } from '../../object-store.ts'
 import { bodyOf, type S3Client, type S3Request } from './s3-client.ts'
-import { notS3 } from './s3-errors.ts'
-import { escaped, textOf } from './s3-xml.ts'
+import { isPlainNotFound, notS3 } from './s3-errors.ts'
+import { elements, escaped, textOf } from './s3-xml.ts'
 import { Slots } from './slots.ts'
 
 const UPLOAD_MEMORY_BYTES = 32 * 1024 * 1024
@@ -86,7 +86,9 @@ export class S3Upload {
   async #startSending(part: Part): Promise<void> {
     if (this.#uploadId === undefined) {
       const request = { ...this.#target, method: 'POST', query: { uploads: '' } } as const
-      this.#uploadId = textOf(await this.#client.document(request, 'InitiateMultipartUploadResult'), 'UploadId')
+      await abortUploads(this.#client, this.#target)
+      // Servers differ in the name of the root.
+      this.#uploadId = textOf(await this.#client.document(request, 'UploadId'), 'UploadId')
       if (this.#uploadId === undefined) throw notS3()
     }
     const etag = this.#put(part, { partNumber: String(this.#etags.length + 1), uploadId: this.#uploadId })
@@ -121,7 +123,7 @@ export class S3Upload {
     await this.#client.document({ ...request, method: 'POST', isSlow: true }, 'CompleteMultipartUploadResult')
   }
 
-  /** If the abort fails too, the parts stay until the key is deleted. */
+  /** If the abort fails too, the parts stay until the key is written again or deleted. */
   async #abort(): Promise<void> {
     if (this.#filling) this.#buffers.release(this.#filling.buffer)
     await Promise.allSettled(this.#etags)
@@ -129,4 +131,24 @@ export class S3Upload {
     const query = { uploadId: this.#uploadId }
     await Promise.allSettled([this.#client.send({ ...this.#target, method: 'DELETE', query }, bodyOf)])
   }
+}
+
+/** Removes what interrupted uploads to a key have left, if the server and the permissions allow that. */
+export async function abortUploads(client: S3Client, target: Pick<S3Request, 'what' | 'key'>): Promise<void> {
+  const { what, key } = target
+  const request = { what, method: 'GET', key: '', query: { uploads: '', prefix: key } } as const
+  try {
+    for (const upload of elements(await client.document(request, 'ListMultipartUploadsResult'), 'Upload')) {
+      const uploadId = textOf(upload, 'Key') === key && textOf(upload, 'UploadId')
+      if (uploadId) await deleteIfExists(client, { ...target, query: { uploadId } })
+    }
+  } catch (error) {
+    if ((error as ObjectStoreError).code === 'unavailable' && !isPlainNotFound(error)) throw error
+  }
+}
+
+export async function deleteIfExists(client: S3Client, request: Omit<S3Request, 'method'>): Promise<void> {
+  await client.send({ ...request, method: 'DELETE' }, bodyOf).catch((error) => {
+    if (!isMissingObject(error)) throw error
+  })
 }

@@ -1,7 +1,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { ObjectStoreError } from '../../../base/object-store.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
-import { isUrl } from '../../../tiered/store/bucket-location.ts'
+import { isUrl } from '../../../tiered/store/config.ts'
 import type { Client } from '../../client/client.ts'
 import { ISOLATION, OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { retrying } from '../../client/retry.ts'

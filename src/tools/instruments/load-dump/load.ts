@@ -242,11 +242,12 @@ class Load {
       const configs = keys.map((key) => ({ name: key, value: '-1' }))
       checkAll(await alterConfigs(this.#client, [{ ...topicResource(name), configs }]))
       await applied(view, (image) => keys.every((key) => image.configs.of(RESOURCE.TOPIC, name).get(key) === '-1'))
-      for (const key of keys)
-        logger.warn(
-          `topic ${name} is loaded with ${key}=-1, because ${key}=${config[key]} would remove records of the dump; ` +
-            `to restore that limit, run: odradek configs alter topic ${name} --add-config ${key}=${config[key]}`,
-        )
+      const limits = keys.map((key) => `${key}=${config[key]}`)
+      logger.warn(
+        `topic ${name} is loaded with ${keys.map((key) => `${key}=-1`).join(' and ')}, because ${limits.join(' and ')} ` +
+          `would remove records of the dump; to restore that limit, run: odradek configs alter topic ${name} ` +
+          limits.map((limit) => `--add-config ${limit}`).join(' '),
+      )
     }
   }
 

@@ -40,10 +40,13 @@ export function topicSettings(
 
 /**
  * Checks whether the topic's retention would delete records right after they are imported. Returns the names of the
- * configs that are too low: retention.ms, retention.bytes or both.
+ * configs that are too low: retention.ms, retention.bytes or both, and the local limits that must equal them.
  */
 export function retentionToLift(config: TopicConfig, { oldestMs, partitionBytes }: TopicFacts, nowMs: number) {
-  const needed = { 'retention.ms': nowMs + EXPIRES_SOON_MS - oldestMs, 'retention.bytes': partitionBytes }
-  const keys = isDeleted(config) ? (['retention.ms', 'retention.bytes'] as const) : []
-  return keys.filter((key) => config[key] >= 0 && config[key] < needed[key])
+  const needed = { ms: nowMs + EXPIRES_SOON_MS - oldestMs, bytes: partitionBytes }
+  return (isDeleted(config) ? (['ms', 'bytes'] as const) : []).flatMap((unit) => {
+    const [total, local] = [`retention.${unit}`, `local.retention.${unit}`] as const
+    if (config[total] < 0 || config[total] >= needed[unit]) return []
+    return config['remote.log.copy.disable'] && config[local] === config[total] ? [total, local] : [total]
+  })
 }

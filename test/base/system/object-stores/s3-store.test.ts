@@ -1,9 +1,12 @@
+import { writeFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
+import { join } from 'node:path'
 import { inspect } from 'node:util'
 import t, { type Test } from 'tap'
 import type { BucketLocation } from '../../../../src/base/object-store.ts'
 import { S3Store } from '../../../../src/base/system/object-stores/s3-store.ts'
 import { locationOfUrl } from '../../../../src/tiered/store/bucket-location.ts'
+import { temporaryDir } from '../../../temporary-dir.ts'
 import { until } from '../../../until.ts'
 import { checkContract, listed } from './contract.ts'
 import { FakeS3, sendError } from './fake-s3.ts'
@@ -50,9 +53,12 @@ t.test(
     for (const [status, name, code, attempts, message] of [
       [403, 'SignatureDoesNotMatch', 'refused', 1, /^cannot read s3:\/\/bucket\/p\/a at 127.*check the access key/],
       [404, 'NoSuchBucket', 'refused', 1, /create the bucket/],
-      [404, '', 'refused', 1, /status 404$/],
+      [404, '', 'unavailable', 3, /status 404 \(request id 7f\)$/],
+      [307, 'TemporaryRedirect', 'unavailable', 3, /TemporaryRedirect, request id 7f/],
+      [403, 'RequestTimeTooSkewed', 'unavailable', 3, /clock/],
+      [403, 'AccessDenied', 'refused', 1, /: no kms:Decrypt for .*\[hidden\]/],
       [301, 'PermanentRedirect', 'refused', 1, /region eu-west-1/],
-      [400, 'ExpiredToken', 'refused', 1, /new session token/],
+      [400, 'ExpiredToken', 'unavailable', 3, /new session token/],
       [400, 'KMS.ThrottlingException', 'unavailable', 3, /Throttling/],
       [507, 'XMinioStorageFull', 'full', 1, /StorageFull/],
       [500, 'InternalError', 'unavailable', 3, /InternalError/],
@@ -60,8 +66,9 @@ t.test(
       let seen = 0
       s3.intercept = ({ headers }, response) => {
         seen++
+        response.setHeader('x-amz-request-id', '7f')
         response.setHeader('x-amz-bucket-region', status === 301 ? 'eu-west-1' : 'us-east-1')
-        return sendError(response, status, name, `<Message>${headers.authorization}</Message>`)
+        return sendError(response, status, name, `<Message>no kms:Decrypt for ${headers.authorization}</Message>`)
       }
       const error = await store.get('a', 1).catch((error) => error)
       t.match([error.code, error.message, seen], [code, message, attempts])
@@ -104,6 +111,33 @@ t.test("the parts of a failed upload are removed at once, or else with its key, 
   s3.intercept = undefined
   await store.delete('a')
   t.same([...s3.uploads.values()], [{ key: 'p/ab', parts: [] }])
+  await store.put('ab', [LARGE])
+  t.equal(s3.uploads.size, 0, 'a repeated upload aborts the earlier one')
+})
+
+t.test('an upload in parts begins whatever the server calls the root of its answer', async (t) => {
+  const { s3, store } = await open(t)
+  s3.intercept = ({ method, key, query }, response) => {
+    if (method !== 'POST' || !query.has('uploads')) return false
+    s3.uploads.set('1', { key, parts: [] })
+    return response.end('<InitiateMultipartUpload><UploadId>1</UploadId></InitiateMultipartUpload>')
+  }
+  await store.put('a', [LARGE])
+  t.same(s3.objects.get('p/a'), LARGE)
+})
+
+t.test('credentials in a file are renewed while the store is open', async (t) => {
+  const file = join(temporaryDir(), 'credentials')
+  const { credentials } = locationOfUrl('s3://bucket', { AWS_SHARED_CREDENTIALS_FILE: file, AWS_PROFILE: 'ours' })
+  const { s3, store } = await open(t, { credentials })
+  s3.intercept = ({ headers }, response) => response.end(/Credential=(\w+)/.exec(headers.authorization!)![1])
+  const keyInUse = () => store.get('a', 100).then(String)
+  await t.rejects(keyInUse(), { code: 'unavailable', message: /ENOENT/ })
+  const profile = (name: string) => `[${name}]\r\naws_access_key_id = ${name}\r\naws_secret_access_key=a=\r\n`
+  writeFileSync(file, profile('ours') + profile('default'))
+  t.equal(await keyInUse(), 'ours')
+  writeFileSync(file, 'rsm.config.aws.access.key.id=renewed\nrsm.config.aws.secret.access.key=b')
+  t.equal(await keyInUse(), 'renewed')
 })
 
 t.test(
