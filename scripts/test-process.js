@@ -5,6 +5,8 @@ import { createInterface } from 'node:readline'
 
 /** Time limit of a process, in seconds. tap ends its tests then; a process that still does not exit is killed. */
 const TIMEOUT_SECONDS = Number(process.env.TAP_TIMEOUT ?? 900)
+/** TEST_NODE names another program that takes Node's arguments, such as Node for Windows under wine. */
+const NODE = process.env.TEST_NODE ?? process.execPath
 /** The result of a test at the top level. The lines of its assertions come before it. */
 const RESULT = /^(not )?ok \d+ /
 const TOTALS = /^# \{ total: \d+.*\}$/
@@ -27,7 +29,7 @@ export async function runTestProcess(main, files, { grep, bail, verbose, printsT
   if (grep !== undefined) env.TAP_GREP = grep
   if (bail) env.TAP_BAIL = '1'
   const limit = { timeout: (TIMEOUT_SECONDS + 10) * 1000, killSignal: 'SIGKILL' }
-  const child = spawn(process.execPath, ['--enable-source-maps', ...flags, main], {
+  const child = spawn(NODE, ['--enable-source-maps', ...flags, main], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
     ...limit,

@@ -40,8 +40,6 @@ await compile()
 if ([...withHelpers(files).values()].some((text) => NAMES_BUNDLE.test(text)))
   await (await import('./bundle.js')).bundle()
 
-// The long run tries new cases each time. A failed property prints its seed.
-if (options.long) process.env.PROPERTY_SEED ??= String(Math.floor(Math.random() * 2 ** 31))
 const started = performance.now()
 const totals = await runAll(options.long ? files.map((file) => [file]) : grouped(files))
 console.log(

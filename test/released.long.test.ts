@@ -43,6 +43,8 @@ const METADATA_VERSIONS: Readonly<Record<string, number>> = { '91ba7a0': 30, '29
 const CURRENT_METADATA_VERSION = 33
 /** The archive with the output of `odradek dump`. All other archives hold data directories. */
 const DUMP = 'dump.tar.gz'
+/** The archive with a data directory and its tiered store. */
+const TIERED = 'tiered.tar.gz'
 
 /** Unpacks an archive of a release for the duration of a test, and returns the directory that was in it. */
 function unpack(t: Test, folder: string, archive: string): string {
@@ -103,7 +105,9 @@ async function switchConsumerProtocolOn(t: Test, port: number, release: string, 
 t.ok(RELEASES.size > 0, 'there are data directories of a release')
 
 for (const [release, folder] of RELEASES) {
-  for (const archive of readdirSync(folder).filter((name) => name.endsWith('.tar.gz') && name !== DUMP)) {
+  for (const archive of readdirSync(folder).filter(
+    (name) => name.endsWith('.tar.gz') && ![DUMP, TIERED].includes(name),
+  )) {
     t.test(
       `the current broker serves all data in a data directory written by release ${release} (${archive})`,
       async (t) => {
@@ -131,5 +135,23 @@ for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(
     t.teardown(() => broker.stop())
     const expected = readReleaseFile(folder, 'dump.txt').trim().split('\n')
     t.strictSame(await loadedLines(new Reader(broker.port), broker.schemaRegistryUrl!), expected)
+  })
+}
+
+for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(join(folder, TIERED)))) {
+  t.test(`a tiered topic of release ${release} is served whole, from its store and its disk`, async (t) => {
+    const home = unpack(t, folder, TIERED)
+    const expected = Array.from({ length: 4000 }, (_, index) => String(index + 1).padStart(1000, '0'))
+    for (const run of ['first start', 'second start']) {
+      const broker = await startBroker({ dataDir: join(home, 'data'), tieredStorage: join(home, 'store') })
+      t.teardown(() => broker.stop())
+      const records = await broker.waitForMessages('events', expected.length)
+      t.strictSame(
+        records.map(({ value }) => String(value)),
+        expected,
+        run,
+      )
+      await broker.stop()
+    }
   })
 }

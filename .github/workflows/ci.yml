@@ -5,14 +5,24 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+  schedule:
+    - cron: '17 3 * * *'
 
 permissions:
   contents: read
 
+concurrency:
+  group: ci-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
-  all-checks:
+  checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: ${{ fromJSON(github.event_name == 'schedule' && '["seeds"]' || '["quick", "core", "clients", "packages"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -21,15 +31,18 @@ jobs:
         with:
           node-version: 22
       - uses: actions/setup-go@v6
+        if: matrix.group == 'clients' || matrix.group == 'packages'
         with:
           go-version-file: compat/go/go.mod
           cache: false
-      # Installs the newest Node, Bun and Deno for compat/install.
+      # Installs other versions of Node, Bun, Deno and servers.
       - uses: mamba-org/setup-micromamba@v2
+        if: matrix.group != 'quick'
       # Root may mount file systems and create network namespaces.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.group }}
 
   test:
+    if: github.event_name != 'schedule'
     strategy:
       fail-fast: false
       matrix:

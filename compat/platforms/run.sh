@@ -2,7 +2,7 @@
 # Runs the build on what stands in for other platforms. Needs Debian, and root for all parts but `renames`.
 #   compat/platforms/run.sh            the quick parts: renames and case
 #   compat/platforms/run.sh all        also wine, which takes minutes
-#   compat/platforms/run.sh PART...    a part such as test/log runs those tests under wine
+#   compat/platforms/run.sh PART...    `test` runs all quick tests under wine, and test/log those of a folder or file
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 here=$repository/compat/platforms
@@ -26,31 +26,20 @@ part_case() {
   return $status
 }
 
-# Runs Node for Windows under wine. The native packages are missing, so the lock and the checksums use their fallbacks.
-under_wine() {
+# Runs a command that starts ./node-under-wine.
+with_wine() {
   apt_install wine wine64 && conda node-windows --platform win-64 nodejs=22 || return
-  export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml=
+  export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= NODE_EXE=$tools/node-windows/node.exe
   [ -d "$WINEPREFIX" ] || { wine winecfg -v win10 && wineserver -w; } || return
-  # The output goes to a file, because Node under wine cannot write to a Unix pipe.
-  timeout 900 wine "$tools/node-windows/node.exe" "$@" >"$home/wine.log" 2>&1 </dev/null
+  "$@"
   local status=$?
-  wineserver -w
-  cat "$home/wine.log"
+  wineserver -k
   return $status
 }
 
-part_wine() { under_wine "Z:$here/rounds.mjs" "Z:$repository"; }
+part_wine() { with_wine timeout 900 "$here/node-under-wine" "Z:$here/rounds.mjs" "Z:$repository"; }
 
-# Runs the tests of one folder or file in test/ under wine. A long test runs only if its own file is named.
-tests_under_wine() {
-  cd "$repository" || return
-  find "$1" -name '*.test.ts' \( ! -name '*.long.test.ts' -o -path "$1" \) | sort |
-    sed "s#\(.*\)ts\$#import './\1js'#" >dist/under-wine.js
-  TAP_TIMEOUT=900 under_wine -r "Z:$here/wine-sockets.cjs" dist/under-wine.js >"$home/tests.log"
-  local status=$?
-  grep -aE -A 20 '^ *not ok' "$home/tests.log" || tail -n 5 "$home/tests.log"
-  return $status
-}
+tests_under_wine() { (cd "$repository" && TEST_NODE=$here/node-under-wine with_wine node scripts/test.js "$1"); }
 
 parts=("$@")
 [ $# != 0 ] || parts=(renames case)
@@ -58,10 +47,12 @@ parts=("$@")
 for part in "${parts[@]}"; do
   if [ "$part" != renames ] && [ "$(id -u)" != 0 ]; then
     skip "$part" 'needs root'
-  elif [[ $part =~ ^(wine|test/.*)$ ]] && ! has_conda; then
+  elif [[ $part =~ ^(wine|test|test/.*)$ ]] && ! has_conda; then
     skip "$part" "$without_conda"
-  elif [[ $part = test/* ]]; then
-    check "$part" tests_under_wine "$part"
+  elif [[ $part = test || $part = test/* ]]; then
+    tests_under_wine "$part" >"$home/tests.log" 2>&1
+    check "$part" test $? = 0
+    grep -av '^ok ' "$home/tests.log"
   else
     check "$part" "part_$part"
   fi

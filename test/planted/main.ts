@@ -9,10 +9,10 @@ import { runDrawnBugs } from './drawn-run.ts'
 import { runKnownBugs } from './known-run.ts'
 
 /** The folders that guard data. */
-const FOLDERS = ['log', 'replica', 'raft', 'quorum', 'controller', 'coordinator']
-const QUICK_TESTS = [...FOLDERS, 'api', 'node'].map((folder) => `test/${folder}`)
+const FOLDERS = ['log', 'replica', 'raft', 'quorum', 'controller', 'coordinator', 'tiered']
+const QUICK_TESTS = [...FOLDERS, 'api', 'node', 'security'].map((folder) => `test/${folder}`)
 /** The other long tests start the bundled program, which has no switches for bugs. */
-const LONG_TESTS = [...FOLDERS, 'scenarios', 'sim/crash-points'].map((folder) => `test/${folder}`)
+const LONG_TESTS = [...FOLDERS, 'security', 'scenarios', 'sim/crash-points'].map((folder) => `test/${folder}`)
 
 /** Returns whether `name` is the place itself, or a file, line or bug in it. */
 const isIn = (place: string, name: string): boolean =>

@@ -55,6 +55,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
   let stopped = 0
   const counts: Record<string, number> = {}
   function* tasks(): Generator<SeedTask> {
+    for (const other of options.also) yield { ...options, seed: other }
     for (let i = 0; i < seeds; i++) yield { ...options, seed: seed + i }
   }
   const summary = () => {
@@ -63,7 +64,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
     const amount = crashPoints ? `${stopped} crash points` : `${Math.round(simulatedMs / 3_600_000)} simulated hours`
     return `${done} seeds, ${failures.length} violations, ${amount} in ${Math.round(seconds)} s (${rate} seeds/s)`
   }
-  print(`seeds ${seed} to ${seed + seeds - 1}`)
+  print([`seeds ${seed} to ${seed + seeds - 1}`, ...options.also].join(', '))
   await runPool({
     jobs,
     tasks: tasks(),
@@ -109,7 +110,7 @@ function print(...lines: string[]): void {
 
 try {
   const options = parseOptions(process.argv.slice(2), randomInt(1, 2 ** 31))
-  const passed = options.seeds === 1 ? await replay(options) : await sweep(options)
+  const passed = options.seeds + options.also.length === 1 ? await replay(options) : await sweep(options)
   process.exitCode = passed ? 0 : 1
 } catch (error) {
   print((error as Error).stack ?? String(error))

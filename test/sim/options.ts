@@ -1,6 +1,8 @@
 export interface SimOptions {
   readonly seed: number
   readonly seeds: number
+  /** Further seeds, outside the range. */
+  readonly also: readonly number[]
   readonly minutes: number
   readonly jobs: number
   readonly brokers: number | undefined
@@ -20,10 +22,11 @@ const DISK_CRASH_MINUTES = 0.25
 const DISK_DAMAGE_MINUTES = 0.1
 const TIERED_MINUTES = 0.07
 
-const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
+const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
   --seeds K     number of seeds, from N to N+K-1 (default: 1)
+  --also A,B    these seeds too
   --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES},
                 with --disk-damage ${DISK_DAMAGE_MINUTES}, with --tiered ${TIERED_MINUTES})
   --jobs J      parallel processes (default: 2)
@@ -44,11 +47,13 @@ const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [-
 export function parseOptions(args: readonly string[], randomSeed: number): SimOptions {
   const values = new Map<string, number>()
   const switches = new Set<string>()
+  const also: number[] = []
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (/^--(trace|transactions|cleanup|groups|disk-crashes|disk-damage|tiered|crash-points)$/.test(word))
       switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
+    else if (word === '--also') also.push(...String(rest.shift()).split(',').map(number))
     else throw new Error(USAGE)
   }
   const groups = switches.has('--groups')
@@ -59,6 +64,7 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
   return {
     seed: values.get('seed') ?? randomSeed,
     seeds: values.get('seeds') ?? 1,
+    also,
     minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : (diskMinutes ?? (tiered ? TIERED_MINUTES : 1))),
     jobs: values.get('jobs') ?? 2,
     brokers: values.get('brokers'),
