@@ -10,7 +10,6 @@ import { DirSyncs } from './dirs/dir-syncs.ts'
 import { OpenFiles } from './open-files.ts'
 import { ProducerMemory } from './producers/producer-memory.ts'
 import { ReadAhead } from './read/read-ahead.ts'
-import { NO_REMOTE_LOGS, type RemoteLogs } from './remote/remote-logs.ts'
 import { SetAside } from './set-aside.ts'
 import { DelayedRemovals } from './space/delayed-removals.ts'
 import { Volumes } from './space/volumes.ts'
@@ -42,8 +41,6 @@ export interface LogEnvironment {
   readonly newLogs: TaskQueue
   /** Queues the timestamp searches that must decompress a large batch, so that only one of them runs at a time. */
   readonly largeSearches: TaskQueue
-  /** A broker with tiered storage replaces this before it hosts partitions. */
-  remote: RemoteLogs
 }
 
 /**
@@ -80,6 +77,5 @@ export function createLogEnvironment(
     dirSyncs: new DirSyncs(disk),
     newLogs: new TaskQueue(NEW_LOGS_AT_A_TIME),
     largeSearches: new TaskQueue(1),
-    remote: NO_REMOTE_LOGS,
   }
 }

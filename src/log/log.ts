@@ -25,14 +25,15 @@ import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { type LoadedLog, loadLog } from './load/loader.ts'
 import { LogState } from './log-state.ts'
 import { LogTruncator } from './log-truncator.ts'
-import { intactSnapshot } from './producers/intact-snapshot.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import { hasGaps, type Purge } from './purge.ts'
 import { type FilesReading, runFilesAsync, runFilesSync } from './read/disk-reader.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 import { LogReader, type SliceToSend } from './read/log-reader.ts'
-import type { RemoteHistory, RemoteLogs } from './remote/remote-logs.ts'
-import { applyTiering, rebuildSnapshot } from './remote/remote-part.ts'
+import { LogTiering } from './remote/log-tiering.ts'
+import { NO_REMOTE_LOGS, type RemoteLogs } from './remote/remote-logs.ts'
+import type { RemoteHistory } from './remote/remote-part.ts'
+import { applyTiering } from './remote/remote-part.ts'
 import { Retention } from './retention.ts'
 import { ensureFitsSegment, mustRoll, Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
@@ -76,6 +77,8 @@ export interface LogOptions {
   hasSnapshots?: boolean
   /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
   mayBeTiered?: boolean
+  /** Returns the broker's tiered storage, which opens after the logs. */
+  remote?: () => RemoteLogs
   /** The value of `producer.id.expiration.ms`. The default is one day. */
   producerIdExpirationMs?: number
   /**
@@ -130,6 +133,7 @@ export class Log {
   readonly #examiner: Examiner
   readonly compaction: Compaction
   readonly repair: Repair
+  readonly tiering: LogTiering
   readonly #onLogStart: (() => Promise<void>) | undefined
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
@@ -189,9 +193,11 @@ export class Log {
     this.#flusher = new Flusher(this.#state, loaded.recoveryPoint, loaded.isNew || loaded.endOffset === 0)
     this.#roller = new Roller(this.#state, this.#flusher, () => options.beforeRoll?.(this))
     this.#examiner = new Examiner(this.#state, this.#roller)
-    this.#reader = new LogReader(this.#state, this.#examiner, this)
     this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, () => options.onTruncation?.(this))
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
+    const remote = options.remote ?? (() => NO_REMOTE_LOGS)
+    this.tiering = new LogTiering(this, this.#state, this.#retention, this.#truncator, remote)
+    this.#reader = new LogReader(this.#state, this.#examiner, this.tiering)
     this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher, this.#examiner)
     this.repair = new Repair({
       log: this.#state,
@@ -200,6 +206,8 @@ export class Log {
       truncator: this.#truncator,
       examiner: this.#examiner,
       compaction: this.compaction,
+      retention: this.#retention,
+      reader: this.#reader,
       onUncompacted: () => options.onTruncation?.(this),
     })
     if (options.topicId !== ZERO_UUID) this.assignTopicId(options.topicId)
@@ -253,11 +261,6 @@ export class Log {
 
   get damage(): LogDamage {
     return this.#state.damage
-  }
-
-  /** The first offset that is known to be damaged or lost, if there is one. */
-  get holeOffset(): number | undefined {
-    return this.damage.ranges[0]?.start
   }
 
   #saveGaps(): void {
@@ -649,17 +652,6 @@ export class Log {
     })
   }
 
-  /** Returns whether the log has cut this batch off, and has had another one in its place. */
-  hasReplaced(batch: BatchView): boolean {
-    return this.#state.truncated?.wasReplaced(batch) ?? false
-  }
-
-  /** Returns true if the leader epochs around `offset` were damaged, so that a divergence there must be judged anew. */
-  correctEpochsAt(offset: number): boolean {
-    this.#state.ensureOnline()
-    return this.#state.guard(() => this.#examiner.correctEpochsAt(offset))
-  }
-
   canSetAside(offset: number): boolean {
     return this.#state.guard(() => this.#truncator.canSetAside(offset))
   }
@@ -714,56 +706,8 @@ export class Log {
     return this.#state.guard(() => this.#retention.apply(maxSegments))
   }
 
-  /** Reads the oldest segment if `applyRetention` does not trust its time index. Returns undefined otherwise. */
-  readDoubtfulAge(): Promise<void> | undefined {
-    const isAwaited = this.#state.guard(() => this.#retention.awaitsAge)
-    return isAwaited ? this.#reader.readAge(this.#state.segments.first) : undefined
-  }
-
-  // The following methods serve tiered storage.
-
   get isTiered(): boolean {
     return this.#state.isTiered
-  }
-
-  get remote(): RemoteLogs {
-    return this.#state.environment.remote
-  }
-
-  /** Returns the offset below which segments are due to leave the disk. Only a flush saves their leader epochs. */
-  planOffload(maxSegments: number): number {
-    return Math.min(
-      this.#state.guard(() => this.#retention.localStart(maxSegments)),
-      this.recoveryPoint,
-    )
-  }
-
-  /** Removes the segments that end at or below `offset`, whose records stay in the log. Returns their size. */
-  offloadBelow(offset: number): number {
-    const { segments, environment } = this.#state
-    const { isSurplus } = segments.first
-    const count = segments.all.indexOf(segments.holding(offset) ?? segments.first)
-    const bytes = this.#state.guard(() => this.#truncator.removeOldest(count, true))
-    if (isSurplus && bytes > 0) environment.removals.runNow()
-    return bytes
-  }
-
-  /** Returns what a copy of the local segments begins with. */
-  remoteHistory(): RemoteHistory {
-    const { logStartOffset, localLogStartOffset: offset, epochs } = this
-    const producerSnapshot = this.#state.guard(() => intactSnapshot(this.#state, offset))
-    // Without it, the copy would not know where the transactions begin that it sees aborted.
-    if (producerSnapshot === undefined)
-      throw new ProtocolError(
-        ErrorCode.CORRUPT_MESSAGE,
-        `${this.dir} lacks the producer snapshot at offset ${offset}; move it when that segment has left the disk`,
-      )
-    return { logStartOffset, offset, epochs: epochs.entries, producerSnapshot }
-  }
-
-  /** Returns the producer state at the base offset of a segment, or undefined if it cannot be derived now. */
-  async producerSnapshot(offset: number): Promise<Buffer | undefined> {
-    return intactSnapshot(this.#state, offset) ?? rebuildSnapshot(this.#state, offset)
   }
 
   // The following methods move the log to another directory.
@@ -838,7 +782,7 @@ export class Log {
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
     // Make sure that a compacted log has its segment-gap-checkpoint file, which lists the gaps that compaction left
     // between segments. Without that file, the broker could not tell lost records from compacted ones after a restart.
-    if ((this.compactedTo ?? 0) > 0 && this.holeOffset === undefined) this.#state.gaps.ensureFile()
+    if ((this.compactedTo ?? 0) > 0 && this.repair.holeOffset === undefined) this.#state.gaps.ensureFile()
   }
 
   /** Closes the log without writing anything, as a crash would. */

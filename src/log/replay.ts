@@ -49,7 +49,7 @@ export function* replayTo(
       if (completed?.isAborted) aborted.push(completed)
     }
     yield* inFile(segment.path, checkSegment(log, segment, { endOffset: end, visit }))
-    producers.isPartial ||= segment.damage.some((stretch) => stretch.end > Math.max(stretch.start, from))
+    producers.isPartial ||= segment.damage.stretches.some((stretch) => stretch.end > Math.max(stretch.start, from))
     aborts.set(segment, aborted)
   }
   producers.advanceTo(end)
@@ -72,6 +72,6 @@ export function* rebuildIndexes(
   }
   segment.beginRecovery()
   const scan = yield* inFile(segment.path, checkSegment(log, segment, { ...options, visit }))
-  producers.isPartial ||= segment.hasDamagedOffsets
+  producers.isPartial ||= segment.damage.hasOffsets
   return scan
 }

@@ -89,8 +89,8 @@ export class Retention {
   }
 
   #isBeyondAge(segment: Segment): boolean {
-    if (!segment.hasDamagedOffsets && !this.#isExpired(segment.largestTimestampMs)) return false
-    return !this.#needsReading(segment) && this.#isExpired(newestTimestampMs(this.#log, segment))
+    if (!segment.damage.hasOffsets && !this.#isExpired(segment.largestTimestampMs)) return false
+    return !this.#needsReading(segment) && this.#isExpired(newestTimestampMs(this.#log.segments, segment))
   }
 
   /** True if the oldest segment stays only because its batch headers have not been read yet. */
@@ -103,7 +103,7 @@ export class Retention {
   /** A full disk cannot wait for that read. */
   #needsReading(segment: Segment): boolean {
     if (this.#log.environment.volumes.of(this.#log.dir)?.isFull) return false
-    return !segment.hasDamagedOffsets && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)
+    return !segment.damage.hasOffsets && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)
   }
 
   #isExpired(timestampMs: number): boolean {

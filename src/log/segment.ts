@@ -4,7 +4,8 @@ import { type Disk, DiskError, type DiskFile, isDiskFull } from '../base/disk.ts
 import type { SlabPool } from '../base/slabs.ts'
 import { copyRange } from './copy-range.ts'
 import { isBadBlock } from './damage/bad-blocks.ts'
-import type { Stretch } from './damage/scan-segment.ts'
+import { SegmentAge } from './damage/segment-age.ts'
+import { SegmentDamage } from './damage/segment-damage.ts'
 import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
@@ -75,15 +76,11 @@ export class Segment {
   #dir: string
   #suffix: string
   #max: TimestampOffset | undefined
-  /** False while `maxTimestamp` rests on the index file alone, which has no checksum. */
-  isMaxConfirmed = true
-  /** The largest timestamp in the batches that the start has not read. Undefined until retention reads them. */
-  inheritedMaxMs: number | undefined = -1
+  readonly age = new SegmentAge()
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
   readonly readMarks = new ReadMarks()
-  /** The known damage, in the order of the file. A hole before the next segment is a last stretch without bytes. */
-  damage: readonly Stretch[] = []
+  readonly damage = new SegmentDamage()
   /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
   hasUnlistedEpochs = false
   /**
@@ -154,9 +151,8 @@ export class Segment {
     this.sizeBytes = this.#disk.stat(this.path)?.size ?? 0
     this.writtenBytes = this.sizeBytes
     this.flushedBytes = this.sizeBytes
-    this.isMaxConfirmed = this.sizeBytes === 0
     if (this.sizeBytes === 0) this.#clearIndexes()
-    else this.inheritedMaxMs = undefined
+    else this.age.inherit()
   }
 
   /** Returns true if the file is longer than was known. A copy from before a compaction has needed records there. */
@@ -237,7 +233,7 @@ export class Segment {
   #index(batch: BatchView, position: number, indexIntervalBytes: number): void {
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
-      this.isMaxConfirmed = true
+      this.age.isMaxConfirmed = true
     }
     if (this.#bytesSinceIndexEntry > indexIntervalBytes) {
       this.offsetIndex.append(batch.lastOffset, position)
@@ -253,7 +249,7 @@ export class Segment {
    */
   beginRecovery(): void {
     this.isRecovered = true
-    this.inheritedMaxMs = -1
+    this.age.inheritedMaxMs = -1
     this.flushedBytes = 0
     this.#indexesTrimmed = false
     this.#clearIndexes()
@@ -274,7 +270,7 @@ export class Segment {
    */
   endRecovery(position: number): number {
     const cut = this.sizeBytes - position
-    if (cut > 0) this.damage = this.damage.filter(({ from }) => from < position)
+    if (cut > 0) this.damage.dropFrom(position)
     if (cut > 0) this.#files.use(this.path, (file) => file.truncate(position))
     this.sizeBytes = position
     this.writtenBytes = position
@@ -405,31 +401,17 @@ export class Segment {
   /** Like `findBatch` from `position` to the end of the file, but continues behind known damage. */
   *find(position: number, matches: (batch: BatchView, position: number) => boolean): Reading<LocatedBatch | undefined> {
     const { writtenBytes } = this
-    for (let at = this.intactFrom(Math.max(0, position)); at < writtenBytes; ) {
-      const end = this.intactEnd(at)
+    for (let at = this.damage.intactFrom(Math.max(0, position)); at < writtenBytes; ) {
+      const end = this.damage.intactEnd(at, writtenBytes)
       const found = yield* findBatch(at, end, matches)
       if (found !== undefined) return found
-      at = this.intactFrom(end)
+      at = this.damage.intactFrom(end)
     }
     return undefined
   }
 
   firstBatch(): BatchView | undefined {
     return this.writtenBytes === 0 ? undefined : this.readSync(this.find(0, () => true))?.batch
-  }
-
-  /** Returns the first position from `position` on that is not in known damage. */
-  intactFrom(position: number): number {
-    return this.damage.find(({ from, to }) => from <= position && position < to)?.to ?? position
-  }
-
-  /** Returns where the next known damage after `position` begins, or else where the file ends. */
-  intactEnd(position: number): number {
-    return this.damage.find(({ from, to }) => from < to && to > position)?.from ?? this.writtenBytes
-  }
-
-  get hasDamagedOffsets(): boolean {
-    return this.damage.some(({ start, end }) => start < end)
   }
 
   /**
@@ -505,12 +487,12 @@ export class Segment {
   truncateTo(wanted: number, nowMs: number): void {
     const located = this.cutPosition(wanted)
     // A log never ends in damage. Replication fetches those offsets again.
-    const last = this.damage.find(({ to }) => to === located)
+    const last = this.damage.stretches.find(({ to }) => to === located)
     const position = last?.from ?? located
     const offset = Math.min(wanted, last?.start ?? wanted)
-    this.damage = this.damage.filter(({ from }) => from < position)
+    this.damage.dropFrom(position)
     this.truncations++
-    if (this.inheritedMaxMs !== -1) this.inheritedMaxMs = undefined
+    this.age.truncated()
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
     this.txnIndex.truncateTo(offset)

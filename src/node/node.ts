@@ -277,7 +277,7 @@ export class Node {
     const peers = quorumPeers(this.#connectors!.toControllers, this.nodeId, this.#measurements.raftTraffic)
     // Newer metadata may no longer tell which topic a log belongs to, but it may also replace what is damaged here.
     const restoreTopicIds = (isFetched: boolean) =>
-      logs.restoreTopicIds(() =>
+      logs.topicIds.restore(() =>
         storedTopicIds(logs.environment.disk, metadataDirOf(this.#setup), { brokerId: this.nodeId, isFetched }),
       )
     restoreTopicIds(false)

@@ -81,7 +81,10 @@ export class MetadataLog implements LogView {
   #reconcile(): void {
     const offset = this.snapshots.latest?.offset ?? 0
     if (offset > this.endOffset) this.log.truncateFullyAndStartAt(offset)
-    assert(this.startOffset <= offset && this.log.holeOffset === undefined, `${this.dir} has a gap after its repair`)
+    assert(
+      this.startOffset <= offset && this.log.repair.holeOffset === undefined,
+      `${this.dir} has a gap after its repair`,
+    )
     this.snapshots.removeBelow(this.startOffset)
   }
 

@@ -3,7 +3,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { BrokerEpoch, LeaderEpoch, Offset, PartitionEpoch } from '../base/brand.ts'
 import type { Log } from '../log/log.ts'
-import type { RemoteHistory } from '../log/remote/remote-logs.ts'
+import type { RemoteHistory } from '../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../log/set-aside.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
 import { LEADER_RECOVERY, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
@@ -126,7 +126,7 @@ export class Partition {
     this.config = config
     this.#writtenEnd = log.logEndOffset
     this.loadedEnd = log.logEndOffset
-    this.awaitsRepair = log.holeOffset !== undefined
+    this.awaitsRepair = log.repair.holeOffset !== undefined
     this.#context = context
     this.#guardPurges()
   }

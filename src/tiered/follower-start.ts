@@ -4,7 +4,7 @@ import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snaps
 import { DecodeError } from '../../protocol/errors.ts'
 import { ObjectStoreError } from '../base/object-store.ts'
 import type { Log } from '../log/log.ts'
-import type { RemoteHistory } from '../log/remote/remote-logs.ts'
+import type { RemoteHistory } from '../log/remote/remote-part.ts'
 import type { TieringContext } from './context.ts'
 import { check, unavailable } from './failures.ts'
 import type { Catalog, RemoteSegment } from './metadata/catalog.ts'

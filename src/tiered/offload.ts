@@ -20,7 +20,7 @@ export async function offload(context: TieringContext, partition: Partition): Pr
     log.isTiered && !log.isClosed && partition.truncations === truncations && !context.waits.isClosed
   await log.logStartSaved
   if (!isUnchanged()) return false
-  const wantedEnd = log.planOffload(SEGMENTS_AT_A_TIME)
+  const wantedEnd = log.tiering.planOffload(SEGMENTS_AT_A_TIME)
   const copies: RemoteSegment[] = []
   let end = log.localLogStartOffset
   let bytes = 0
@@ -33,7 +33,7 @@ export async function offload(context: TieringContext, partition: Partition): Pr
     }
   } finally {
     const areListed = copies.every((copy) => context.metadata.known(log).stateOf(copy) === SEGMENT_STATE.COPY_FINISHED)
-    if (isUnchanged() && areListed) bytes = log.offloadBelow(Math.min(end, wantedEnd))
+    if (isUnchanged() && areListed) bytes = log.tiering.offloadBelow(Math.min(end, wantedEnd))
   }
   return bytes > 0
 }

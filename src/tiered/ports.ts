@@ -19,8 +19,25 @@ export interface NewTopic {
   readonly configs: readonly { readonly name: string; readonly value: string }[]
 }
 
+interface AskedReplica {
+  readonly broker: number
+  readonly topic: string
+  readonly partition: number
+  readonly leaderEpoch: number
+}
+
+export interface PartitionReads {
+  listOffset(asked: AskedReplica, which: 'earliest' | 'latest'): Promise<{ errorCode: number; offset: number }>
+  /** Returns undefined if the log no longer has the records that were read before `from`. */
+  fetch(
+    asked: AskedReplica,
+    topicId: string,
+    from: { fetchOffset: number; lastFetchedEpoch: number },
+  ): Promise<{ errorCode: number; records: Buffer } | undefined>
+}
+
 /** The other nodes. Promises reject with a ProtocolError. */
-interface Cluster {
+interface Cluster extends PartitionReads {
   readonly id: string
   image(): MetadataImage
   /** Returns an image with every change that was committed before this call. */

@@ -1,6 +1,8 @@
 import { BATCH_OVERHEAD, type BatchView, NO_LEADER_EPOCH } from '../../protocol/records/batch.ts'
 import { ObjectStoreError } from '../base/object-store.ts'
 import { release } from '../base/slabs.ts'
+import { ReadChecks } from '../log/damage/read-checks.ts'
+import { SuspectedDamage } from '../log/damage/suspected-damage.ts'
 import type { OffsetPosition } from '../log/indexes/offset-index.ts'
 import { headerAt } from '../log/read/disk-reader.ts'
 import { epochAt } from './metadata/lineage.ts'
@@ -44,28 +46,40 @@ export async function readVerified(
     bytes = await read(firstBytes)
   }
   const limit = Math.min(Math.max(maxBytes, firstBytes), bytes.length)
-  const batches: BatchView[] = []
-  let { offset } = from
-  for (
-    let batch = headerAt(bytes, 0);
-    batch !== undefined && batch.end <= limit && isIntact(batch, offset, segment);
-  ) {
-    const following = headerAt(bytes, batch.end)
-    // Only the next header can tell a gap from a base offset that is too high.
-    if (batch.baseOffset > offset && batch.end < leftBytes && (following?.baseOffset ?? -1) < batch.nextOffset) break
-    batches.push(batch)
-    offset = batch.nextOffset
-    batch = following
-  }
-  const end = batches.at(-1)?.end
-  if (end !== undefined)
-    return { bytes: bytes.subarray(0, end), batches, next: { offset, position: from.position + end } }
+  const batches = intactBatches(bytes, limit, segment, from)
+  const last = batches.at(-1)
+  if (last !== undefined)
+    return {
+      bytes: bytes.subarray(0, last.end),
+      batches,
+      next: { offset: last.nextOffset, position: from.position + last.end },
+    }
   release(bytes)
   throw damaged(segment, `has no valid batch at byte ${from.position}`)
 }
 
-function isIntact(batch: BatchView, lowestOffset: number, segment: SegmentToUpload): boolean {
-  const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch
-  const hasEpoch = epoch === NO_LEADER_EPOCH || (epochAt(segment.leaderEpochs, baseOffset) ?? epoch) === epoch
-  return hasEpoch && baseOffset >= lowestOffset && lastOffset <= segment.endOffset && batch.verifyCrc()
+/** Returns the batches in the first `limit` of the bytes that were read at `from`, up to the first damage. */
+function intactBatches(bytes: Buffer, limit: number, segment: SegmentToUpload, from: OffsetPosition): BatchView[] {
+  const hasEpoch = (epoch: number, offset: number) =>
+    epoch === NO_LEADER_EPOCH || (epochAt(segment.leaderEpochs, offset) ?? epoch) === epoch
+  const end = segment.sizeBytes - from.position
+  const checks = new ReadChecks(
+    { path: baseName(segment), end, endOffset: segment.endOffset + 1, hasEpoch },
+    from.offset,
+  )
+  const batches: BatchView[] = []
+  try {
+    for (let batch = headerAt(bytes, 0), at = 0; batch !== undefined && batch.end <= limit; ) {
+      checks.header(batch, at)
+      checks.content(batch, at)
+      at = batch.end
+      const following = headerAt(bytes, at)
+      if (checks.isAfterGap && at < end && (following?.baseOffset ?? -1) < batch.nextOffset) break
+      batches.push(batch)
+      batch = following
+    }
+  } catch (error) {
+    if (!(error instanceof SuspectedDamage)) throw error
+  }
+  return batches
 }

@@ -82,7 +82,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'upload-without-checksums',
     breaks: 'damage on the leader does not reach the store',
     simulatorFlags: ['--tiered'],
-    patches: [{ file: 'src/tiered/verified-batches.ts', find: ' && batch.verifyCrc()', replace: '' }],
+    patches: [{ file: 'src/tiered/verified-batches.ts', find: 'checks.content(batch, at)', replace: '' }],
   },
   {
     name: 'remote-aborts-of-one-segment',

@@ -18,6 +18,7 @@ class StubLog {
   epochs: [number, number][] = []
   compaction = {}
   damage = { noteLeading() {} }
+  repair = {}
 
   assignEpoch(epoch: number, startOffset: number): void {
     this.epochs.push([epoch, startOffset])

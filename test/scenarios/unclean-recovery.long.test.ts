@@ -305,7 +305,7 @@ t.test('a replica is repaired although its list gives the damaged records a wron
   disk.replaceFile(epochs, `${disk.readFile(epochs)}`.replace('\n0 0\n', '\n1 0\n'))
   disk.lose(SEGMENT)
   await c.boot(3)
-  await c.until(() => c.replica(3).log.holeOffset === undefined, 'the repair')
+  await c.until(() => c.replica(3).log.repair.holeOffset === undefined, 'the repair')
   t.strictSame(valuesOf(disk.readFile(SEGMENT)), ['a', 'b'])
 })
 

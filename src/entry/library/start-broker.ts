@@ -44,7 +44,6 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     logLevel,
     topics: topicsToCreate(topics),
     schemas,
-    dump,
     ...(port === undefined ? {} : { port }),
     ...(host === undefined ? {} : { host }),
     ...(dataDir === undefined ? {} : { dataDir }),
@@ -56,7 +55,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const onFatal = (error: Error) => {
     throw error
   }
-  const instrumented = instrumentedNode(createSystem(), setup, { logger, warnings, onFatal })
+  const instrumented = instrumentedNode(createSystem(), { ...setup, dump }, { logger, warnings, onFatal })
   const { node: broker, controls } = instrumented
   const removeData = async () => {
     if (setup.temporary) await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))

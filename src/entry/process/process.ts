@@ -10,13 +10,13 @@ import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
 import { BrokerReplacedError } from '../../node/broker/replaced-error.ts'
 import { resolveConfig } from '../../node/config/config.ts'
-import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
+import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { QuorumError } from '../../quorum/quorum-error.ts'
 import { maybeOpenConsole } from '../../tools/console/open.ts'
-import { withInitialData } from '../../tools/instruments/initial-data.ts'
+import { type InitialData, type SetupWithDump, withInitialData } from '../../tools/instruments/initial-data.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
 import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
@@ -28,7 +28,7 @@ import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
-export interface ProcessOptions extends StartOptions {
+export interface ProcessOptions extends StartOptions, Pick<InitialData, 'dump'> {
   /**
    * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
    * and stops the node by closing its stdin.
@@ -57,7 +57,7 @@ const HAND_OVER_WITHIN_MS = 35_000
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
-  const setup = setUp(completed)
+  const setup = { ...setUp(completed), dump: options.dump }
   refuseRemoteSeeds(setup)
   refuseUnfinishedLoad(setup.dataDirs[0]!, setup.dump)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
@@ -91,7 +91,7 @@ interface RunningNode {
  * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
  */
 export async function runNode(
-  setup: NodeSetup,
+  setup: SetupWithDump,
   logger: Logger,
   end: ProcessShutdown,
   extraPorts: readonly number[] = [],

@@ -3,7 +3,7 @@ import { createSystem } from '../../base/system/create-system.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import type { Node } from '../../node/node.ts'
-import { startView, writeInitialData } from '../../tools/instruments/initial-data.ts'
+import { type SetupWithDump, startView, writeInitialData } from '../../tools/instruments/initial-data.ts'
 import type { ProcessShutdown } from './process-shutdown.ts'
 
 /** Returns whether the node is the only broker and the only controller of its cluster. */
@@ -20,7 +20,7 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
  * after the node has begun to serve requests, so that the followers can replicate the imported records. If the import
  * fails, the process stops.
  */
-export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
+export async function loadWhileServing(node: Node, setup: SetupWithDump, logger: Logger, end: ProcessShutdown) {
   if (setup.dump === undefined) return
   const system = createSystem()
   const view = startView(system, () => (node.components ? [node.components] : []))

@@ -81,10 +81,10 @@ export class BatchReader {
       let at = from <= baseOffset ? 0 : ((await segment.readAsync(segment.locate(from)))?.position ?? writtenBytes)
       this.ensureUnchanged()
       // Damage that is known here holds no offsets of the log, like the zeros at the end of a preallocated file.
-      for (at = segment.intactFrom(at); at < writtenBytes; ) {
-        const checks = new ReadChecks(this.#log, segment, at, baseOffset)
+      for (at = segment.damage.intactFrom(at); at < writtenBytes; ) {
+        const checks = ReadChecks.of(this.#log, segment, at, baseOffset)
         if (!(await this.#readIntact(segment, at, checks, visit, write))) return false
-        at = segment.intactFrom(checks.end)
+        at = segment.damage.intactFrom(checks.end)
       }
       return true
     } catch (error) {

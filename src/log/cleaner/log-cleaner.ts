@@ -146,7 +146,7 @@ export class LogCleaner {
       if (plan === undefined) continue
       const { dirtyBytes, dirtyRatio, isOverdue } = plan
       metrics.dirtyBytes += dirtyBytes
-      if (this.#damaged.has(log) || log.holeOffset !== undefined) {
+      if (this.#damaged.has(log) || log.repair.holeOffset !== undefined) {
         const { partitions = 0, bytes = 0 } = metrics.uncleanable.get(path.dirname(log.dir)) ?? {}
         metrics.uncleanable.set(path.dirname(log.dir), { partitions: partitions + 1, bytes: bytes + dirtyBytes })
         continue
@@ -259,7 +259,7 @@ async function applyRetention(log: Log, slices: Slices): Promise<number> {
   let bytes = 0
   while (isReady(log)) {
     const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
-    const reading = log.readDoubtfulAge()
+    const reading = log.repair.readDoubtfulAge()
     bytes += removed
     if (reading !== undefined) await reading
     else if (removed === 0) break

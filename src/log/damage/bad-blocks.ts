@@ -28,10 +28,12 @@ export class SalvagingFile implements DiskFile {
   readonly underlying: DiskFile
   readonly #file: DiskFile
   readonly #badOfDisk: Set<string>
+  readonly #maxBad: number
   #bad: Set<number> | undefined
 
   /** `badOfDisk` collects the bad blocks of all files that share the limit. */
-  constructor(file: DiskFile, badOfDisk = new Set<string>()) {
+  constructor(file: DiskFile, badOfDisk = new Set<string>(), maxBad = MAX_BAD_BLOCKS) {
+    this.#maxBad = maxBad
     this.#badOfDisk = badOfDisk
     this.#file = file
     this.path = file.path
@@ -86,8 +88,7 @@ export class SalvagingFile implements DiskFile {
   }
 
   #giveUp(position: number, block: Uint8Array, error: unknown): number {
-    if (!isBadBlock(error) || this.#badOfDisk.add(`${this.path} ${blockOf(position)}`).size > MAX_BAD_BLOCKS)
-      throw error
+    if (!isBadBlock(error) || this.#badOfDisk.add(`${this.path} ${blockOf(position)}`).size > this.#maxBad) throw error
     this.#bad ??= new Set()
     this.#bad.add(blockOf(position))
     return block.fill(UNREAD_BYTE).length

@@ -39,7 +39,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))
     last.start = last.end
   const isWhole = endOffset === undefined || (last.from === last.to && last.start === last.end)
-  segment.damage = isWhole ? scan.stretches : [...scan.stretches, last]
+  segment.damage.set(isWhole ? scan.stretches : [...scan.stretches, last])
   return scan
 }
 

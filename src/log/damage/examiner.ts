@@ -84,10 +84,10 @@ export class Examiner {
     }
     yield* checkSegment(log, segment, { endOffset: log.writtenEndOffset, visit })
     if (log.isClosed || !isCurrent()) return
-    if (segment !== log.segments.active && segment.hasDamagedOffsets && segment.growToFile())
+    if (segment !== log.segments.active && segment.damage.hasOffsets && segment.growToFile())
       return yield* this.#scan(segment)
     // A start would take damage at the end of the log for a torn write. The name of a new segment keeps the end offset.
-    if (segment === log.segments.active && segment.hasDamagedOffsets) this.#roller.roll(log.logEndOffset)
+    if (segment === log.segments.active && segment.damage.hasOffsets) this.#roller.roll(log.logEndOffset)
     // The next scan then tries bad blocks again. A file that has lost its name keeps its records only while it is open.
     if (log.environment.disk.exists(segment.path)) segment.closeFile()
     log.damageChanged()

@@ -109,7 +109,7 @@ export class LogDamage {
   }
 
   #rangesOf({ damage, path: file }: Segment, logStartOffset: number): DamagedRange[] {
-    return damage
+    return damage.stretches
       .map(({ from, to, start, end }) => ({
         start: Math.max(start, logStartOffset),
         end,

@@ -4,35 +4,66 @@ import { findBatch, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
-/** Checks the consecutive batches that one read takes from a segment file. Each check throws SuspectedDamage. */
-export class ReadChecks {
+/** What the batches of a segment are checked against, beside their checksums. */
+export interface ReadBounds {
+  readonly path: string
   /** The position at which the segment, or its intact part, ends. */
   readonly end: number
-  readonly #log: LogState
-  readonly #segment: Segment
-  readonly #endOffset: number
+  /** The offset that no record of the segment reaches. */
+  readonly endOffset: number
+  hasEpoch(epoch: number, offset: number): boolean
+  wasReplaced?(batch: BatchView): boolean
+  /** Returns whether the last batch may end at `offset`, below `endOffset`. By default it may. */
+  mayEndAt?(offset: number): boolean
+}
+
+/** Checks the consecutive batches that one read takes from a segment. Each check throws SuspectedDamage. */
+export class ReadChecks {
+  readonly end: number
+  readonly #bounds: ReadBounds
   #next: number
   #epoch = NO_LEADER_EPOCH
   #isAfterGap = false
 
-  /** The read begins at `position`, where no batch may begin below `offset`. */
-  constructor(log: LogState, segment: Segment, position: number, offset: number) {
-    this.#log = log
-    this.#segment = segment
+  /** Checks a read of a local segment that begins at `position`, where no batch may begin below `offset`. */
+  static of(log: LogState, segment: Segment, position: number, offset: number): ReadChecks {
+    const endOffset = log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset
+    const bounds: ReadBounds = {
+      path: segment.path,
+      end: segment.damage.intactEnd(position, segment.writtenBytes),
+      endOffset,
+      hasEpoch: (epoch, at) => log.epochs.agrees(epoch, at) || segment.hasUnlistedEpochs,
+      wasReplaced: (batch) => log.truncated?.wasReplaced(batch) ?? false,
+      mayEndAt: (from) =>
+        log.logStartOffset >= endOffset ||
+        segment === log.segments.active ||
+        !segment.damage.isEmpty ||
+        log.gaps.explains({ from, to: endOffset }, false),
+    }
+    return new ReadChecks(bounds, offset)
+  }
+
+  constructor(bounds: ReadBounds, offset: number) {
+    this.#bounds = bounds
     this.#next = offset
-    this.end = segment.intactEnd(position)
-    this.#endOffset = log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset
+    this.end = bounds.end
+  }
+
+  /** True if only the next header can tell whether the last batch is behind a gap, or has too high a base offset. */
+  get isAfterGap(): boolean {
+    return this.#isAfterGap
   }
 
   /** Checks the fields that the checksum omits. */
   header(batch: BatchView, position: number): void {
     const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch
-    const fits = position + batch.sizeInBytes <= this.end && baseOffset >= this.#next && nextOffset <= this.#endOffset
+    const fits =
+      position + batch.sizeInBytes <= this.end && baseOffset >= this.#next && nextOffset <= this.#bounds.endOffset
     if (!fits || nextOffset <= baseOffset) throw this.suspect(position)
-    if (this.#log.truncated?.wasReplaced(batch)) throw this.suspect(position)
+    if (this.#bounds.wasReplaced?.(batch)) throw this.suspect(position)
     this.#isAfterGap = false
     if (epoch === this.#epoch) return
-    if (!this.#log.epochs.agrees(epoch, baseOffset) && !this.#segment.hasUnlistedEpochs) throw this.suspect(position)
+    if (!this.#bounds.hasEpoch(epoch, baseOffset)) throw this.suspect(position)
     this.#epoch = epoch
   }
 
@@ -46,13 +77,11 @@ export class ReadChecks {
 
   /** Checks that the offsets between the last batch and the next segment are a listed gap. */
   atEnd(): void {
-    const { gaps, logStartOffset, segments } = this.#log
-    if (Math.max(this.#next, logStartOffset) >= this.#endOffset) return
-    if (this.#segment === segments.active || this.#segment.damage.length > 0) return
-    if (!gaps.explains({ from: this.#next, to: this.#endOffset }, false)) throw this.suspect(this.end)
+    if (this.#next < this.#bounds.endOffset && this.#bounds.mayEndAt?.(this.#next) === false)
+      throw this.suspect(this.end)
   }
 
-  /** Ends the read at `position`. Only the next header can tell a gap from a base offset that is too high. */
+  /** Ends the read at `position`. */
   *finish(position: number): Reading<void> {
     if (!this.#isAfterGap || position >= this.end) return
     const following = yield* findBatch(position, this.end, () => true)
@@ -61,6 +90,6 @@ export class ReadChecks {
   }
 
   suspect(position: number): SuspectedDamage {
-    return new SuspectedDamage(this.#segment.path, position)
+    return new SuspectedDamage(this.#bounds.path, position)
   }
 }

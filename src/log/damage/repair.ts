@@ -1,6 +1,9 @@
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { AbortChecks } from '../indexes/abort-checks.ts'
+import type { LogReader } from '../read/log-reader.ts'
+import type { Retention } from '../retention.ts'
 import type { Pace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
 import type { Segment } from '../segment.ts'
@@ -9,15 +12,43 @@ import type { CopySource } from './copies.ts'
 import { type DamagedRange, unreadable } from './log-damage.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
 
+interface Parts extends RepairParts {
+  readonly retention: Retention
+  readonly reader: LogReader
+}
+
 const NO_COPIES: CopySource = { read: async (_, end) => ({ batches: [], next: end, isMissing: true }) }
 
 /** Finds the damage of a log, and replaces it with copies (ADR 23). One repair of a log runs at a time. */
 export class Repair {
-  readonly #parts: RepairParts
+  readonly #parts: Parts
   #turns: OrderedTasks<'all'> | undefined
 
-  constructor(parts: RepairParts) {
+  constructor(parts: Parts) {
     this.#parts = parts
+  }
+
+  /** The first offset that is known to be damaged or lost, if there is one. */
+  get holeOffset(): number | undefined {
+    return this.#parts.log.damage.ranges[0]?.start
+  }
+
+  /** Returns whether the log has cut this batch off, and has had another one in its place. */
+  hasReplaced(batch: BatchView): boolean {
+    return this.#parts.log.truncated?.wasReplaced(batch) ?? false
+  }
+
+  /** Returns true if the leader epochs around `offset` were damaged, so that a divergence there must be judged anew. */
+  correctEpochsAt(offset: number): boolean {
+    const { log, examiner } = this.#parts
+    log.ensureOnline()
+    return log.guard(() => examiner.correctEpochsAt(offset))
+  }
+
+  /** Reads the oldest segment if retention does not trust its time index. Returns undefined otherwise. */
+  readDoubtfulAge(): Promise<void> | undefined {
+    const { log, retention, reader } = this.#parts
+    return log.guard(() => retention.awaitsAge) ? reader.readAge(log.segments.first) : undefined
   }
 
   scrub(segment: Segment, pace: Pace, aborts: AbortChecks): Promise<Flaw | undefined> {
@@ -74,8 +105,8 @@ export class Repair {
     if (accepted.length === 0) return
     for (const { start, end } of accepted) {
       const segment = log.segments.holding(start)!
-      log.gaps.allow({ from: segment.damage.at(-1)!.start, to: end })
-      segment.damage = segment.damage.slice(0, -1)
+      log.gaps.allow({ from: segment.damage.last!.start, to: end })
+      segment.damage.dropLast()
     }
     log.guard(() => log.gaps.saveNow())
     log.damageChanged()

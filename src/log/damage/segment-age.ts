@@ -1,7 +1,7 @@
-import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import { walk } from '../read/locate.ts'
 import type { Segment } from '../segment.ts'
+import type { Segments } from '../segments.ts'
 import { isValidAt } from './scan-segment.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
@@ -10,15 +10,33 @@ const SEARCHED_BYTES = 1024 * 1024
 /** Records are usually written within this time of their timestamps. */
 const WRITE_DELAY_MS = 60_000
 
+/** What is known of a segment's largest timestamp besides its time index, which has no checksum. */
+export class SegmentAge {
+  /** False while the segment's `maxTimestamp` rests on the index file alone. */
+  isMaxConfirmed = true
+  /** The largest timestamp in the batches that the start has not read. Undefined until retention reads them. */
+  inheritedMaxMs: number | undefined = -1
+
+  /** Notes that the segment has batches from before the start. */
+  inherit(): void {
+    this.isMaxConfirmed = false
+    this.inheritedMaxMs = undefined
+  }
+
+  truncated(): void {
+    if (this.inheritedMaxMs !== -1) this.inheritedMaxMs = undefined
+  }
+}
+
 /**
  * Returns the time of a segment's newest record without trusting its time index. Retention asks before it removes the
  * segment, because all followers then remove their copies too.
  */
-export function newestTimestampMs({ segments }: LogState, segment: Segment): number {
-  if (!segment.hasDamagedOffsets) {
-    const { inheritedMaxMs, largestTimestampMs } = segment
+export function newestTimestampMs(segments: Segments, segment: Segment): number {
+  if (!segment.damage.hasOffsets) {
+    const { inheritedMaxMs } = segment.age
     if (inheritedMaxMs === undefined) return segment.readSync(readNewestTimestampMs(segment))
-    return Math.max(inheritedMaxMs, largestTimestampMs)
+    return Math.max(inheritedMaxMs, segment.largestTimestampMs)
   }
   // The damaged records were written before the next segment's last write, whose own timestamps could be of any age.
   const later = segments.from(segment.baseOffset).find((one) => one !== segment && one.sizeBytes > 0) ?? segments.active
@@ -27,7 +45,7 @@ export function newestTimestampMs({ segments }: LogState, segment: Segment): num
 
 /** The time index is believed if it agrees with the batch that it names, with those behind it and with the last ones. */
 export function* readNewestTimestampMs(segment: Segment): Reading<number> {
-  if (segment.isMaxConfirmed) return segment.largestTimestampMs
+  if (segment.age.isMaxConfirmed) return segment.largestTimestampMs
   const { timestamp, offset } = segment.maxTimestamp
   let newest = -1
   const readFrom = (from: number, bytes = Number.POSITIVE_INFINITY) =>
@@ -37,15 +55,15 @@ export function* readNewestTimestampMs(segment: Segment): Reading<number> {
     })
   yield* readFrom(segment.offsetIndex.lookup(offset).position, SEARCHED_BYTES)
   yield* readFrom(segment.offsetIndex.last().position)
-  if (newest === timestamp) segment.isMaxConfirmed = true
-  if (segment.isMaxConfirmed) return segment.largestTimestampMs
+  if (newest === timestamp) segment.age.isMaxConfirmed = true
+  if (segment.age.isMaxConfirmed) return segment.largestTimestampMs
   yield* readFrom(0)
   return newest >= 0 ? newest : segment.largestTimestampMs
 }
 
 /** Returns whether the last write is so much later than the time index says that this may have lost its end. */
 export const hasDoubtfulAge = (segment: Segment): boolean =>
-  segment.inheritedMaxMs === undefined && segment.modifiedMs > segment.largestTimestampMs + WRITE_DELAY_MS
+  segment.age.inheritedMaxMs === undefined && segment.modifiedMs > segment.largestTimestampMs + WRITE_DELAY_MS
 
 /** Reads all batch headers, and sets `inheritedMaxMs`. @throws SuspectedDamage */
 export function* readInheritedMax(segment: Segment): Reading<void> {
@@ -56,5 +74,5 @@ export function* readInheritedMax(segment: Segment): Reading<void> {
   })
   if (newest.timestamp > segment.largestTimestampMs && !(yield* isValidAt(newest.position, segment.writtenBytes)))
     throw new SuspectedDamage(segment.path, newest.position)
-  segment.inheritedMaxMs = newest.timestamp
+  segment.age.inheritedMaxMs = newest.timestamp
 }

@@ -137,7 +137,7 @@ export class SegmentRepair {
     for (let offset = old.baseOffset; offset < end; ) {
       offset = Math.max(offset, this.#log.logStartOffset)
       if (offset >= end) break
-      const stretch = old.damage.find((one) => one.start <= offset && offset < one.end)
+      const stretch = old.damage.stretches.find((one) => one.start <= offset && offset < one.end)
       const isFull = target.sizeBytes >= fullBytes && this.#batchCount > 0 && !this.#endsInDamage
       if (isFull && stretch?.end === end && offset > stretch.start && offset === this.#endOffset) return false
       const piece = await (stretch ? this.#source.read(offset, stretch.end) : this.#readIntact(offset, end))
@@ -152,7 +152,7 @@ export class SegmentRepair {
   }
 
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
-    const end = this.#old.damage.find(({ start }) => start > offset)?.start ?? segmentEnd
+    const end = this.#old.damage.stretches.find(({ start }) => start > offset)?.start ?? segmentEnd
     const reference = await this.#source.readReference?.(offset, end)
     if (reference !== undefined && !reference.batches.some(isFiller)) {
       this.#hasReferenceGaps ||=
@@ -206,10 +206,10 @@ export class SegmentRepair {
     if (count !== this.#batchCount) throw new SuspectedDamage(target.path, 0)
     target.close()
     if (!isWhole) {
-      target.damage = target.damage.slice(0, -1)
-      producers.isPartial = isPartial || target.hasDamagedOffsets
+      target.damage.dropLast()
+      producers.isPartial = isPartial || target.damage.hasOffsets
     }
-    if (!isWhole || !this.#old.hasDamagedOffsets) return new Map()
+    if (!isWhole || !this.#old.damage.hasOffsets) return new Map()
     producers.advanceTo(end)
     const snapshot = producers.snapshots.offsets.find((offset) => offset >= end) ?? log.logEndOffset
     return yield* replayTo(log, producers, log.segments.holding(snapshot)!.baseOffset)
@@ -218,7 +218,7 @@ export class SegmentRepair {
   #applyAborts(aborts: Map<Segment, AbortedTxn[]>, replayed: ProducerState): void {
     const log = this.#log
     const { producers } = log
-    if (producers.isPartial && !replayed.isPartial && this.#old.hasDamagedOffsets) {
+    if (producers.isPartial && !replayed.isPartial && this.#old.damage.hasOffsets) {
       replayed.takeSnapshot()
       if (producers.snapshots.latest() === replayed.endOffset) {
         log.writeQueued()
@@ -242,7 +242,7 @@ export class SegmentRepair {
     rest.removeLeftovers()
     rest.create()
     rest.close()
-    rest.damage = [{ from: 0, to: 0, start: rest.baseOffset, end }]
+    rest.damage.set([{ from: 0, to: 0, start: rest.baseOffset, end }])
     segments.replace([this.#target], this.#target, rest)
     // The repair of the new segment would otherwise replay all segments of the hole again.
     producers.writeSnapshot()

@@ -7,7 +7,6 @@ import { type Disk, isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { replaceFileAsync } from '../../base/replace-file.ts'
 import { TRUNCATION_FILE } from '../file-names.ts'
-import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { readOrDamage } from './bad-blocks.ts'
@@ -132,7 +131,7 @@ export class TruncatedBatches {
    * Forgets the batches that were fetched again or lie below the local log, and syncs the rest.
    * @returns true if the caller must sync the directory
    */
-  async save(log: LogState): Promise<boolean> {
+  async save(log: { localLogStartOffset: number; logEndOffset: number; isClosed: boolean }): Promise<boolean> {
     const ranges = this.#ranges.filter(
       ({ to, isReplaced }) => to > (isReplaced ? log.localLogStartOffset : log.logEndOffset),
     )

@@ -11,6 +11,7 @@ import { createLogEnvironment, type LogEnvironment } from '../environment.ts'
 import { futureDirName, partitionDirName } from '../file-names.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
+import { NO_REMOTE_LOGS, type RemoteLogs } from '../remote/remote-logs.ts'
 import type { SetAsideReason } from '../set-aside.ts'
 import { DirLimit } from '../space/dir-limit.ts'
 import { writerOf } from '../space/volume.ts'
@@ -24,7 +25,7 @@ import { idOfOriginal } from './moved-originals.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
-import { type AssignedReplica, TopicIdRepair } from './topic-ids.ts'
+import { TopicIdRepair } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
 
@@ -63,8 +64,6 @@ const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 /** The blocks that the directory and the first files of a log take. */
 const NEW_LOG_BYTES = 12 * 1024
 const TOPIC_ID_CHECKPOINT_MS = 5000
-/** The ids of the logs that are created within this time are saved together. */
-const NEW_TOPIC_IDS_MS = 100
 const SET_ASIDE_CHECK_MS = 5000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
@@ -107,6 +106,9 @@ export class LogManager {
   readonly checkpoints: Checkpoints
   readonly cleaner: LogCleaner
   readonly limit: DirLimit
+  /** A broker with tiered storage replaces this before it hosts partitions. */
+  remote: RemoteLogs = NO_REMOTE_LOGS
+  readonly topicIds: TopicIdRepair
   /** Caches the number of logs in each log directory, by path. The cache is cleared when a log is deleted or moved. */
   #counts: Map<string, number> | undefined
   #defaults: TopicConfig | undefined
@@ -114,11 +116,6 @@ export class LogManager {
   #hasLostRecords = false
   /** The committed ends of the logs whose directories were gone at the start, by name and topic id. */
   readonly #formerEnds = new Map<string, number>()
-  /** The logs that may belong either to an assigned topic, or to a deleted one of the same name. */
-  readonly #unidentified = new WeakSet<Log>()
-  /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
-  #areIdsRepaired = false
-  #isIdSavePlanned = false
   readonly #removals: RemovalCheckpoints
 
   /**
@@ -163,6 +160,12 @@ export class LogManager {
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
     this.#removals = new RemovalCheckpoints(this.checkpoints, this.environment.timers, this.#tasks)
+    this.topicIds = new TopicIdRepair({
+      logger,
+      tasks: this.#tasks,
+      checkpoints: this.checkpoints,
+      forEachLog: (visit) => this.#forEachOnline(visit),
+    })
     this.cleaner = new LogCleaner({
       environment: this.environment,
       config: options.config,
@@ -205,7 +208,7 @@ export class LogManager {
    * leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
-    return this.#hasLostRecords ? undefined : this.#dirs.lastBrokerEpoch
+    return this.#hasLostRecords || this.topicIds.hasDoubts ? undefined : this.#dirs.lastBrokerEpoch
   }
 
   /** The number of logs that `shutdown` has flushed so far, or undefined if the shutdown has not begun. */
@@ -286,6 +289,7 @@ export class LogManager {
       environment: this.environment,
       dir,
       producerIdExpirationMs: this.#options.config['producer.id.expiration.ms'],
+      remote: () => this.remote,
       onFailure: (log: Log, error: DiskError) => this.failDir(log.dir, error),
       onLogStart: () => this.checkpoints.writeIfRoom('logStart'),
       onTruncation: () => {
@@ -335,7 +339,7 @@ export class LogManager {
     if (end !== undefined) log.damage.former = { start: 0, end }
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
-    this.#saveTopicIdsSoon()
+    this.topicIds.saveSoon()
     this.#requestedDirs.delete(name)
     return log
   }
@@ -495,52 +499,12 @@ export class LogManager {
     this.#removals.logRemoved()
   }
 
-  /** Restores lost topic ids from the node's own metadata, which is read only if a log needs it. */
-  restoreTopicIds(readStored: () => ReadonlyMap<string, string>): void {
-    const repair = new TopicIdRepair(this.#logger)
-    let stored: ReadonlyMap<string, string> | undefined
-    const storedIdOf = (topic: string) => {
-      stored ??= readStored()
-      return stored.get(topic)
-    }
-    this.#forEachOnline((log, dir) => repair.restore(log, dir, storedIdOf))
-  }
-
-  /**
-   * Compares the topic ids with the current metadata, and corrects damaged ones. Call it before the broker registers: a
-   * log that cannot be identified makes the last shutdown count as unclean.
-   */
-  repairTopicIds(assignedOf: (log: Log) => AssignedReplica | undefined): void {
-    const repair = new TopicIdRepair(this.#logger)
-    this.#forEachOnline((log, dir) => {
-      const assigned = assignedOf(log)
-      if (assigned === undefined || repair.identify(log, dir, assigned)) return
-      this.#hasLostRecords = true
-      if (!log.isFuture) this.#unidentified.add(log)
-    })
-    this.#areIdsRepaired = true
-    this.#saveTopicIdsSoon()
-  }
-
   #forEachOnline(visit: (log: Log, dir: LogDir) => void): void {
     for (const dir of this.#dirs.online) {
       this.#guardDir(dir.path, () => {
         for (const log of this.#everyLog()) if (path.dirname(log.dir) === dir.path) visit(log, dir)
       })
     }
-  }
-
-  #saveTopicIdsSoon(): void {
-    if (this.#isIdSavePlanned) return
-    this.#isIdSavePlanned = true
-    this.#tasks.after(NEW_TOPIC_IDS_MS, () => {
-      this.#isIdSavePlanned = false
-      void this.#saveTopicIds()
-    })
-  }
-
-  async #saveTopicIds(): Promise<void> {
-    if (this.#areIdsRepaired) await this.checkpoints.writeIfRoom('topicId')
   }
 
   /**
@@ -580,7 +544,7 @@ export class LogManager {
 
   #markStray(logs: readonly Log[]): void {
     for (const log of logs)
-      if (log.failure === undefined && this.#unidentified.has(log)) this.setAside(log, 'unidentified')
+      if (log.failure === undefined && this.topicIds.isUnidentified(log)) this.setAside(log, 'unidentified')
     const working = logs.filter(({ failure }) => failure === undefined)
     if (working.length === 0) return
     const names = working.slice(0, MAX_NAMED).map(({ dir }) => dir)
@@ -636,7 +600,7 @@ export class LogManager {
     )
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
-    this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.#saveTopicIds())
+    this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {
@@ -694,7 +658,7 @@ export class LogManager {
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')
     await this.checkpoints.write('highWatermark')
-    await this.#saveTopicIds()
+    await this.topicIds.save()
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.writeCleanShutdownMarker(brokerEpoch))
     this.#dirs.release()
   }

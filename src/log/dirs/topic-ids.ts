@@ -2,6 +2,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
+import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { PARTITION_METADATA_FILE, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import { TopicIdFile } from '../topic-id-file.ts'
@@ -9,6 +10,16 @@ import type { LogDir } from './log-dir.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */
 const MAX_DAMAGED_CHARACTERS = 4
+/** The ids of the logs that are created within this time are saved together. */
+const NEW_TOPIC_IDS_MS = 100
+
+interface TopicIdRepairOptions {
+  readonly logger: Logger
+  readonly tasks: PeriodicTasks
+  readonly checkpoints: { writeIfRoom(kind: 'topicId'): Promise<unknown> }
+  /** Visits the logs of the directories that are online. */
+  forEachLog(visit: (log: Log, dir: LogDir) => void): void
+}
 
 /** What the cluster metadata says of the partition that a log is named after. */
 export interface AssignedReplica {
@@ -21,22 +32,63 @@ export interface AssignedReplica {
  * topics. A node has two more copies of each id: in topic-id-checkpoint, and in its metadata log (ADR 25).
  */
 export class TopicIdRepair {
-  readonly #logger: Logger
+  /** True if a log could not be identified. The last shutdown then counts as unclean. */
+  hasDoubts = false
+  readonly #options: TopicIdRepairOptions
   readonly #recorded = new Map<LogDir, ReadonlyMap<string, string>>()
+  readonly #unidentified = new WeakSet<Log>()
+  /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
+  #isRepaired = false
+  #isSavePlanned = false
 
-  constructor(logger: Logger) {
-    this.#logger = logger
+  constructor(options: TopicIdRepairOptions) {
+    this.#options = options
   }
 
-  /** Gives a log with records, whose id is in neither file, the id that `storedIdOf` has for its topic. */
-  restore(log: Log, dir: LogDir, storedIdOf: (topic: string) => string | undefined): void {
-    if (log.topicId !== ZERO_UUID || log.logEndOffset === 0 || this.#recordedId(log, dir) !== undefined) return
-    const topicId = storedIdOf(log.topic)
-    if (topicId !== undefined) this.#write(log, topicId)
+  /** Gives logs with records, whose ids are in neither file, the ids in the node's own metadata, read only if needed. */
+  restore(readStored: () => ReadonlyMap<string, string>): void {
+    let stored: ReadonlyMap<string, string> | undefined
+    this.#options.forEachLog((log, dir) => {
+      if (log.topicId !== ZERO_UUID || log.logEndOffset === 0 || this.#recordedId(log, dir) !== undefined) return
+      stored ??= readStored()
+      const topicId = stored.get(log.topic)
+      if (topicId !== undefined) this.#write(log, topicId)
+    })
+  }
+
+  /** Compares the topic ids with the current metadata, and corrects damaged ones. Call it before the broker registers. */
+  repair(assignedOf: (log: Log) => AssignedReplica | undefined): void {
+    this.#options.forEachLog((log, dir) => {
+      const assigned = assignedOf(log)
+      if (assigned === undefined || this.#identify(log, dir, assigned)) return
+      this.hasDoubts = true
+      if (!log.isFuture) this.#unidentified.add(log)
+    })
+    this.#recorded.clear()
+    this.#isRepaired = true
+    this.saveSoon()
+  }
+
+  /** Returns true if the log may belong either to an assigned topic, or to a deleted one of the same name. */
+  isUnidentified(log: Log): boolean {
+    return this.#unidentified.has(log)
+  }
+
+  saveSoon(): void {
+    if (this.#isSavePlanned) return
+    this.#isSavePlanned = true
+    this.#options.tasks.after(NEW_TOPIC_IDS_MS, () => {
+      this.#isSavePlanned = false
+      void this.save()
+    })
+  }
+
+  async save(): Promise<void> {
+    if (this.#isRepaired) await this.#options.checkpoints.writeIfRoom('topicId')
   }
 
   /** Returns false if it stays unknown whether the log belongs to the assigned topic. */
-  identify(log: Log, dir: LogDir, assigned: AssignedReplica): boolean {
+  #identify(log: Log, dir: LogDir, assigned: AssignedReplica): boolean {
     if (log.topicId === assigned.topicId) return true
     const recorded = this.#recordedId(log, dir)
     if (!hasDamagedId(log, recorded, assigned)) return log.topicId !== ZERO_UUID && recorded !== assigned.topicId
@@ -50,7 +102,7 @@ export class TopicIdRepair {
   }
 
   #write(log: Log, topicId: string): void {
-    this.#logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
+    this.#options.logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
     log.writeTopicId(topicId)
   }
 }

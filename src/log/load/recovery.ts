@@ -85,7 +85,7 @@ export class Recovery {
     if (scratch.endOffset !== baseOffset || scratch.snapshots.latest(baseOffset) === baseOffset)
       yield* replayProducers(this.#log, scratch, this.#options.logStartOffset, baseOffset)
     yield* this.#recoverSegment(segment, scratch)
-    if (!segment.hasDamagedOffsets)
+    if (!segment.damage.hasOffsets)
       this.#log.environment.logger.warn('rebuilt the indexes of a segment', { file: segment.path })
   }
 
@@ -107,7 +107,7 @@ export class Recovery {
       },
     })
     this.#keepEpochsIn(segment)
-    const endsInHole = segment.damage.some(({ from, start, end }) => from === scan.endPosition && start < end)
+    const endsInHole = segment.damage.stretches.some(({ from, start, end }) => from === scan.endPosition && start < end)
     if (endsInHole) segment.endRecovery(segment.sizeBytes)
     else this.#cut(segment, scan)
   }
@@ -115,7 +115,7 @@ export class Recovery {
   /** Only the checkpoint file knows the leader epochs that begin inside damage. */
   #keepEpochsIn({ damage }: Segment): void {
     const { epochs } = this.#log
-    for (const { start, end } of damage) {
+    for (const { start, end } of damage.stretches) {
       const highest = end < this.#producers.endOffset ? epochs.epochAt(end) : undefined
       for (const { epoch, startOffset } of this.#savedEpochs) {
         const fits = epoch > (epochs.epochAt(startOffset) ?? -1) && epoch <= (highest ?? epoch)
@@ -140,8 +140,8 @@ export class Recovery {
   #dropTornRolls(unflushed: readonly Segment[]): boolean {
     const last = unflushed.findLast((segment) => segment.readEndOffset() > segment.baseOffset) ?? unflushed[0]!
     const later = unflushed.slice(unflushed.indexOf(last) + 1)
-    const torn = [last, ...later].find(({ damage, sizeBytes }) => damage.at(-1)?.to === sizeBytes)
-    const tail = torn?.damage.at(-1)
+    const torn = [last, ...later].find(({ damage, sizeBytes }) => damage.last?.to === sizeBytes)
+    const tail = torn?.damage.last
     if (torn === undefined || tail === undefined || tail.start < this.#options.recoveryPoint) return false
     if (this.#listed.some(({ to }) => to > tail.start)) return false
     const dropped = later.filter(({ baseOffset }) => baseOffset > torn.baseOffset)
@@ -151,7 +151,7 @@ export class Recovery {
       segment.removeFiles()
       this.#producers.snapshots.remove(segment.baseOffset)
     }
-    torn.damage = torn.damage.slice(0, -1)
+    torn.damage.dropLast()
     this.#cut(torn, { endPosition: tail.from, endOffset: tail.start })
     return true
   }

@@ -16,13 +16,13 @@ export function* walk(
   const { writtenBytes } = segment
   let [expected, next] = [position, segment.baseOffset]
   const found = yield* segment.find(position, (batch, at) => {
-    if (at !== segment.intactFrom(expected) || batch.baseOffset < next)
+    if (at !== segment.damage.intactFrom(expected) || batch.baseOffset < next)
       throw new SuspectedDamage(segment.path, expected)
     expected = at + batch.sizeInBytes
     next = batch.nextOffset
     return matches(batch, at)
   })
-  if (found === undefined && segment.intactFrom(expected) < writtenBytes)
+  if (found === undefined && segment.damage.intactFrom(expected) < writtenBytes)
     throw new SuspectedDamage(segment.path, expected)
   return found
 }
@@ -33,7 +33,7 @@ export function* walk(
  */
 export function* locate(segment: Segment, offset: number): Reading<LocatedBatch | undefined> {
   const { offsetIndex, baseOffset, damage } = segment
-  const floor = damage.findLast(({ end }) => end <= offset)?.to ?? 0
+  const floor = damage.stretches.findLast(({ end }) => end <= offset)?.to ?? 0
   const nearest = offsetIndex.lookup(offset)
   // No start checks the indexes of closed segments, so an entry counts only if it fits its batch. Older releases of
   // Apache Kafka may name a later batch of the same append. Such a loose fit suffices for the entry before the nearest.
@@ -73,7 +73,7 @@ function* locateFrom(
   // The offset seems to lie in a gap. A wrong length or offset delta in the batch before it looks the same.
   const isGap =
     passed === undefined
-      ? start === 0 || segment.damage.some(({ to }) => to === start)
+      ? start === 0 || segment.damage.stretches.some(({ to }) => to === start)
       : yield* isValidAt(passed, segment.writtenBytes)
   if (!isGap) throw new SuspectedDamage(segment.path, passed ?? start)
   return found

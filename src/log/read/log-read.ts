@@ -83,11 +83,11 @@ export function* readBatches(
   mark?: number,
 ): Reading<SegmentSlice | undefined> {
   const { offset, maxBytes, upTo, minOneBatch } = options
-  const isMarked = mark !== undefined && mark < segment.intactEnd(mark)
+  const isMarked = mark !== undefined && mark < segment.damage.intactEnd(mark, segment.writtenBytes)
   const located = isMarked ? undefined : yield* segment.locate(offset)
   const position = isMarked ? mark : located?.position
   if (position === undefined) {
-    new ReadChecks(log, segment, 0, Math.max(offset, segment.baseOffset)).atEnd()
+    ReadChecks.of(log, segment, 0, Math.max(offset, segment.baseOffset)).atEnd()
     return undefined
   }
   const firstBatchBytes = located?.batch.sizeInBytes ?? 0
@@ -95,7 +95,7 @@ export function* readBatches(
   const wanted = minOneBatch ? Math.max(maxBytes, firstBatchBytes, 1) : maxBytes
   if (wanted <= 0) return slice
   const beginsEarlier = located !== undefined && located.batch.baseOffset < offset
-  const checks = new ReadChecks(log, segment, position, beginsEarlier ? segment.baseOffset : offset)
+  const checks = ReadChecks.of(log, segment, position, beginsEarlier ? segment.baseOffset : offset)
   let bytes = yield* readFully(checks, position, Math.max(wanted, MIN_READ_BYTES))
   const first = headerAt(bytes, 0)
   if (first === undefined) throw checks.suspect(position)

@@ -9,7 +9,6 @@ import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
 import { readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
-import type { Log } from '../log.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Reading } from './disk-reader.ts'
@@ -32,14 +31,20 @@ const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
 /** The result of a read. It either holds the bytes of the records or refers to their range in a segment file. */
 export type SliceToSend = FetchSlice<Buffer | FileRange>
 
+/** Reads the records below the local log start offset from tiered storage. */
+interface RemoteReads {
+  read(options: ReadOptions): Promise<FetchSlice>
+  offsetForTimestamp(timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined>
+}
+
 /** Reads a log: recent batches from memory, older ones from disk without blocking the event loop. */
 export class LogReader {
   readonly #log: LogState
   readonly #examiner: Examiner
-  readonly #owner: Log
+  readonly #remote: RemoteReads
 
-  constructor(log: LogState, examiner: Examiner, owner: Log) {
-    this.#owner = owner
+  constructor(log: LogState, examiner: Examiner, remote: RemoteReads) {
+    this.#remote = remote
     this.#examiner = examiner
     this.#log = log
   }
@@ -53,7 +58,7 @@ export class LogReader {
     }
     const upTo = Math.min(options.upTo, writtenEndOffset)
     if (offset >= upTo) return this.#nothing(options)
-    if (offset < this.#log.localLogStartOffset) return this.#log.environment.remote.read(this.#owner, options)
+    if (offset < this.#log.localLogStartOffset) return this.#remote.read(options)
     const slice = tail.read(offset, options.maxBytes, upTo, options.minOneBatch)
     if (slice !== undefined) return this.#fetched(slice, options)
     return this.#readFromDisk({ ...options, upTo }, acceptsRange)
@@ -128,9 +133,10 @@ export class LogReader {
   ): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
     const log = this.#log
     const { slabs, readAhead, clock } = log.environment
-    const { truncations, damage } = segment
+    const { truncations } = segment
+    const { stretches } = segment.damage
     // The replay of a running repair may have found damage that the log does not list yet.
-    if (damage.some(({ start, end }) => end > Math.max(start, log.logStartOffset) && !log.damage.at(end - 1)))
+    if (stretches.some(({ start, end }) => end > Math.max(start, log.logStartOffset) && !log.damage.at(end - 1)))
       log.damageChanged()
     this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)
     const mark = segment.readMarks.take(options.offset)
@@ -143,7 +149,7 @@ export class LogReader {
     }
     if (slice === undefined || log.isClosed || segment.isRemoved || segment.truncations !== truncations) return slice
     // Damage that another reader has found meanwhile was passed over, and may hold the offset.
-    if (segment.damage !== damage) {
+    if (segment.damage.stretches !== stretches) {
       giveBack(slice.records)
       return this.#readSlice(segment, options, acceptsRange)
     }
@@ -283,10 +289,8 @@ export class LogReader {
   }
 
   async offsetForTimestamp(timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined> {
-    const { logStartOffset, localLogStartOffset, environment, isTiered } = this.#log
-    const remote =
-      logStartOffset < localLogStartOffset &&
-      (await environment.remote.offsetForTimestamp(this.#owner, timestamp, timeoutMs))
+    const { logStartOffset, localLogStartOffset, isTiered } = this.#log
+    const remote = logStartOffset < localLogStartOffset && (await this.#remote.offsetForTimestamp(timestamp, timeoutMs))
     if (remote) return remote
     const found = await this.#firstFrom(timestamp)
     // Both searches may have missed a segment that has left the disk meanwhile.
@@ -312,7 +316,7 @@ export class LogReader {
   async #firstIn(segments: readonly Segment[], timestamp: Int64, from: number): Promise<FoundRecord | undefined> {
     const isIndexed = ({ largestTimestampMs }: Segment) => largestTimestampMs >= Number(timestamp)
     const isStored = async (segment: Segment) =>
-      segment.isMaxConfirmed
+      segment.age.isMaxConfirmed
         ? isIndexed(segment)
         : ((await this.#readSegment(segment, () => readNewestTimestampMs(segment))) ?? -1) >= Number(timestamp)
     let first = segments.findIndex(isIndexed)
@@ -325,7 +329,7 @@ export class LogReader {
       if (found !== undefined) return found
       // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
       // rounded when the segment is chosen, so the record may be in a later segment.
-      if (typeof timestamp === 'number' && !segment.hasDamagedOffsets && (await isStored(segment))) break
+      if (typeof timestamp === 'number' && !segment.damage.hasOffsets && (await isStored(segment))) break
     }
     return undefined
   }

@@ -39,7 +39,7 @@ export function findExtent(
   position: number,
 ): SegmentSlice<never> | undefined {
   const { offset, maxBytes } = options
-  const end = segment.intactEnd(position)
+  const end = segment.damage.intactEnd(position, segment.writtenBytes)
   const bytes = Math.min(maxBytes, end - position)
   const endOffset = log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset
   if (bytes <= 0) return undefined

@@ -1,17 +1,9 @@
-import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { TieredPartition } from '../../../protocol/observations.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { Log } from '../log.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
-
-/** What an empty log needs to continue at `offset`, when all earlier records are in the store. */
-export interface RemoteHistory {
-  readonly logStartOffset: number
-  readonly offset: number
-  readonly epochs: readonly EpochEntry[]
-  readonly producerSnapshot: Buffer | undefined
-}
+import type { RemoteHistory } from './remote-part.ts'
 
 /** The records that tiered storage keeps for the logs of a broker (KIP-405). Promises reject with a ProtocolError. */
 export interface RemoteLogs {

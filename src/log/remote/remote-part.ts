@@ -1,13 +1,19 @@
 // Keeps on disk what a log must know of the records that only the store has (ADR 28).
+
+import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { REMOTE_RANGE_FILE } from '../file-names.ts'
 import type { LogState } from '../log-state.ts'
-import { intactSnapshot } from '../producers/intact-snapshot.ts'
-import { runFilesAsync } from '../read/disk-reader.ts'
-import { replayProducers, scratchProducers } from '../replay.ts'
-import type { RemoteHistory } from './remote-logs.ts'
 import { type RemoteRange, writeRemoteRange } from './remote-range-file.ts'
+
+/** What an empty log needs to continue at `offset`, when all earlier records are in the store. */
+export interface RemoteHistory {
+  readonly logStartOffset: number
+  readonly offset: number
+  readonly epochs: readonly EpochEntry[]
+  readonly producerSnapshot: Buffer | undefined
+}
 
 /** Call this before the first segment changes. Otherwise a restart would take the change for retention, or for a loss. */
 export function saveRemoteRange(log: LogState, range: RemoteRange): void {
@@ -69,19 +75,4 @@ export function installHistory(log: LogState, history: RemoteHistory): void {
   log.epochs.saveNow(offset)
   if (producerSnapshot !== undefined) log.producers.snapshots.write(offset, producerSnapshot)
   prepareOffload(log, logStartOffset, offset)
-}
-
-/** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */
-export async function rebuildSnapshot(log: LogState, offset: number): Promise<Buffer | undefined> {
-  const { layoutVersion } = log
-  const scratch = scratchProducers(log, log.producers)
-  try {
-    await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
-    log.ensureOnline()
-    log.damageChanged()
-    if (log.layoutVersion === layoutVersion) scratch.writeSnapshot()
-    return intactSnapshot(log, offset)
-  } finally {
-    scratch.release()
-  }
 }

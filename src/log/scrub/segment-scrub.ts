@@ -66,10 +66,10 @@ export class SegmentScrub {
       await this.#countTo(segment.writtenBytes)
       if (this.#lacksRecords) return undefined
       const isRepaired = await this.#verify()
-      if (!isRepaired || (segment.damage.length === 0 && !segment.hasUnlistedEpochs))
+      if (!isRepaired || (segment.damage.isEmpty && !segment.hasUnlistedEpochs))
         this.#flaw ??= { file: segment.path, reason: 'a read failed, or a leader epoch was wrong', isRepaired }
     }
-    if (segment.damage.length > 0 && !segment.hasDamagedOffsets)
+    if (!segment.damage.isEmpty && !segment.damage.hasOffsets)
       this.#flaw ??= { file: segment.path, reason: 'it has bytes that belong to no batch' }
     // A round would otherwise leave every segment file open.
     if (this.#flaw === undefined && segment !== this.#log.segments.active) segment.closeFile()
@@ -77,7 +77,7 @@ export class SegmentScrub {
   }
 
   get #lacksRecords(): boolean {
-    return this.#segment.damage.some(({ start, end }) => Math.max(start, this.#log.logStartOffset) < end)
+    return this.#segment.damage.stretches.some(({ start, end }) => Math.max(start, this.#log.logStartOffset) < end)
   }
 
   #ensureUnchanged(): void {
@@ -167,8 +167,8 @@ export class SegmentScrub {
     const [log, segment] = [this.#log, this.#segment]
     const { writtenBytes } = segment
     const rest = { from: segment.baseOffset, to: log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset }
-    for (let at = segment.intactFrom(0); at < writtenBytes; at = segment.intactFrom(at)) {
-      const checks = new ReadChecks(log, segment, at, rest.from)
+    for (let at = segment.damage.intactFrom(0); at < writtenBytes; at = segment.damage.intactFrom(at)) {
+      const checks = ReadChecks.of(log, segment, at, rest.from)
       const visit = (batch: BatchView, position: number): boolean => {
         checks.header(batch, position)
         checks.content(batch, position)

@@ -94,7 +94,7 @@ export class DirLimit {
 const endOf = ({ segments, logEndOffset }: Log, index: number): number =>
   segments[index + 1]?.baseOffset ?? logEndOffset
 
-const removableEnd = (log: Log): number => (log.isTiered ? log.remote.uploadedEnd(log) : log.highWatermark)
+const removableEnd = (log: Log): number => (log.isTiered ? log.tiering.uploadedEnd() : log.highWatermark)
 
 const sizeOf = (logs: readonly Log[]): number => logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
 

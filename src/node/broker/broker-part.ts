@@ -174,7 +174,7 @@ export class BrokerPart {
     // Catch up on the metadata before hosting any partition. Stale metadata could show this broker as the leader of
     // partitions that now have another leader.
     await Promise.all([server.open().then(() => this.#maybeOpenTiering()), caughtUp])
-    logs.repairTopicIds((log) => this.#assignedByName(log))
+    logs.topicIds.repair((log) => this.#assignedByName(log))
     await lifecycle.register(server.listeners)
     logs.resolveDuplicates((log, dirId) =>
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,

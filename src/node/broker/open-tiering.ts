@@ -13,6 +13,7 @@ import type { NodeResources } from '../node-resources.ts'
 import { openNodeStore } from '../tiered-store.ts'
 import type { BrokerClient } from './broker-client.ts'
 import type { BrokerPart } from './broker-part.ts'
+import { partitionReads } from './partition-reads.ts'
 
 /** Connects tiered storage to the logs, the replicas and the cluster. It closes `brokers`. */
 export async function openTiering(
@@ -37,6 +38,7 @@ export async function openTiering(
     replicas: broker.replicas,
     onFatal,
     cluster: {
+      ...partitionReads({ send: (...request) => brokers.send(...request).catch(unanswered) }, REQUEST_MS),
       id: logs.clusterId!,
       image: () => quorum.loader.image,
       currentImage: () => controller.currentImage(broker.lifecycle.epoch).catch(unanswered),
@@ -52,7 +54,7 @@ export async function openTiering(
       close: () => brokers.close(),
     },
   })
-  logs.environment.remote = tiering
+  logs.remote = tiering
   return tiering
 }
 

@@ -5,7 +5,6 @@ import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import type { TokenValidator } from '../../security/oauth/token-validator.ts'
-import type { Dump } from '../../tools/dump/reader.ts'
 import type { openTiering } from '../broker/open-tiering.ts'
 import type { ClientHold } from '../client-hold.ts'
 import type { NodeHooks } from '../hooks.ts'
@@ -28,8 +27,6 @@ export interface StartOptions {
   nodeId?: number
   topics?: readonly TopicToCreate[]
   schemas?: readonly StartSchema[] | undefined
-  /** The topics and group offsets to load at startup, as saved by `odradek dump`. */
-  dump?: Dump | undefined
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
@@ -52,11 +49,8 @@ export interface NodeSetup {
   readonly topics: readonly TopicToCreate[]
   /** The schemas that the schema registry registers when the node starts. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /**
-   * The topics and group offsets to load at startup, as saved by `odradek dump`. The `beforeServing` hook in
-   * `src/tools/instruments` loads them.
-   */
-  readonly dump?: Dump | undefined
+  /** True if the `beforeServing` hook loads the output of `odradek dump`. */
+  readonly loadsDump?: boolean
   readonly clusterId: string | undefined
   /**
    * The cluster id to give a brand-new node when the user has not specified `clusterId`. If neither field is set, the
@@ -134,11 +128,10 @@ export function setUp(options: StartOptions): NodeSetup {
  * Returns the settings that have no key in the properties file. These settings come from command-line options, or from
  * the environment variables that Kafka's Docker images define.
  */
-function processSetup({ topics = [], schemas, dump, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
+function processSetup({ topics = [], schemas, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
   return {
     topics: [...topics, ...topicsOfEnvironment(environment)],
     schemas,
-    dump,
     clusterId: environment.CLUSTER_ID ?? environment.KAFKA_CLUSTER_ID ?? environment.KAFKA_KRAFT_CLUSTER_ID,
     logLevel: logLevel ?? levelOfEnvironment(environment) ?? 'info',
     logFormat,

@@ -2,7 +2,6 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { CONDITIONAL_PRODUCER } from '../../api/conditional-append.ts'
-import { giveBack } from '../../base/slabs.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
 import type { NodeConnector } from '../../net/connector.ts'
@@ -10,14 +9,13 @@ import { CODE, RegistryError } from '../../registry/errors.ts'
 import { type Position, SCHEMAS_TOPIC, type SchemasTopic } from '../../registry/ports.ts'
 import { BrokerClient } from '../broker/broker-client.ts'
 import type { BrokerPart } from '../broker/broker-part.ts'
+import { partitionReads } from '../broker/partition-reads.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { confirmEpoch } from './confirm-epoch.ts'
 
 const REQUEST_MS = 3000
-const FETCH_BYTES = 256 * 1024
 const PRODUCE_VERSION = 13
-const TIMESTAMP = { LATEST: -1n, EARLIEST: -2n }
 const REPLICATION_FACTOR = 3
 /**
  * The size limit of a record batch in the `_schemas` topic. It is large enough for the largest schema, and for the
@@ -42,6 +40,7 @@ export class NodeSchemasTopic implements SchemasTopic {
   readonly #options: SchemasTopicOptions
   readonly #nodeId: number
   readonly #brokers: BrokerClient
+  readonly #reads: ReturnType<typeof partitionReads>
 
   constructor(options: SchemasTopicOptions) {
     const { live, listener, connector } = options
@@ -55,6 +54,7 @@ export class NodeSchemasTopic implements SchemasTopic {
       image: () => this.#image,
       callLocal: (key, body) => this.#broker.call(key, body as never),
     })
+    this.#reads = partitionReads(this.#brokers, REQUEST_MS)
   }
 
   get id(): string | undefined {
@@ -108,14 +108,14 @@ export class NodeSchemasTopic implements SchemasTopic {
 
   async checkMissing(): Promise<void> {
     const others = [...this.#image.cluster.brokers].filter(([id, { fenced }]) => id !== this.#nodeId && !fenced)
-    const answers = await Promise.all(others.map(([id]) => this.#listOffset(id, -1, TIMESTAMP.LATEST)))
+    const answers = await Promise.all(others.map(([id]) => this.#listOffset(id, -1, 'latest')))
     if (answers.some(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
       throw new Error('other brokers know the topic, but this node does not')
   }
 
   async start(): Promise<number> {
     const { leader, leaderEpoch } = this.#partition
-    const { errorCode, offset } = await this.#listOffset(leader, leaderEpoch, TIMESTAMP.EARLIEST)
+    const { errorCode, offset } = await this.#listOffset(leader, leaderEpoch, 'earliest')
     check(errorCode)
     return offset
   }
@@ -123,7 +123,7 @@ export class NodeSchemasTopic implements SchemasTopic {
   async end(): Promise<number | undefined> {
     const partition = this.#partition
     const [{ errorCode, offset }] = await Promise.all([
-      this.#listOffset(partition.leader, partition.leaderEpoch, TIMESTAMP.LATEST),
+      this.#listOffset(partition.leader, partition.leaderEpoch, 'latest'),
       this.#confirmEpoch(partition),
     ])
     if (errorCode === ErrorCode.OFFSET_NOT_AVAILABLE) return undefined
@@ -138,7 +138,7 @@ export class NodeSchemasTopic implements SchemasTopic {
    */
   #confirmEpoch(partition: PartitionImage): Promise<void> {
     return confirmEpoch(partition, this.#config['min.insync.replicas'], async (follower) => {
-      const { errorCode } = await this.#listOffset(follower, partition.leaderEpoch, TIMESTAMP.LATEST)
+      const { errorCode } = await this.#listOffset(follower, partition.leaderEpoch, 'latest')
       if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) return 'newer'
       return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH
         ? 'notNewer'
@@ -146,27 +146,16 @@ export class NodeSchemasTopic implements SchemasTopic {
     })
   }
 
-  async #listOffset(broker: number, currentLeaderEpoch: number, timestamp: bigint) {
-    const topics = [{ name: SCHEMAS_TOPIC, partitions: [{ partitionIndex: 0, currentLeaderEpoch, timestamp }] }]
-    const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: REQUEST_MS }
-    return (await this.#brokers.send(broker, API_KEY.LIST_OFFSETS, request, REQUEST_MS)).topics[0]!.partitions[0]!
+  #listOffset(broker: number, leaderEpoch: number, which: 'earliest' | 'latest') {
+    return this.#reads.listOffset({ broker, topic: SCHEMAS_TOPIC, partition: 0, leaderEpoch }, which)
   }
 
   async read({ topicId, offset }: Position, lastFetchedEpoch: number): Promise<Buffer | undefined> {
-    const { leader, leaderEpoch: currentLeaderEpoch } = this.#partition
-    const partition = { partition: 0, currentLeaderEpoch, fetchOffset: offset, lastFetchedEpoch }
-    const partitions = [{ ...partition, logStartOffset: -1, partitionMaxBytes: FETCH_BYTES }]
-    const request = { ...CONSUMER, topics: [{ topic: SCHEMAS_TOPIC, topicId, partitions }] }
-    const response = await this.#brokers.send(leader, API_KEY.FETCH, request, REQUEST_MS)
-    check(response.errorCode)
-    const { errorCode, divergingEpoch, records } = response.responses[0]!.partitions[0]!
-    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || divergingEpoch?.epoch >= 0) return undefined
-    check(errorCode)
-    // The records are copied, since a local fetch returns buffers that the log will reuse.
-    const parts = [records ?? []].flat() as Buffer[]
-    const copy = Buffer.concat(parts)
-    giveBack(parts)
-    return copy
+    const { leader: broker, leaderEpoch } = this.#partition
+    const asked = { broker, topic: SCHEMAS_TOPIC, partition: 0, leaderEpoch }
+    const answer = await this.#reads.fetch(asked, topicId, { fetchOffset: offset, lastFetchedEpoch })
+    if (answer !== undefined) check(answer.errorCode)
+    return answer?.records
   }
 
   async append({ topicId, offset }: Position, records: Buffer): Promise<boolean> {
@@ -230,23 +219,6 @@ export class NodeSchemasTopic implements SchemasTopic {
     if (partition === undefined || partition.leader === NO_LEADER) throw new Error('it has no leader')
     return partition
   }
-}
-
-/**
- * The fixed fields of the Fetch requests that read `_schemas`. These requests use no fetch session and do not wait for
- * new records.
- */
-const CONSUMER = {
-  replicaId: -1,
-  replicaState: { replicaId: -1, replicaEpoch: -1n },
-  maxWaitMs: 0,
-  minBytes: 0,
-  maxBytes: FETCH_BYTES,
-  isolationLevel: 0,
-  sessionId: 0,
-  sessionEpoch: -1,
-  forgottenTopicsData: [],
-  rackId: '',
 }
 
 function check(errorCode: number): void {

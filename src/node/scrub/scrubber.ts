@@ -180,7 +180,7 @@ export class Scrubber {
       onProgress(from)
       const onFlaw = (flaw: Flaw) => this.#note(log, flaw, startedMs)
       await scrubLog(log, from, { pace, mend: (segment, flaw) => this.#mend(log, segment, flaw), onFlaw, onProgress })
-      if (!log.isClosed && log.holeOffset !== undefined) log.damage.onFound?.()
+      if (!log.isClosed && log.repair.holeOffset !== undefined) log.damage.onFound?.()
     }
     pace.ensureRunning()
     this.#finish(startedMs, pace.checkedBytes)

@@ -74,7 +74,8 @@ async function giveUp(options: LogOptions, print: AcceptLossOptions['print']): P
   try {
     const lost = log.damage.ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)
     await acceptLoss(log)
-    if (log.holeOffset !== undefined) throw new ConfigError(`${log.dir} is still damaged at offset ${log.holeOffset}.`)
+    if (log.repair.holeOffset !== undefined)
+      throw new ConfigError(`${log.dir} is still damaged at offset ${log.repair.holeOffset}.`)
     await log.close()
     for (const { start, end } of lost) print(`${basename(log.dir)}: offsets ${start} to ${end - 1} are given up`)
   } finally {

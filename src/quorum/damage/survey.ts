@@ -2,7 +2,7 @@ import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { Offset } from '../../base/brand.ts'
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { BLOCK_BYTES } from '../../log/damage/bad-blocks.ts'
+import { SalvagingFile } from '../../log/damage/bad-blocks.ts'
 import { scanSegment } from '../../log/damage/scan-segment.ts'
 import { LOG_SUFFIX, offsetOfFile } from '../../log/file-names.ts'
 import type { CommittedBatch, EpochEnd, VoterSet } from '../../raft/types.ts'
@@ -125,29 +125,19 @@ function markSuspects(runs: readonly Run[], snapshot: EpochEnd): void {
   }
 }
 
-/** Reads a part of a segment. Blocks that the disk cannot read come as zeros, and mark the segment as unreadable. */
+/** Reads a part of a segment. Blocks that the disk cannot read hold no batch, and mark the segment as unreadable. */
 export function readPart(disk: Disk, segment: SegmentFile, position: number, length: number): Buffer {
   const bytes = Buffer.alloc(Math.max(0, Math.min(length, segment.sizeBytes - position)))
-  if (tryRead(disk, segment.file, position, bytes)) return bytes
-  for (let at = -(position % BLOCK_BYTES); at < bytes.length; at += BLOCK_BYTES) {
-    const from = Math.max(0, at)
-    if (!tryRead(disk, segment.file, position + from, bytes.subarray(from, at + BLOCK_BYTES)))
-      segment.isReadable = false
-  }
-  return bytes
-}
-
-function tryRead(disk: Disk, name: string, position: number, into: Buffer): boolean {
+  let file: SalvagingFile | undefined
   try {
-    const file = disk.open(name, { readOnly: true })
-    try {
-      file.read(position, into)
-    } finally {
-      file.close()
-    }
-    return true
+    file = new SalvagingFile(disk.open(segment.file, { readOnly: true }), undefined, Number.POSITIVE_INFINITY)
+    file.read(position, bytes)
+    segment.isReadable &&= !file.hasBadBlocks
   } catch (error) {
     if (!isDamage(error)) throw error
-    return false
+    segment.isReadable = false
+  } finally {
+    file?.close()
   }
+  return bytes
 }

@@ -3,7 +3,7 @@ import { BATCH_OVERHEAD, BatchView, wholeBatchSize } from '../../../protocol/rec
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { filler, isFiller } from '../../log/damage/copies.ts'
 import type { Log } from '../../log/log.ts'
-import type { RemoteHistory } from '../../log/remote/remote-logs.ts'
+import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
 import type { Partition } from '../partition.ts'
 import type { Truncation } from './follower.ts'

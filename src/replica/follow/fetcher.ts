@@ -395,7 +395,7 @@ export class Fetcher {
     const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
     try {
-      if (truncation.kind === 'cut' && partition.log.correctEpochsAt(truncation.to)) {
+      if (truncation.kind === 'cut' && partition.log.repair.correctEpochsAt(truncation.to)) {
         state.lastFetchedEpoch = partition.log.latestEpoch
         return
       }
@@ -467,22 +467,13 @@ export class Fetcher {
     this.#logger.error("cannot copy the leader's records", fields)
   }
 
-  /** Pauses one partition while the other replicas are asked about the gaps in its fetched batches. */
   async #appendWithGaps(state: FetchState, fetched: readonly BatchView[]): Promise<void> {
     const { partition, fetchOffset } = state
     this.#backOff(state)
-    if (fetched.length === 0) return
-    state.isCheckingGaps = true
-    const verdict = await checkGaps(this.#context.peers, partition, fetchOffset, fetched)
-    state.isCheckingGaps = false
+    const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
     if (!this.#isCurrent(state) || state.fetchOffset !== fetchOffset) return
-    if (verdict.kind === 'undecided') {
-      this.#refuse(state, `the leader skips offsets, and broker ${verdict.brokerId} does not say whether it has them`)
-      return
-    }
-    if (verdict.kind === 'refuted')
-      this.#refuse(state, `the leader skips offset ${verdict.offset}; copying it from broker ${verdict.brokerId}`)
-    const records = Buffer.concat(verdict.batches.map(({ bytes }) => bytes))
+    if (refusal !== undefined) this.#refuse(state, refusal)
+    if (records === undefined) return
     try {
       if (state.append(records)) this.#writeBeforeFetch(state)
       this.#context.traffic.received(partition, records.length)
@@ -496,7 +487,7 @@ export class Fetcher {
     const { partition } = state
     state.readyAtMs = Number.POSITIVE_INFINITY
     try {
-      const history = await partition.log.remote.historyFor(partition.log, partition)
+      const history = await partition.log.tiering.historyFor(partition)
       const isWanted = this.#isCurrent(state) && partition.log.isTiered && history.offset > state.fetchOffset
       if (isWanted) this.#truncate(state, { kind: 'restart', at: history.offset, history })
       this.#backOff(state, isWanted ? 0 : undefined)

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
-import type { RemoteHistory } from '../../log/remote/remote-logs.ts'
+import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
 
 /** The information about a follower's log that is needed to decide where to truncate the log. */

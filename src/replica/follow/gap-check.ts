@@ -1,9 +1,11 @@
 // A leader that skips its own damage, as Apache Kafka and earlier releases may, sends a gap. So does the leader of a
 // topic that was once compacted, or loaded from a dump. The other replicas show the difference (ADR 23).
+
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
+import type { FetchState } from './fetch-state.ts'
 
 /** Returns whether fetched records skip committed offsets of a topic that is not compacted. */
 export function hasUnexplainedGap({ log }: Partition, records: Buffer, highWatermark: number): boolean {
@@ -16,18 +18,29 @@ export function hasUnexplainedGap({ log }: Partition, records: Buffer, highWater
   return false
 }
 
-export type GapVerdict =
-  /** No other replica has records in the gaps of these batches. */
-  | { kind: 'confirmed'; batches: readonly BatchView[] }
-  /** A replica has the record at `offset`, which the leader has skipped. Its batches replace those of the leader. */
-  | { kind: 'refuted'; brokerId: number; offset: number; batches: readonly BatchView[] }
-  | { kind: 'undecided'; brokerId: number }
+export interface GapVerdict {
+  /** The batches to append: those of the leader, or those of a replica that has what the leader skips. */
+  readonly records?: Buffer
+  /** Why the leader's batches are not taken. */
+  readonly refusal?: string
+}
 
-/** Compares the batches that the leader sent for `offset` with those of the other replicas. */
+/** Pauses the partition, and compares the batches that its leader has sent with those of the other replicas. */
 export async function checkGaps(
   peers: PeerReader,
-  partition: Partition,
-  offset: number,
+  state: FetchState,
+  fetched: readonly BatchView[],
+): Promise<GapVerdict> {
+  if (fetched.length === 0) return {}
+  state.isCheckingGaps = true
+  const verdict = await askPeers(peers, state, fetched)
+  state.isCheckingGaps = false
+  return verdict
+}
+
+async function askPeers(
+  peers: PeerReader,
+  { partition, fetchOffset: offset }: FetchState,
   fetched: readonly BatchView[],
 ): Promise<GapVerdict> {
   const bases = new Set(fetched.map(({ baseOffset }) => baseOffset))
@@ -37,13 +50,20 @@ export async function checkGaps(
     if (brokerId === partition.leader) continue
     const isInSync = partition.isr.includes(brokerId)
     const copy = await peers.read(brokerId, partition, offset)
-    if (copy === undefined && isInSync) return { kind: 'undecided', brokerId }
+    if (copy === undefined && isInSync)
+      return { refusal: `the leader skips offsets, and broker ${brokerId} does not say whether it has them` }
     // A replica outside the ISR may have diverged, but not within an epoch that the leader's batches continue.
     const theirs = copy?.batches.filter(({ nextOffset }) => nextOffset <= last.nextOffset) ?? []
     if (!isInSync && theirs.at(-1)?.partitionLeaderEpoch !== last.partitionLeaderEpoch) continue
     const skipped = theirs.find(({ baseOffset, recordCount }) => recordCount !== 0 && !bases.has(baseOffset))
-    if (skipped !== undefined) return { kind: 'refuted', brokerId, offset: skipped.baseOffset, batches: theirs }
+    if (skipped !== undefined)
+      return {
+        records: joined(theirs),
+        refusal: `the leader skips offset ${skipped.baseOffset}; copying it from broker ${brokerId}`,
+      }
     end = Math.min(end, copy?.batches.at(-1)?.nextOffset ?? end)
   }
-  return { kind: 'confirmed', batches: fetched.filter(({ nextOffset }, i) => i === 0 || nextOffset <= end) }
+  return { records: joined(fetched.filter(({ nextOffset }, i) => i === 0 || nextOffset <= end)) }
 }
+
+const joined = (list: readonly BatchView[]): Buffer => Buffer.concat(list.map(({ bytes }) => bytes))

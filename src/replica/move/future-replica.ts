@@ -2,7 +2,7 @@ import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
 import type { FetchSlice } from '../../log/read/log-read.ts'
-import type { RemoteHistory } from '../../log/remote/remote-logs.ts'
+import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
 import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
@@ -49,7 +49,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.directory = directory
     // The log in the target directory may have a hole, for example because a segment file was removed. If so, copy
     // everything again from the start of the hole.
-    this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
+    this.#truncatedTo = log.repair.holeOffset ?? Number.POSITIVE_INFINITY
     // A compacted log is always copied from the beginning, even if an interrupted move has left a partial copy. In the
     // meantime, compaction may have removed tombstones and transaction markers from the source log. The partial copy
     // would never receive those tombstones and markers, and so would keep deleted or aborted records forever.
@@ -140,7 +140,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // If the source log has a hole (a range of lost records), stop copying there until the hole has been repaired.
     // Copying past the hole would hide the loss, because in the new log the hole would look like a normal compaction
     // gap.
-    const { holeOffset = Number.POSITIVE_INFINITY } = source
+    const { holeOffset = Number.POSITIVE_INFINITY } = source.repair
     if (state.fetchOffset >= Math.min(source.writtenEndOffset, holeOffset)) {
       this.#followOffsets()
       return 0
@@ -199,7 +199,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
       return state.truncate(truncationForDivergence(this.log, diverging, state.fetchOffset))
     }
     if (Math.max(state.fetchOffset, log.logStartOffset) < log.localLogStartOffset)
-      return state.truncate({ kind: 'restart', at: log.localLogStartOffset, history: log.remoteHistory() })
+      return state.truncate({ kind: 'restart', at: log.localLogStartOffset, history: log.tiering.history() })
     const isInRange = state.fetchOffset >= log.logStartOffset && state.fetchOffset <= log.logEndOffset
     if (isInRange) return false
     return state.truncate(truncationOutOfRange(this.log, { start: log.logStartOffset, end: log.logEndOffset }))

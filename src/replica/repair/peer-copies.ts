@@ -79,7 +79,7 @@ export class PeerCopies implements CopySource {
     const own = new Set([NO_LEADER_EPOCH, ...log.epochs.entries.map(({ epoch }) => epoch)])
     // The log knows no epochs for damage at its very beginning.
     const foreign = batches.findIndex(
-      (one) => (!own.has(one.partitionLeaderEpoch) && log.epochOf(one.baseOffset) >= 0) || log.hasReplaced(one),
+      (one) => (!own.has(one.partitionLeaderEpoch) && log.epochOf(one.baseOffset) >= 0) || log.repair.hasReplaced(one),
     )
     return foreign < 0 || isr.includes(brokerId) ? batches : batches.slice(0, foreign)
   }

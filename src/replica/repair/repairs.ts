@@ -79,7 +79,7 @@ export class Repairs {
     log.repair.acceptCompactedGaps()
     // Operators remove the oldest segments to free a disk. Readers of those offsets get OFFSET_OUT_OF_RANGE.
     const [oldest, next] = log.segments
-    if (!isDeleted(log.config) || oldest!.sizeBytes > 0 || !oldest!.hasDamagedOffsets) return
+    if (!isDeleted(log.config) || oldest!.sizeBytes > 0 || !oldest!.damage.hasOffsets) return
     // In a tiered log, that would give up the records in the store too.
     if (log.isTiered || !log.advanceLogStart(next!.baseOffset)) return
     const fields = { dir: log.dir, logStartOffset: log.logStartOffset }
@@ -126,7 +126,7 @@ export class Repairs {
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
-      if (copies !== undefined && log.damage.ranges.some(({ end }) => log.correctEpochsAt(end))) return
+      if (copies !== undefined && log.damage.ranges.some(({ end }) => log.repair.correctEpochsAt(end))) return
       if (partition.leader !== NO_LEADER && !copies?.silent.size) log.repair.acceptCompactedGaps()
       if (!log.isTiered || !(await this.#repairFromStore(partition))) this.#reportNoCopy(partition, job, copies)
       return

@@ -111,7 +111,7 @@ export function divergence(
 function checkedDivergence(partition: Partition, asked: FetchPartition): EpochEnd | ErrorCode | undefined {
   let found = divergence(partition, asked)
   try {
-    if (typeof found === 'object' && partition.log.correctEpochsAt(found.endOffset))
+    if (typeof found === 'object' && partition.log.repair.correctEpochsAt(found.endOffset))
       found = divergence(partition, asked)
   } catch (error) {
     return errorCodeOf(error)
@@ -421,7 +421,7 @@ class ReadPass {
 
   /** While the leader verifies its own log, it answers with an error that all followers retry quietly. */
   #demandCopy(partition: Partition, asked: FetchPartition): FetchPartitionResult {
-    if ((partition.log.holeOffset ?? asked.fetchOffset) < asked.fetchOffset)
+    if ((partition.log.repair.holeOffset ?? asked.fetchOffset) < asked.fetchOffset)
       return this.#refuse(asked, ErrorCode.CORRUPT_MESSAGE)
     if (!hasExaminedCopy(partition, this.#request.replicaId, asked))
       return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)

@@ -149,8 +149,8 @@ const foundAt = ({ log }: Partition, offset: Offset): Found => ({
 
 async function uploadBoundary({ timestamp }: ListOffsetsEntry, partition: Partition): Promise<Found> {
   const { log } = partition
-  await log.remote.refresh(log)
-  const offset = log.remote.uploadedEnd(log) - (timestamp === SPECIAL_TIMESTAMP.LATEST_TIERED ? 1 : 0)
+  await log.tiering.refresh()
+  const offset = log.tiering.uploadedEnd() - (timestamp === SPECIAL_TIMESTAMP.LATEST_TIERED ? 1 : 0)
   return log.logStartOffset <= offset && offset < log.logEndOffset ? foundAt(partition, offset) : NOTHING
 }
 

@@ -87,7 +87,7 @@ export class Upload {
     this.#ensureIntact()
     // Only the log can tell a file that was cut from one that ends in a legal gap.
     if (segment.readEndOffset() !== this.#end) await this.#scrub()
-    const producerSnapshot = await log.producerSnapshot(this.#end)
+    const producerSnapshot = await log.tiering.producerSnapshot(this.#end)
     this.#ensureIntact()
     if (producerSnapshot === undefined) throw unavailable(`the producer state at offset ${this.#end} is not known`)
     const stored = storedIndexes(disk, log.dir, segment.baseOffset)

@@ -1,31 +1,15 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { DecodeError, ErrorCode } from '../../../protocol/errors.ts'
+import { DecodeError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { decodeSegmentRecord, encodeSegmentRecord, type SegmentRecord } from '../../../protocol/tiered/index.ts'
-import { giveBack } from '../../base/slabs.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import { problemOfTopicName, REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { check, unavailable } from '../failures.ts'
 import { REQUEST_MS, type TieringPorts } from '../ports.ts'
 import type { StoredPartition } from '../store/segment-store.ts'
 import { Catalog } from './catalog.ts'
-
-const FETCH_BYTES = 256 * 1024
-const TIMESTAMP = { LATEST: -1n, EARLIEST: -2n }
-const CONSUMER = {
-  replicaId: -1,
-  replicaState: { replicaId: -1, replicaEpoch: -1n },
-  maxWaitMs: 0,
-  minBytes: 0,
-  maxBytes: FETCH_BYTES,
-  isolationLevel: 0,
-  sessionId: 0,
-  sessionEpoch: -1,
-  forgottenTopicsData: [],
-  rackId: '',
-}
 
 const keyOf = ({ topic, topicId, partition }: StoredPartition): string => `${topic}:${topicId}:${partition}`
 
@@ -89,66 +73,48 @@ export class MetadataPartition {
       { name: REMOTE_METADATA_TOPIC, topicId: this.topicId, partitionData: [{ index: this.#index, records }] },
     ]
     const request = { transactionalId: null, acks: -1, timeoutMs: REQUEST_MS / 2, topicData }
-    const { responses } = await cluster.send(this.#led.leader, API_KEY.PRODUCE, request)
+    const { responses } = await cluster.send(this.#leader.broker, API_KEY.PRODUCE, request)
     check(responses[0]!.partitionResponses[0]!.errorCode, this.#name)
     await this.refresh()
   }
 
-  get #led() {
+  get #leader() {
     const partition = this.#ports.cluster.image().topics.byId.get(this.topicId)?.partitions.get(this.#index)
     if (partition === undefined || partition.leader === NO_LEADER) throw unavailable(`${this.#name} has no leader`)
-    return partition
+    return {
+      broker: partition.leader,
+      topic: REMOTE_METADATA_TOPIC,
+      partition: this.#index,
+      leaderEpoch: partition.leaderEpoch,
+    }
   }
 
   async #catchUp(): Promise<void> {
     // Unlike Fetch, ListOffsets fails while the high watermark of a new leader is behind.
-    const end = await this.#listOffset(TIMESTAMP.LATEST)
-    this.#position ??= { fetchOffset: end && (await this.#listOffset(TIMESTAMP.EARLIEST)), lastFetchedEpoch: -1 }
+    const end = await this.#listOffset('latest')
+    this.#position ??= { fetchOffset: end && (await this.#listOffset('earliest')), lastFetchedEpoch: -1 }
     if (this.#position.fetchOffset > end) await this.#fetch()
     while (this.#position.fetchOffset < end) await this.#fetch()
     this.#isLoaded = true
   }
 
-  async #listOffset(timestamp: bigint): Promise<number> {
-    const { leader, leaderEpoch: currentLeaderEpoch } = this.#led
-    const topics = [
-      { name: REMOTE_METADATA_TOPIC, partitions: [{ partitionIndex: this.#index, currentLeaderEpoch, timestamp }] },
-    ]
-    const response = await this.#ports.cluster.send(leader, API_KEY.LIST_OFFSETS, {
-      replicaId: -1,
-      isolationLevel: 0,
-      topics,
-    })
-    const { errorCode, offset } = response.topics[0]!.partitions[0]!
+  async #listOffset(which: 'earliest' | 'latest'): Promise<number> {
+    const { errorCode, offset } = await this.#ports.cluster.listOffset(this.#leader, which)
     check(errorCode, this.#name)
     return offset
   }
 
   async #fetch(): Promise<void> {
-    const { leader, leaderEpoch: currentLeaderEpoch } = this.#led
     const from = this.#position!
-    const partition = {
-      ...from,
-      partition: this.#index,
-      currentLeaderEpoch,
-      logStartOffset: -1,
-      partitionMaxBytes: FETCH_BYTES,
-    }
-    const topics = [{ topic: REMOTE_METADATA_TOPIC, topicId: this.topicId, partitions: [partition] }]
-    const answer = (await this.#ports.cluster.send(leader, API_KEY.FETCH, { ...CONSUMER, topics })).responses[0]
-      ?.partitions[0]
-    if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || (answer?.divergingEpoch?.epoch ?? -1) >= 0) {
+    const answer = await this.#ports.cluster.fetch(this.#leader, this.topicId, from)
+    if (answer === undefined) {
       this.#isLoaded = false
       this.#position = undefined
       this.#catalogs.clear()
       throw unavailable(`${this.#name} has lost records; reading it anew`)
     }
-    check(answer?.errorCode ?? ErrorCode.THROTTLING_QUOTA_EXCEEDED, this.#name)
-    // A fetch from this broker returns a list of buffers, which the log will reuse.
-    const parts = [answer!.records ?? []].flat() as Buffer[]
-    const copy = Buffer.concat(parts)
-    giveBack(parts)
-    for (const batch of batches(copy)) {
+    check(answer.errorCode, this.#name)
+    for (const batch of batches(answer.records)) {
       batch.ensureValid()
       if (!batch.isControl) for (const { value } of readRecords(batch)) this.#replay(value ?? Buffer.alloc(0))
       this.#position = { fetchOffset: batch.nextOffset, lastFetchedEpoch: batch.partitionLeaderEpoch }

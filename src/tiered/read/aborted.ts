@@ -45,9 +45,9 @@ export async function abortedIn(
     } else if (clean.to === offset) clean.to = end
     offset = end
   }
-  for (const { txnIndex, isRecovered, hasDamagedOffsets } of log.segments) {
+  for (const { txnIndex, isRecovered, damage } of log.segments) {
     // An index that was rebuilt around damage may lack an abort.
-    if (isRecovered && hasDamagedOffsets && log.holeOffset !== undefined) throw unreadable(log.damage.ranges[0]!)
+    if (isRecovered && damage.hasOffsets && log.repair.holeOffset !== undefined) throw unreadable(log.damage.ranges[0]!)
     if (collect(txnIndex.entries(), log.logEndOffset)) break
   }
   return found

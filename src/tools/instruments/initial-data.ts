@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
+import type { Dump } from '../dump/reader.ts'
 import { prepareRegistry } from './cluster-admin.ts'
 import { ClusterView } from './cluster-view.ts'
 import { writeSeeds } from './seeds.ts'
@@ -10,13 +11,16 @@ import { Waits } from './waits.ts'
  * The data that the user has configured for a new cluster: topics, schemas, and the files written by `odradek dump`.
  * The cluster is filled with this data at startup, and whenever a test calls `reset()`.
  */
-export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
+export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas'> {
+  readonly dump?: Dump | undefined
   /**
    * The broker's data directory. After the output of `odradek dump` has been imported, a marker file in this directory
    * keeps a restarted broker from repeating the import. If no directory is given, the import always runs.
    */
   readonly dataDir?: string | undefined
 }
+
+export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump'>
 
 /**
  * Fills a cluster with its initial data. It imports the files written by `odradek dump`, registers the configured
@@ -40,7 +44,7 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
  * Returns a copy of `setup` that makes the node write the initial schemas and records before it serves clients. The
  * node must be the leader of every partition that receives records.
  */
-export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
+export function withInitialData(setup: SetupWithDump, system: System, logger: Logger): NodeSetup {
   // When a dump (the output of `odradek dump`) is imported, register the configured schemas only after the import.
   // Otherwise they could take ids that belong to the dump's schemas.
   const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
@@ -48,6 +52,7 @@ export function withInitialData(setup: NodeSetup, system: System, logger: Logger
   return {
     ...setup,
     schemas: ofNode,
+    loadsDump: setup.dump !== undefined,
     beforeServing: (node) =>
       writeInitialData(
         startView(system, () => [node]),

@@ -303,7 +303,7 @@ t.test(
     w.reopenUnclean({ recoveryPoint: 0 })
     await w.log.flush()
     w.log.highWatermark = w.log.logEndOffset
-    t.match([w.log.holeOffset, w.log.compaction.plan()], [1, { dirtyRatio: 0 }])
+    t.match([w.log.repair.holeOffset, w.log.compaction.plan()], [1, { dirtyRatio: 0 }])
     await acceptLoss(w.log)
     t.match(w.log.compaction.plan(), { to: 6 })
   },

@@ -389,7 +389,11 @@ t.test('an accepted loss leaves an empty batch, and sets the damaged bytes aside
   const { w, original } = await filled()
   flip(w, fileOf(8), 3 * BATCH_BYTES + 100)
   await refused(w, original)
-  t.match(w.reopenUnclean(), { logEndOffset: 12, holeOffset: 11 }, 'known damage at the end is no torn write')
+  t.match(
+    w.reopenUnclean(),
+    { logEndOffset: 12, repair: { holeOffset: 11 } },
+    'known damage at the end is no torn write',
+  )
   await acceptLoss(w.log)
   t.match(BatchView.at([...w.reopenUnclean().batches()][11]!), { baseOffset: 11, recordCount: 0 })
   t.match(w.environment.setAside.list(), [{ start: 11, end: 12, bytes: BATCH_BYTES }])

@@ -79,8 +79,8 @@ t.test('retention keeps a recent record far from both ends of a segment whose ti
   w.disk.tamper(file, w.disk.peek(file).subarray(0, 12))
   const log = w.open({ clean: true, highWatermark: 8 })
   t.equal(log.applyRetention(), 0)
-  await log.readDoubtfulAge()
-  t.same([log.applyRetention(), log.readDoubtfulAge()], [0, undefined])
+  await log.repair.readDoubtfulAge()
+  t.same([log.applyRetention(), log.repair.readDoubtfulAge()], [0, undefined])
   await w.time.advance(501)
   t.equal(log.applyRetention(), 4_000_000)
 })
@@ -88,7 +88,7 @@ t.test('retention keeps a recent record far from both ends of a segment whose ti
 t.test('retention reports a timestamp that damage has raised', async (t) => {
   const w = await closedWith(ASCENDING.map((timestamp) => timestamp - 100_000))
   w.disk.open(segmentFile(DIR, 0, '.log')).write(BATCH_BYTES + 37, [Buffer.of(17)])
-  await w.open({ clean: true, highWatermark: 15 }).readDoubtfulAge()
+  await w.open({ clean: true, highWatermark: 15 }).repair.readDoubtfulAge()
   t.match(w.log.damage.ranges, [{ start: 1, end: 2 }])
 })
 

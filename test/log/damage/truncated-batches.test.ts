@@ -103,7 +103,7 @@ t.test('retention does not take the age of a segment from batches that are back 
   w.open({ clean: true, highWatermark: 12 })
   for (let pass = 0; pass < 3; pass++) {
     w.log.applyRetention()
-    await w.log.readDoubtfulAge()
+    await w.log.repair.readDoubtfulAge()
   }
   t.same([w.log.logStartOffset, holesOf(w.log)], [4, [{ from: 5, to: 8 }]])
 })

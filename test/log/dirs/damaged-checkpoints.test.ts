@@ -15,7 +15,7 @@ async function start(disk: MemoryDisk, assigned = { topicId: TOPIC_ID, isOnlyRep
   const time = new ManualTime(NOW_MS)
   const system = { clock: time, timers: time, random: new SeededRandom(1), disk }
   const manager = await LogManager.start({ system, dirs: ['/a'], config: defaultsOf(logConfig), logger: silentLogger })
-  manager.repairTopicIds(() => assigned)
+  manager.topicIds.repair(() => assigned)
   return manager
 }
 

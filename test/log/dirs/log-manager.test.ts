@@ -256,7 +256,7 @@ t.test(
     w.disk.open('/a/t-0/00000000000000000000.log').truncate(log.segments[0]!.sizeBytes / 2)
     for (let i = 0; i < 2; i++) {
       const manager = await w.open()
-      t.match(manager.get('t', 0), { holeOffset: 1, logEndOffset: 4 })
+      t.match(manager.get('t', 0), { repair: { holeOffset: 1 }, logEndOffset: 4 })
       t.equal(manager.lastBrokerEpoch, undefined)
       await manager.get('t', 0)!.flush()
       await manager.shutdown(7n)
@@ -264,7 +264,7 @@ t.test(
     const last = await w.open()
     last.get('t', 0)!.truncateTo(1)
     await last.shutdown()
-    t.match((await w.open()).get('t', 0), { holeOffset: undefined, logEndOffset: 1, recoveryPoint: 1 })
+    t.match((await w.open()).get('t', 0), { repair: { holeOffset: undefined }, logEndOffset: 1, recoveryPoint: 1 })
   },
 )
 

@@ -19,6 +19,6 @@ t.test("a wrong position in an offset index does not change where its segment's 
     w.disk.replaceFile(path, index)
     t.equal(segment.readSync(segment.findEndOffset()), 4, `position ${position}`)
     const log = await w.reopenClean()
-    t.strictSame([log.holeOffset, log.logEndOffset], [undefined, 5], `position ${position}`)
+    t.strictSame([log.repair.holeOffset, log.logEndOffset], [undefined, 5], `position ${position}`)
   }
 })

@@ -118,10 +118,10 @@ t.test(
   'if the file that lists the offset gaps left by compaction is missing, the log reports the gaps as data loss but loads all records',
   async (t) => {
     const w = await compactedWithoutList()
-    t.equal(w.open({ clean: false, compactedTo: 9 }).holeOffset, 2)
+    t.equal(w.open({ clean: false, compactedTo: 9 }).repair.holeOffset, 2)
     w.log.repair.acceptCompactedGaps()
     t.same(offsetsOf(w), [0, 1, 3, 4, 6, 7, 8, 9])
-    t.match(await w.reopenClean(), { holeOffset: undefined, wasIncomplete: false })
+    t.match(await w.reopenClean(), { repair: { holeOffset: undefined }, wasIncomplete: false })
   },
 )
 
@@ -141,7 +141,7 @@ t.test(
   'after a clean shutdown, offset gaps in the compacted part of a log are not reported as data loss, even if the file segment-gap-checkpoint is missing',
   async (t) => {
     const w = await compactedWithoutList()
-    t.match(w.open({ clean: true, compactedTo: 9 }), { holeOffset: undefined, wasIncomplete: false })
+    t.match(w.open({ clean: true, compactedTo: 9 }), { repair: { holeOffset: undefined }, wasIncomplete: false })
     await until(() => w.disk.exists(`${DIR}/segment-gap-checkpoint`))
     t.same(holesOf(w.reopenUnclean({ compactedTo: 9 })), [], 'the start has listed the gaps')
     const partly = await compactedWithoutList()
@@ -153,9 +153,9 @@ t.test(
   'if a crash loses the file that lists compaction gaps, the log reports the gaps as lost records, also after a clean restart',
   async (t) => {
     const w = await compactedWithoutList()
-    t.equal(w.open({ clean: false, recoveryPoint: 9, compactedTo: 9 }).holeOffset, 2)
+    t.equal(w.open({ clean: false, recoveryPoint: 9, compactedTo: 9 }).repair.holeOffset, 2)
     await w.log.close()
-    t.equal(w.open({ clean: true, compactedTo: 9 }).holeOffset, 2)
+    t.equal(w.open({ clean: true, compactedTo: 9 }).repair.holeOffset, 2)
   },
 )
 
@@ -178,10 +178,10 @@ t.test('retention passes a missing segment only when the record after it has exp
   const log = w.open({ clean: true, highWatermark: 10, config: { ...w.config, 'cleanup.policy': ['delete'] } })
   w.time.advance(log.config['retention.ms'] + 1)
   log.applyRetention()
-  t.match(log, { logStartOffset: 3, holeOffset: 6 })
+  t.match(log, { logStartOffset: 3, repair: { holeOffset: 6 } })
   w.time.advance(1000)
   log.applyRetention()
-  t.match(log, { logStartOffset: 10, holeOffset: undefined })
+  t.match(log, { logStartOffset: 10, repair: { holeOffset: undefined } })
 })
 
 t.test(
@@ -222,7 +222,7 @@ t.test('a truncation that removes one segment and fails to remove the next leave
   w.disk.hook = ({ path }) => (path === name(6) ? new DiskError('EIO', 'cannot remove') : undefined)
   t.throws(() => w.log.truncateTo(0), { code: 'EIO' })
   w.disk.hook = undefined
-  t.match(w.reopenUnclean({ recoveryPoint: 9 }), { logEndOffset: 9, holeOffset: undefined })
+  t.match(w.reopenUnclean({ recoveryPoint: 9 }), { logEndOffset: 9, repair: { holeOffset: undefined } })
 })
 
 t.test('gaps that Apache Kafka has left since the list of gaps was written are not reported as damage', async (t) => {

@@ -91,13 +91,13 @@ t.test(
   async (t) => {
     for (const bytes of [0, 300]) {
       const w = await filled()
-      t.equal(w.reopenUnclean({ recoveryPoint: 0 }).holeOffset, undefined)
+      t.equal(w.reopenUnclean({ recoveryPoint: 0 }).repair.holeOffset, undefined)
       w.disk.open(`${DIR}/${SECOND}`).truncate(bytes)
       const log = w.reopenUnclean({ recoveryPoint: 0 })
       t.equal(log.logEndOffset, 10)
-      t.equal(log.holeOffset, 3 + bytes / 300)
-      log.truncateTo(log.holeOffset!)
-      t.match([log.logEndOffset, log.holeOffset], [3 + bytes / 300, undefined])
+      t.equal(log.repair.holeOffset, 3 + bytes / 300)
+      log.truncateTo(log.repair.holeOffset!)
+      t.match([log.logEndOffset, log.repair.holeOffset], [3 + bytes / 300, undefined])
     }
   },
 )

@@ -144,10 +144,10 @@ t.test('offsets are readable again after a round in which the disk has read them
   const w = await filled()
   badBlock(0)(w.disk, fileOf(4))
   await scrub(w)
-  t.equal(w.log.holeOffset, 4)
+  t.equal(w.log.repair.holeOffset, 4)
   w.disk.failReads(fileOf(4), undefined)
   await scrub(w)
-  t.equal(w.log.holeOffset, undefined)
+  t.equal(w.log.repair.holeOffset, undefined)
 })
 
 t.test('a damaged producer snapshot is removed before a repair relies on it', async (t) => {

@@ -464,7 +464,7 @@ t.test('a move loses no record if a power failure leaves a gap in the future log
   const second = w.logs.future('t', 0)!.segments[1]!
   w.disk.open(second.path).truncate(0)
   const next = await restarted(w, 'a', 'written')
-  t.equal(next.logs.future('t', 0)?.holeOffset, second.baseOffset)
+  t.equal(next.logs.future('t', 0)?.repair.holeOffset, second.baseOffset)
   await next.time.settle()
   await completeMove(t, next, numbered(100))
 })
@@ -511,7 +511,7 @@ t.test(
     const next = await World.start({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
     const home = idOf(next, 'a')
     next.createTopic('t', { replicas: [2, 1], isr: [2], leader: 2, directories: [home, home], config: SMALL })
-    t.equal(next.partition('t').log.holeOffset, second.baseOffset)
+    t.equal(next.partition('t').log.repair.holeOffset, second.baseOffset)
     move(next, 'b')
     await next.time.settle()
     t.same(asked(next), [])

@@ -67,7 +67,7 @@ export class CommittedLog {
       () => `${this.name}: ${replica} ends at ${log.writtenEndOffset}, but records up to ${committed} are committed`,
     )
     // A log with a known hole refuses reads there. It is compared once it has been repaired.
-    if (log.holeOffset !== undefined) return
+    if (log.repair.holeOffset !== undefined) return
     if (this.compacted) {
       this.compacted.verify(replica, log, committed)
       return

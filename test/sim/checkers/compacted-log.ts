@@ -52,7 +52,7 @@ export class CompactedLog {
    * collected. A replica that lacks the newest committed records is skipped.
    */
   compare(replica: string, log: Log): void {
-    if (log.highWatermark !== this.#end || log.holeOffset !== undefined) return
+    if (log.highWatermark !== this.#end || log.repair.holeOffset !== undefined) return
     this.#comparedAt.set(log, this.#end)
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))

@@ -100,7 +100,7 @@ export class PartitionChecker implements Checker {
     must(
       log.damage.ranges.every(({ start, mayBeCompacted }) => start >= end || mayBeCompacted),
       'a leader lacks committed records',
-      () => `${topic}-${index}: ${node.host} leads in epoch ${leaderEpoch} with a hole at ${log.holeOffset}`,
+      () => `${topic}-${index}: ${node.host} leads in epoch ${leaderEpoch} with a hole at ${log.repair.holeOffset}`,
     )
     committed.verify(node.host, log, end)
   }

@@ -117,7 +117,7 @@ function checkAborted(log: Log): void {
  * Checks that an uncompacted log has not silently lost offsets. If the log itself reports a gap, the check is skipped.
  */
 function checkGaps(log: Log): void {
-  if (log.holeOffset !== undefined) return
+  if (log.repair.holeOffset !== undefined) return
   let next: number | undefined
   const check = (offset: number) => {
     if (next !== undefined && offset !== next)

@@ -42,7 +42,7 @@ async function withBroker<T>(
 function nodeWith(t: Test, dump: Dump, dataDir: string) {
   const warned: string[] = []
   const warnings = { ...silentLogger, warn: (text: string) => void warned.push(text) }
-  const setup = setUp({ port: 0, dataDir, dump })
+  const setup = { ...setUp({ port: 0, dataDir }), dump }
   return { warned, ...instrumentedNode(createSystem(), setup, { logger: silentLogger, warnings, onFatal: t.threw }) }
 }
 

@@ -1,0 +1,98 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Int64 } from '../../../protocol/records/integers.ts'
+import type { Log } from '../log.ts'
+import type { LogState } from '../log-state.ts'
+import type { LogTruncator } from '../log-truncator.ts'
+import { intactSnapshot } from '../producers/intact-snapshot.ts'
+import { runFilesAsync } from '../read/disk-reader.ts'
+import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
+import { replayProducers, scratchProducers } from '../replay.ts'
+import type { Retention } from '../retention.ts'
+import type { RemoteLogs } from './remote-logs.ts'
+import type { RemoteHistory } from './remote-part.ts'
+
+/** Connects one log to tiered storage (KIP-405). The first five methods ask `RemoteLogs`, which describes them. */
+export class LogTiering {
+  readonly #owner: Log
+  readonly #remote: () => RemoteLogs
+  readonly #log: LogState
+  readonly #retention: Retention
+  readonly #truncator: LogTruncator
+
+  constructor(owner: Log, log: LogState, retention: Retention, truncator: LogTruncator, remote: () => RemoteLogs) {
+    this.#remote = remote
+    this.#owner = owner
+    this.#log = log
+    this.#retention = retention
+    this.#truncator = truncator
+  }
+
+  uploadedEnd(): number {
+    return this.#remote().uploadedEnd(this.#owner)
+  }
+
+  refresh(): Promise<void> {
+    return this.#remote().refresh(this.#owner)
+  }
+
+  read(options: ReadOptions): Promise<FetchSlice> {
+    return this.#remote().read(this.#owner, options)
+  }
+
+  offsetForTimestamp(timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined> {
+    return this.#remote().offsetForTimestamp(this.#owner, timestamp, timeoutMs)
+  }
+
+  historyFor(leadership: { readonly leader: number; readonly leaderEpoch: number }): Promise<RemoteHistory> {
+    return this.#remote().historyFor(this.#owner, leadership)
+  }
+
+  /** Returns the offset below which segments are due to leave the disk. Only a flush saves their leader epochs. */
+  planOffload(maxSegments: number): number {
+    const wanted = this.#log.guard(() => this.#retention.localStart(maxSegments))
+    return Math.min(wanted, this.#owner.recoveryPoint)
+  }
+
+  /** Removes the segments that end at or below `offset`, whose records stay in the log. Returns their size. */
+  offloadBelow(offset: number): number {
+    const { segments, environment } = this.#log
+    const { isSurplus } = segments.first
+    const count = segments.all.indexOf(segments.holding(offset) ?? segments.first)
+    const bytes = this.#log.guard(() => this.#truncator.removeOldest(count, true))
+    if (isSurplus && bytes > 0) environment.removals.runNow()
+    return bytes
+  }
+
+  /** Returns what a copy of the local segments begins with. */
+  history(): RemoteHistory {
+    const { logStartOffset, localLogStartOffset: offset, epochs, dir } = this.#log
+    const producerSnapshot = this.#log.guard(() => intactSnapshot(this.#log, offset))
+    // Without it, the copy would not know where the transactions begin that it sees aborted.
+    if (producerSnapshot === undefined)
+      throw new ProtocolError(
+        ErrorCode.CORRUPT_MESSAGE,
+        `${dir} lacks the producer snapshot at offset ${offset}; move it when that segment has left the disk`,
+      )
+    return { logStartOffset, offset, epochs: epochs.entries, producerSnapshot }
+  }
+
+  /** Returns the producer state at the base offset of a segment, or undefined if it cannot be derived now. */
+  async producerSnapshot(offset: number): Promise<Buffer | undefined> {
+    return intactSnapshot(this.#log, offset) ?? rebuildSnapshot(this.#log, offset)
+  }
+}
+
+/** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */
+async function rebuildSnapshot(log: LogState, offset: number): Promise<Buffer | undefined> {
+  const { layoutVersion } = log
+  const scratch = scratchProducers(log, log.producers)
+  try {
+    await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
+    log.ensureOnline()
+    log.damageChanged()
+    if (log.layoutVersion === layoutVersion) scratch.writeSnapshot()
+    return intactSnapshot(log, offset)
+  } finally {
+    scratch.release()
+  }
+}
