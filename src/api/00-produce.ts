@@ -28,6 +28,7 @@ import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.t
 import { failed } from './failed-produce.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
+import { NO_RECORDS, releaseRecords } from './release-records.ts'
 import type { Services } from './services.ts'
 import { groupByTopic, nodeEndpoints } from './topics.ts'
 import { appendChecked } from './value-check.ts'
@@ -54,7 +55,8 @@ export const produce = (services: Services) =>
       const onLaterWork = context.usage?.worked
       const client = { clientId: context.clientId, host: context.connection.remote.host }
       const origin = 'client' as const
-      const append = { acks, timeoutMs, origin, client, apiVersion, transactionalId, entries, onLaterWork }
+      const onWaiting = () => releaseRecords(topicData, entries, context)
+      const append = { acks, timeoutMs, origin, client, apiVersion, transactionalId, entries, onLaterWork, onWaiting }
       const appended = await (services.valueCheck
         ? appendChecked(services, context, append)
         : services.replicas.append(append))
@@ -81,8 +83,6 @@ export const produce = (services: Services) =>
     },
   })
 
-const EMPTY = Buffer.alloc(0)
-
 interface CheckedTopics {
   readonly entries: AppendRequest['entries']
   readonly refused: readonly ProduceResult[]
@@ -103,7 +103,7 @@ function checkTopics(
     const topic = byId ? services.image().topics.byId.get(id)?.name : name
     const refusal = refusalOf(topic, mayWrite, context.clientId)
     for (const { index: partition, records } of partitionData) {
-      if (refusal === undefined) entries.push({ topic: topic!, topicId, partition, records: records ?? EMPTY })
+      if (refusal === undefined) entries.push({ topic: topic!, topicId, partition, records: records ?? NO_RECORDS })
       else refused.push(failed(topic ?? name, topicId, partition, refusal))
     }
   }

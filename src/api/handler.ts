@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Message } from '../../protocol/schema/message.ts'
-import type { ClientConnection } from '../base/request.ts'
+import type { ClientConnection, IncomingRequest } from '../base/request.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
 import type { Operation } from '../security/authorizer.ts'
 import { ANONYMOUS } from '../security/principal.ts'
@@ -12,6 +12,8 @@ export interface RequestContext {
   readonly apiVersion: number
   readonly clientId: string
   readonly connection: ClientConnection
+  /** Undefined if the request has not come from a socket of this node. */
+  readonly incoming?: Pick<IncomingRequest, 'release'>
   /** Used to charge the request against the client's quotas. Undefined if the client has no quotas. */
   readonly usage?: RequestUsage | undefined
   /**

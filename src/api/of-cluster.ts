@@ -1,6 +1,6 @@
 import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { isFromNode } from '../base/request.ts'
+import { type ClientConnection, isFromNode } from '../base/request.ts'
 import { mayOnCluster } from './authorize.ts'
 import type { DecodedRequest } from './dispatch/respond.ts'
 import type { Handler, ListenerKind, RequestContext } from './handler.ts'
@@ -16,6 +16,9 @@ const ALSO_OF_NODES: readonly number[] = [
   API_KEY.ADD_PARTITIONS_TO_TXN,
   API_KEY.DESCRIBE_LOG_DIRS,
 ]
+const OF_FETCHERS: readonly number[] = [API_KEY.FETCH, API_KEY.OFFSET_FOR_LEADER_EPOCH]
+/** What a broker sends to the controller on behalf of clients. */
+const OF_CLIENTS: readonly number[] = [API_KEY.ENVELOPE, API_KEY.CREATE_TOPICS]
 
 type Rights = Pick<Services, 'authorizer'>
 
@@ -32,6 +35,23 @@ export function isOfCluster(services: Rights, handler: Handler, context: Request
     // carry no records.
     (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
   return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
+}
+
+/**
+ * Returns whether a request that has not been read yet may be one with which another node replicates or commits.
+ * Requests that carry a client's data never are. The fetchers of Apache Kafka send no software name.
+ */
+export function mayBeOfNode(
+  services: Rights,
+  handler: Handler,
+  connection: ClientConnection,
+  kind: ListenerKind,
+): boolean {
+  const context = { apiVersion: 0, clientId: '', connection }
+  if (!OF_FETCHERS.includes(handler.key))
+    return !OF_CLIENTS.includes(handler.key) && isOfCluster(services, handler, context, kind)
+  const isNamedClient = kind === 'broker' && connection.softwareName !== undefined && !isFromNode(connection)
+  return !isNamedClient && mayOnCluster(services, context, 'CLUSTER_ACTION')
 }
 
 /** Returns whether the request is a Fetch from a follower, which may be an Odradek or an Apache Kafka broker. */

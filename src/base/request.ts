@@ -59,7 +59,11 @@ export interface IncomingRequest {
   readonly body: Reader
   /** The bytes of the request's header and body, without the size prefix. */
   readonly frame: Buffer
+  /** The size of the frame, which is still known after `release`. */
+  readonly bytes: number
   readonly connection: ClientConnection
+  /** Gives up the request's memory before its response. The frame, the body and their slices are invalid afterwards. */
+  release(): void
 }
 
 /**

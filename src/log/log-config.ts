@@ -48,7 +48,7 @@ export const logConfig = configTable({
   'log.cleaner.dedupe.buffer.size': long({
     default: 134217728,
     update: 'cluster-wide',
-    doc: 'Maximum size in bytes of the table of keys during a compaction.',
+    doc: 'Maximum size in bytes of the table of keys during a compaction. With less than 2 GiB of memory it shrinks in proportion.',
   }),
   'log.cleaner.delete.retention.ms': defaultOf('delete.retention.ms'),
   'log.cleaner.enable': boolean({

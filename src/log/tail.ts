@@ -1,11 +1,12 @@
 import { assert } from '../base/assert.ts'
 import { hold, lend, release } from '../base/slabs.ts'
+import { fitToMemory } from '../base/system/memory.ts'
 import type { Segment } from './segment.ts'
 
 /** The most bytes of recent batches that one log keeps in memory. */
 export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
 /** The limit on the total size of the recent batches that a node's logs keep in memory. */
-export const MAX_TAIL_BYTES = 64 * 1024 * 1024
+export const MAX_TAIL_BYTES = fitToMemory(64 * 1024 * 1024)
 /**
  * The size limit for a log's cache of recent batches, as long as all readers of the log are caught up. The limit is low
  * so that buffers are recycled quickly, while they are still in the CPU cache.

@@ -28,7 +28,10 @@ export interface BudgetWaiter {
  */
 export class RequestBudget {
   readonly #limitBytes: number
-  readonly #waiting = new Set<BudgetWaiter>()
+  /** The connections that wait with a complete request. */
+  readonly #waitingWhole = new Set<BudgetWaiter>()
+  /** The connections that wait to read the rest of a request. */
+  readonly #waitingPart = new Set<BudgetWaiter>()
   /**
    * The bytes allocated so far for each partly received request, oldest request first. Only these bytes count against
    * the memory limit, so a client cannot block others just by announcing a large request. Apache Kafka counts the full
@@ -59,10 +62,15 @@ export class RequestBudget {
     const reserved = this.#arriving.get(waiter) ?? 0
     // When checking the limit, ignore the memory of partly received requests. Otherwise slow senders could fill the
     // budget and block this complete request.
-    if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter)
-    this.#wholeBytes += bytes
-    this.#dropReservation(waiter)
+    if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter, this.#waitingWhole)
+    this.admit(bytes, waiter)
     return true
+  }
+
+  /** Counts a complete request, whether or not memory is left. */
+  admit(bytes: number, waiter: BudgetWaiter): void {
+    this.#wholeBytes += bytes
+    this.#remove(waiter)
   }
 
   /**
@@ -72,14 +80,26 @@ export class RequestBudget {
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true
-    // Partly received requests could fill the whole budget, and then none of them could finish. To avoid this deadlock,
-    // the oldest one ignores the memory that the others hold.
-    const isOldest = this.#arriving.keys().next().value === waiter
-    if (this.#wholeBytes + (isOldest ? 0 : this.#arrivingBytes - reserved) >= this.#limitBytes)
-      return this.#wait(waiter)
+    if (!this.#mayGrow(waiter)) return this.#wait(waiter, this.#waitingPart)
+    this.#waitingPart.delete(waiter)
     this.#arriving.set(waiter, bytes)
     this.#arrivingBytes += bytes - reserved
     return true
+  }
+
+  #mayGrow(waiter: BudgetWaiter): boolean {
+    // Partly received requests could fill the whole budget, and then none of them could finish. To avoid this deadlock,
+    // the oldest one ignores the memory that the others hold.
+    const othersBytes = this.#oldest === waiter ? 0 : this.#arrivingBytes - (this.#arriving.get(waiter) ?? 0)
+    return this.#wholeBytes + othersBytes < this.#limitBytes
+  }
+
+  get #oldest(): BudgetWaiter | undefined {
+    return this.#arriving.keys().next().value
+  }
+
+  get #isAwaited(): boolean {
+    return this.#waitingWhole.size + this.#waitingPart.size > 0
   }
 
   /**
@@ -87,10 +107,23 @@ export class RequestBudget {
    */
   release(bytes: number): void {
     this.#wholeBytes -= bytes
-    if (this.#waiting.size === 0) return
-    for (const waiter of [...this.#waiting]) {
-      if (this.#wholeBytes >= this.#limitBytes) break
-      if (this.#waiting.delete(waiter)) waiter.advance()
+    if (!this.#isAwaited) return
+    this.#resume()
+    this.#watchProgress()
+  }
+
+  #resume(): void {
+    for (const waiter of this.#waitingWhole) {
+      if (this.#wholeBytes >= this.#limitBytes) return
+      this.#waitingWhole.delete(waiter)
+      waiter.advance()
+    }
+    const oldest = this.#oldest
+    if (oldest !== undefined && this.#mayGrow(oldest) && this.#waitingPart.delete(oldest)) oldest.advance()
+    for (const waiter of this.#waitingPart) {
+      if (!this.#mayGrow(waiter)) return
+      this.#waitingPart.delete(waiter)
+      waiter.advance()
     }
   }
 
@@ -99,15 +132,14 @@ export class RequestBudget {
    * does not resume the connections that are waiting for memory, so the caller must call `release` afterwards.
    */
   forget(waiter: BudgetWaiter): void {
-    this.#waiting.delete(waiter)
-    this.#dropReservation(waiter)
+    this.#remove(waiter)
     if (this.#arriving.size > 0) return
     this.#progressTimer?.cancel()
     this.#progressTimer = undefined
   }
 
-  #wait(waiter: BudgetWaiter): false {
-    this.#waiting.add(waiter)
+  #wait(waiter: BudgetWaiter, queue: Set<BudgetWaiter>): false {
+    queue.add(waiter)
     this.#due.delete(waiter)
     this.#watchProgress()
     return false
@@ -115,28 +147,36 @@ export class RequestBudget {
 
   /** While connections wait for memory, disconnects the clients that stall in the middle of a request. */
   #watchProgress(): void {
-    if (this.#progressTimer !== undefined || this.#waiting.size === 0 || this.#arriving.size === 0) return
+    if (this.#progressTimer !== undefined || !this.#isAwaited || this.#arriving.size === 0) return
     this.#due.clear()
     for (const [holder, bytes] of this.#arriving) {
-      if (!this.#waiting.has(holder) && !holder.isHeldUp)
+      if (!this.#waitingWhole.has(holder) && !this.#waitingPart.has(holder) && !holder.isHeldUp)
         this.#due.set(holder, holder.arrivedBytes + bytes * PROGRESS.part)
     }
     this.#progressTimer = this.#timers.after(PROGRESS.periodMs, () => {
       const stalled = [...this.#due].filter(([holder, bytes]) => holder.arrivedBytes < bytes && !holder.isHeldUp)
       this.#progressTimer = undefined
       for (const [holder] of stalled) {
-        if (this.#waiting.size > 0)
+        if (this.#isAwaited)
           holder.evict('its request arrives too slowly, and others need the memory (queued.max.request.bytes)')
       }
       this.#watchProgress()
     })
   }
 
-  #dropReservation(waiter: BudgetWaiter): void {
+  #remove(waiter: BudgetWaiter): void {
+    this.#waitingWhole.delete(waiter)
+    this.#waitingPart.delete(waiter)
     this.#arrivingBytes -= this.#arriving.get(waiter) ?? 0
     this.#arriving.delete(waiter)
     this.#due.delete(waiter)
   }
+}
+
+/** Large requests of other nodes have a budget of their own, because the requests of clients may be waiting for them. */
+export interface RequestBudgets {
+  readonly clients: RequestBudget
+  readonly nodes: RequestBudget
 }
 
 /** Counts the unsent response bytes of all connections of a server. */

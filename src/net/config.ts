@@ -81,7 +81,7 @@ export const netConfig = configTable({
   }),
   'queued.max.request.bytes': long({
     default: -1,
-    doc: 'Memory for the requests of all connections; at the limit the broker reads no further request. Not positive: no limit.',
+    doc: 'Memory for the requests of all clients; at the limit, large requests wait. Unset: 128 MiB, or a sixteenth of the memory if that is less. Not positive: no limit.',
   }),
   'odradek.sendfile.enable': boolean({
     default: true,

@@ -1,14 +1,14 @@
 import { DecodeError } from '../../protocol/errors.ts'
-import { decodeRequestHeader } from '../../protocol/frame.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { AssertionFailure } from '../base/assert.ts'
 import type { HostPort, Socket } from '../base/network.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
-import { giveBack, release, type SlabPool } from '../base/slabs.ts'
+import { giveBack, type SlabPool } from '../base/slabs.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
-import type { RequestBudget, UnsentBytes } from './budget.ts'
+import type { RequestBudget, RequestBudgets, UnsentBytes } from './budget.ts'
 import { FrameError, FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
 import { Outbox } from './outbox.ts'
+import { ReceivedRequest } from './received-request.ts'
 
 /** Maximum number of pipelined requests that a connection runs at the same time. */
 export const MAX_REQUESTS_IN_FLIGHT = 64
@@ -22,6 +22,11 @@ export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024
  * the socket.
  */
 export const MAX_BYTES_READ_AHEAD = 64 * 1024
+/**
+ * A request up to this size gets all its memory at once. If it were reserved in steps, many clients could each hold a
+ * part, and would then finish one at a time.
+ */
+const RESERVED_WHOLE_BYTES = 2 * 1024 * 1024
 /** While a connection has more unsent response bytes than this, it starts no further requests. */
 export const MAX_BYTES_UNSENT = 256 * 1024
 /** The maximum number of requests that one connection starts in one turn of the event loop. */
@@ -42,7 +47,9 @@ export interface ConnectionOptions {
    * send from files.
    */
   sendsFiles?: boolean
-  budget: RequestBudget
+  budgets: RequestBudgets
+  /** Returns whether a request of this API on this connection may come from another node. */
+  mayBeOfNode?: ((apiKey: number, connection: ClientConnection) => boolean) | undefined
   unsent: UnsentBytes
   /** The pool of buffers into which large requests are read. */
   slabs?: SlabPool | undefined
@@ -73,17 +80,15 @@ type Step = 'started' | 'needs data' | 'blocked'
 interface Slot {
   readonly frameBytes: number
   readonly pipelined: boolean
-  /**
-   * The request's buffer, which goes back to the buffer pool once the response is ready. The field is undefined if the
-   * buffer must not be reused.
-   */
-  readonly reusable: Buffer | undefined
+  readonly request: ReceivedRequest | Token
   reply: Reply | Failure | undefined
 }
 
 /** A raw SASL token to send, which is framed without a Kafka protocol header. */
 interface Token {
   readonly frame: Buffer
+  isReusable?: false
+  release(): void
 }
 
 /** The outcome of a request whose handler failed unexpectedly. It makes the connection close. */
@@ -120,12 +125,14 @@ export class Connection implements ClientConnection {
   /** The number of unsent response bytes that this connection has added to the server-wide total. */
   #countedUnsent = 0
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
-  #next: IncomingRequest | Token | undefined
+  #next: ReceivedRequest | Token | undefined
+  /** The budget of the frame that is arriving, once it has been chosen. */
+  #budget: RequestBudget | undefined
   /**
-   * The bytes reserved in the server's memory budget for the request whose header is being decoded. If the header is
-   * invalid, they stay reserved until the connection closes.
+   * The bytes reserved in `#budget` for the request whose header is being decoded. If the header is invalid, they stay
+   * reserved until the connection closes.
    */
-  #admittedBytes: number | undefined
+  #admittedBytes = 0
   readonly #inFlight: Slot[] = []
   readonly #closeTasks: (() => void)[] = []
   #bytesInFlight = 0
@@ -320,22 +327,23 @@ export class Connection implements ClientConnection {
     if (this.#inFlight.length > 0 && !pipelined) return 'blocked'
     this.#next = undefined
     this.#startedThisTurn++
-    const reusable = this.#options.reusesRequestBuffer(apiKey) ? request.body.buffer : undefined
+    request.isReusable = this.#options.reusesRequestBuffer(apiKey)
     const { authenticator, dispatch } = this.#options
     this.clientId = request.header.clientId
     this.#hasRequest = true
     this.#options.onRequest?.(request.header)
-    this.#run({ frameBytes: request.frame.length, pipelined, reusable, reply: undefined }, () =>
+    this.#run({ frameBytes: request.bytes, pipelined, request, reply: undefined }, () =>
       authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),
     )
     return 'started'
   }
 
-  #startToken({ frame }: Token): Step {
+  #startToken(request: Token): Step {
+    const { frame } = request
     if (this.#inFlight.length > 0) return 'blocked'
     this.#next = undefined
     this.#startedThisTurn++
-    const slot = { frameBytes: frame.length, pipelined: false, reusable: undefined, reply: undefined }
+    const slot = { frameBytes: frame.length, pipelined: false, request, reply: undefined }
     this.#run(slot, () => this.#options.authenticator!.token(frame, this))
     return 'started'
   }
@@ -350,18 +358,17 @@ export class Connection implements ClientConnection {
       const size = this.#frames.nextSize()
       if (size === undefined) return 'needs data'
       if (this.#frames.bufferedBytes < size) return this.#awaitRest(size)
-      if (!this.#options.budget.take(size, this)) return 'blocked'
+      const budget = this.#budgetFor(size)
+      // Each connection may read this much ahead anyway. So logins, heartbeats and most fetches never wait for memory.
+      if (size <= MAX_BYTES_READ_AHEAD && this.#inFlight.length === 0) budget.admit(size, this)
+      else if (!budget.take(size, this)) return 'blocked'
       this.#admittedBytes = size
       const frame = this.#frames.take()!
-      if (authenticator?.takesToken) {
-        this.#next = { frame }
-        this.#admittedBytes = undefined
-        return 'started'
-      }
-      const { api, version, correlationId, clientId, body } = decodeRequestHeader(frame)
-      const header = { apiKey: api.key, apiVersion: version, correlationId, clientId }
-      this.#next = { header, body, connection: this, frame }
-      this.#admittedBytes = undefined
+      this.#next = authenticator?.takesToken
+        ? { frame, release: () => budget.release(size) }
+        : new ReceivedRequest(frame, this, budget)
+      this.#admittedBytes = 0
+      this.#budget = undefined
       return 'started'
     } catch (error) {
       if (!(error instanceof FrameError || error instanceof DecodeError)) throw error
@@ -378,9 +385,16 @@ export class Connection implements ClientConnection {
   #awaitRest(size: number): Step {
     const arrived = this.#frames.bufferedBytes
     if (arrived < MAX_BYTES_READ_AHEAD) return 'needs data'
-    return this.#options.budget.reserve(Math.min(size, arrived * MAX_ALLOCATION_FACTOR), this)
-      ? 'needs data'
-      : 'blocked'
+    const bytes = size <= RESERVED_WHOLE_BYTES ? size : Math.min(size, arrived * MAX_ALLOCATION_FACTOR)
+    return this.#budgetFor(size).reserve(bytes, this) ? 'needs data' : 'blocked'
+  }
+
+  #budgetFor(size: number): RequestBudget {
+    if (this.#budget !== undefined) return this.#budget
+    const { budgets, mayBeOfNode } = this.#options
+    const isOfNode = size > MAX_BYTES_READ_AHEAD && !this.awaitsLogin && mayBeOfNode?.(this.#frames.apiKey(), this)
+    this.#budget = isOfNode ? budgets.nodes : budgets.clients
+    return this.#budget
   }
 
   #run(slot: Slot, answered: () => Reply | Promise<Reply>): void {
@@ -403,9 +417,9 @@ export class Connection implements ClientConnection {
   }
 
   #answer(slot: Slot, reply: Reply | Failure): void {
-    this.#options.budget.release(slot.frameBytes)
     // The buffer is not reused after a failure, because other code may still be using it.
-    if (slot.reusable !== undefined && reply.kind !== 'close') release(slot.reusable)
+    if (reply.kind === 'close') slot.request.isReusable = false
+    slot.request.release()
     slot.reply = reply
     this.advance()
   }
@@ -493,14 +507,15 @@ export class Connection implements ClientConnection {
   }
 
   #forget(): void {
-    const { budget } = this.#options
-    const heldBytes = (this.#next?.frame.length ?? 0) + (this.#admittedBytes ?? 0)
+    const [next, budget, admittedBytes] = [this.#next, this.#budget, this.#admittedBytes]
     this.#next = undefined
-    this.#admittedBytes = undefined
+    this.#budget = undefined
+    this.#admittedBytes = 0
     this.#muteTimer?.cancel()
     this.#muteTimer = undefined
     this.#frames.clear()
-    budget.forget(this)
-    budget.release(heldBytes)
+    budget?.forget(this)
+    budget?.release(admittedBytes)
+    next?.release()
   }
 }

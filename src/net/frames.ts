@@ -138,6 +138,11 @@ export class FrameReader {
     return size
   }
 
+  /** Returns the first field of the next frame, whose size must be known and whose first two bytes must have arrived. */
+  apiKey(): number {
+    return (this.#frame ?? this.#peek(Buffer.allocUnsafe(2))).readInt16BE(0)
+  }
+
   /**
    * Returns the next frame without its size prefix, or undefined if the frame is incomplete. The caller must release
    * the frame's buffer.

@@ -14,7 +14,7 @@ import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import type { Timer } from '../base/time.ts'
 import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
-import { RequestBudget, UnsentBytes } from './budget.ts'
+import { RequestBudget, type RequestBudgets, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 import {
@@ -43,6 +43,8 @@ const MAX_CLIENT_TEXT = 300
  * Limits how often the server scans for idle connections: at most 64 times in each period of connections.max.idle.ms.
  */
 const IDLE_CHECKS = 64
+/** The budget for large requests of other nodes, as a part of the budget for clients. */
+const SHARE_FOR_NODES = 1 / 4
 
 export interface ListenerTls {
   readonly server: TlsServer
@@ -80,6 +82,9 @@ export interface NetServerOptions {
   authenticator?(listener: string): Authenticator | undefined
   /** Returns the TLS settings of a listener; undefined for a listener without TLS. */
   tls?(listener: string): ListenerTls | undefined
+  /** The memory for requests, in place of queued.max.request.bytes. */
+  queuedBytes?: number
+  mayBeOfNode?: ConnectionOptions['mayBeOfNode']
   pipelined(apiKey: number): boolean
   /**
    * Returns whether a request's buffer can be reused once the request has been answered. By default it is not reused.
@@ -106,7 +111,7 @@ export class NetServer {
   /** While true, new connections are closed at once. */
   isRefusing = false
   readonly #options: NetServerOptions
-  readonly #budget: RequestBudget
+  readonly #budgets: RequestBudgets
   readonly #unsent = new UnsentBytes()
   readonly #connections = new Set<Connection>()
   readonly #perAddress = new Map<string, number>()
@@ -130,7 +135,11 @@ export class NetServer {
     this.#options = options
     this.#config = options.config
     this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
-    this.#budget = new RequestBudget(options.config['queued.max.request.bytes'], options.system.timers)
+    const { queuedBytes = options.config['queued.max.request.bytes'], system } = options
+    this.#budgets = {
+      clients: new RequestBudget(queuedBytes, system.timers),
+      nodes: new RequestBudget(queuedBytes * SHARE_FOR_NODES, system.timers),
+    }
   }
 
   get listeners(): readonly OpenListener[] {
@@ -347,7 +356,8 @@ export class NetServer {
       timers: system.timers,
       maxRequestBytes: this.#config['socket.request.max.bytes'],
       sendsFiles: this.#config['odradek.sendfile.enable'],
-      budget: this.#budget,
+      budgets: this.#budgets,
+      mayBeOfNode: this.#options.mayBeOfNode,
       unsent: this.#unsent,
       slabs,
       dispatch,

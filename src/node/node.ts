@@ -23,7 +23,7 @@ import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
 import { tlsUses } from './config/tls-uses.ts'
 import { type NodeConnectors, nodeConnectors } from './connectors.ts'
-import { heapBytesOf, maxSchemasBytesOf } from './heap-share.ts'
+import { heapBytesOf, maxSchemasBytesOf, queuedBytesOf } from './heap-share.ts'
 import type { OpenAdmin } from './hooks.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { Measurements } from './metrics/measurements.ts'
@@ -236,6 +236,8 @@ export class Node {
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: (request) => this.#controllerDispatch!(request),
+      queuedBytes: queuedBytesOf(this.#setup),
+      mayBeOfNode: (apiKey, connection) => this.#components?.controller?.mayBeOfNode(apiKey, connection) ?? false,
       onRequest: noteVersion,
       onFailedLogin: this.#measurements.loginFailed,
       authenticator: (listener) => this.#saslServer?.authenticator(listener),

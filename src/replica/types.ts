@@ -52,6 +52,8 @@ export interface AppendRequest {
    * decompressing this request's batches.
    */
   onLaterWork?: ((durationMs: number) => void) | undefined
+  /** Called if the append has to wait for followers. It no longer needs the records of its entries by then. */
+  onWaiting?: (() => void) | undefined
 }
 
 export interface ProduceEntry extends PartitionName {

@@ -24,7 +24,9 @@ function incoming<Key extends ApiKey>(key: Key, version: number, body: ApiOf<Key
     header: { apiKey: key, apiVersion: version, correlationId: header.correlationId, clientId: header.clientId },
     body: header.body,
     frame,
+    bytes: frame.length,
     connection,
+    release() {},
   }
   return request
 }

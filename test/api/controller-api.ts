@@ -37,7 +37,7 @@ export function controllerApi(image: MetadataImage, { active = true } = {}) {
     const frame = Buffer.concat(encodeRequest(definition, version, 7, 'broker', body as never)).subarray(4)
     const { body: rest } = decodeRequestHeader(frame)
     const header = { apiKey: key, apiVersion: version, correlationId: 7, clientId: 'broker' }
-    const reply = await api.dispatch({ header, body: rest, frame, connection })
+    const reply = await api.dispatch({ header, body: rest, frame, bytes: frame.length, connection, release() {} })
     if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
     const reader = new Reader(Buffer.concat(buffersOf(reply.chunks)))
     ResponseHeader.decode(reader, responseHeaderVersion(key, version)!)

@@ -332,10 +332,10 @@ t.test('closing the server destroys the connection of a client that does not rea
 })
 
 t.test('queued.max.request.bytes limits the total size of the requests of all connections', async (t) => {
-  const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
+  const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 150_000 } })
   const clients = [await connect(), await connect(), await connect()]
   for (const client of clients)
-    client.send(smallRequest(API_KEY.PRODUCE, 1, 600), smallRequest(API_KEY.PRODUCE, 2, 600))
+    client.send(smallRequest(API_KEY.PRODUCE, 1, 100_000), smallRequest(API_KEY.PRODUCE, 2, 100_000))
   await settle()
   t.equal(held.length, 2, 'the second request exceeds the limit, the third waits')
   let answered = 0
@@ -346,6 +346,49 @@ t.test('queued.max.request.bytes limits the total size of the requests of all co
     t.ok(held.length <= 2)
   }
   t.equal(answered, 6)
+})
+
+t.test('when queued.max.request.bytes is used up, each connection may still have one small request', async (t) => {
+  const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
+  for (const id of [1, 3])
+    (await connect()).send(smallRequest(API_KEY.PRODUCE, id, 2000), smallRequest(API_KEY.PRODUCE, id + 1, 2000))
+  await settle()
+  const started = () => held.map(({ request }) => request.header.correlationId)
+  t.same(started(), [1, 3])
+  held[0]!.answer()
+  await settle()
+  t.same(started(), [1, 3, 2])
+})
+
+t.test('large requests of nodes do not wait for the memory of clients, and have a limit of their own', async (t) => {
+  const { connect, settle, held } = await memoryServer({
+    config: { 'queued.max.request.bytes': 100_000 },
+    mayBeOfNode: (key) => key === API_KEY.FETCH,
+  })
+  for (const [id, key] of [API_KEY.PRODUCE, API_KEY.PRODUCE, API_KEY.FETCH, API_KEY.FETCH].entries()) {
+    ;(await connect()).send(smallRequest(key, id, 200_000))
+    await settle()
+  }
+  const started = () => held.map(({ request }) => request.header.correlationId)
+  t.same(started(), [0, 2])
+  held[1]!.answer()
+  await settle()
+  t.same(started(), [0, 2, 3])
+})
+
+t.test('a request that releases its memory before its response makes room once', async (t) => {
+  const slabs = new SlabPool()
+  const config = { 'queued.max.request.bytes': 100_000 }
+  const { connect, settle, held } = await memoryServer({ config, slabs, reusesRequestBuffer: () => true })
+  for (const id of [1, 2, 3]) (await connect()).send(smallRequest(API_KEY.PRODUCE, id, 200_000))
+  await settle()
+  t.equal(held.length, 1)
+  held[0]!.request.release()
+  await settle()
+  t.same([held.length, held[0]!.request.frame.length], [2, 0])
+  held[0]!.answer()
+  await settle()
+  t.equal(held.length, 2)
 })
 
 t.test('clients that announce large requests and send nothing use none of queued.max.request.bytes', async (t) => {

@@ -113,6 +113,7 @@ export async function memoryServer(
     dispatch?: (request: IncomingRequest) => Reply | Promise<Reply>
     pipelined?: (key: number) => boolean
     reusesRequestBuffer?: (key: number) => boolean
+    mayBeOfNode?: (key: number) => boolean
     slabs?: SlabPool
     serve?: boolean
     authenticator?: (listener: string) => Authenticator | undefined
@@ -141,6 +142,7 @@ export async function memoryServer(
     hostName: 'localhost',
     principal: ANONYMOUS,
     dispatch: options.dispatch ?? hold,
+    mayBeOfNode: options.mayBeOfNode,
     pipelined: options.pipelined ?? ((key) => key === API_KEY.PRODUCE),
     ...(options.authenticator ? { authenticator: options.authenticator } : {}),
     ...(options.reusesRequestBuffer ? { reusesRequestBuffer: options.reusesRequestBuffer } : {}),

@@ -26,10 +26,12 @@ import { killSoak } from './kill.ts'
 import { minoritySoak } from './minority.ts'
 import { mixedSoak } from './mixed.ts'
 import { monthsSoak } from './months.ts'
+import { namesSoak } from './names.ts'
 import { LAYOUTS } from './nodes.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
+import { stalledSoak } from './stalled.ts'
 import { uncleanSoak } from './unclean.ts'
 import { upgradeSoak } from './upgrade.ts'
 
@@ -71,7 +73,9 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   minority: () => minoritySoak(run(1)),
   mixed: () => mixedSoak(run(1)),
   months: () => monthsSoak(run(1)),
+  names: () => namesSoak(run(1)),
   registry: () => registrySoak(run(1), count),
+  stalled: () => stalledSoak(run(1)),
   unclean: () => uncleanSoak(run(1)),
   upgrade: () => upgradeSoak(run(1), rest[0]),
 }

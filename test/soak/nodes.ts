@@ -52,6 +52,8 @@ export interface NodesOptions {
   readonly configOf?: ((listeners: string) => Readonly<Record<string, string>>) | undefined
   /** Address on which a node listens. Default 127.0.0.1. */
   readonly host?: (id: number) => string
+  /** If true, all nodes have the same ports, as pods do. They need different hosts then. */
+  readonly hasSamePorts?: boolean
   /** Returns a wrapper command to put before a node's command line, such as `ip netns exec NAME`. */
   readonly prefix?: (id: number) => readonly string[]
   /** Returns the broker program that a node runs. The default is Odradek. */
@@ -207,7 +209,8 @@ export class Nodes {
   static async start(options: NodesOptions): Promise<Nodes> {
     const nodes = new Nodes(options)
     const each = nodes.#portsPerNode
-    const ports = await freePorts(options.random, each * options.roles.length)
+    const free = await freePorts(options.random, each * options.roles.length)
+    const ports = options.hasSamePorts ? free.map((_, i) => free[i % each]!) : free
     const controllers = options.roles.flatMap((roles, i) => (roles.includes('controller') ? [i] : []))
     nodes.#voters = controllers.map((i) => ({
       id: i + 1,

@@ -7,12 +7,12 @@ import { errorIn, type RequestLog } from './request-log.ts'
 export const recorded =
   (respond: Respond, requests: RequestLog, clock: Clock): Respond =>
   async (decoded) => {
-    const { header, frame } = decoded.incoming
+    const { header, bytes } = decoded.incoming
     const startedMs = clock.monotonicMs()
     requests.witness?.requested(decoded)
     const response = await respond(decoded)
     requests.witness?.answered(decoded, response)
     const failure = response instanceof CloseConnection ? response.message : errorIn(response)
-    requests.add(clock.wallMs(), header, frame.length, clock.monotonicMs() - startedMs, failure)
+    requests.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, failure)
     return response
   }

@@ -19,6 +19,7 @@ import {
 } from '../handler.ts'
 import { createHandlers } from '../handlers.ts'
 import type { Observer } from '../observer/observer.ts'
+import { mayBeOfNode } from '../of-cluster.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
 import { encodeResponse, ForwardingToController, handleForwarded, smallResponse } from './forwarding.ts'
@@ -71,6 +72,10 @@ export class Dispatcher {
   readonly pipelined = (apiKey: number): boolean => this.#handlers.get(apiKey)?.pipelined ?? false
   /** Returns whether the buffer that holds a request of this API may be reused once the request has been answered. */
   readonly reusesRequestBuffer = (apiKey: number): boolean => this.#handlers.get(apiKey)?.reusesRequestBuffer ?? false
+  readonly mayBeOfNode = (apiKey: number, connection: ClientConnection): boolean => {
+    const handler = this.#handlers.get(apiKey)
+    return handler !== undefined && mayBeOfNode(this.#services, handler, connection, this.kind)
+  }
 
   /**
    * Builds the function that answers requests, by wrapping the handlers in the middleware that this node needs, such as
@@ -99,7 +104,8 @@ export class Dispatcher {
   }
 
   readonly dispatch = async (incoming: IncomingRequest): Promise<Reply> => {
-    const { header, body, connection } = incoming
+    // A variable for the body would keep its buffer alive after the request has released it.
+    const { header, connection } = incoming
     const { apiKey, apiVersion, correlationId } = header
     const handler = this.#handlers.get(apiKey)
     const versions = handler && this.#versionsOf(handler, connection)
@@ -112,7 +118,7 @@ export class Dispatcher {
       return this.#forward(handler, incoming, context, versions)
     let request: unknown
     try {
-      request = this.#decoder.decode(handler, body, context)
+      request = this.#decoder.decode(handler, incoming.body, context)
       if (request instanceof Promise) request = await request
     } catch (error) {
       if (error instanceof DecodeError)

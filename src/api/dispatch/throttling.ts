@@ -18,7 +18,7 @@ export function contextOf(
 ): RequestContext {
   const { header, connection } = incoming
   const clientId = header.clientId ?? ''
-  const context = { apiVersion: header.apiVersion, clientId, connection }
+  const context = { apiVersion: header.apiVersion, clientId, connection, incoming }
   const usage = services.quotas?.usageOf(connection, clientId)
   if (usage === undefined) return context
   // Requests from other nodes are exempt from quotas, so that a default quota cannot slow down the cluster itself.
@@ -37,8 +37,8 @@ export const throttled =
   }
 
 async function charged(respond: Respond, decoded: DecodedRequest, usage: RequestUsage): Promise<unknown> {
-  const { header, frame, connection } = decoded.incoming
-  if (header.apiKey === API_KEY.PRODUCE) usage.produced(frame.length)
+  const { header, bytes, connection } = decoded.incoming
+  if (header.apiKey === API_KEY.PRODUCE) usage.produced(bytes)
   const responding = respond(decoded)
   usage.waits()
   // If the client is already over its quota, stop reading from the connection at once. Otherwise more pipelined Produce

@@ -79,7 +79,7 @@ export class ClientHistory {
   }
 
   /** Adds a request to the client's statistics. `failure` is undefined if the request succeeded. */
-  count({ header, frame, connection }: IncomingRequest, failure: Failure | undefined, nowMs: number): void {
+  count({ header, bytes, connection }: IncomingRequest, failure: Failure | undefined, nowMs: number): void {
     const { apiKey, apiVersion: version } = header
     this.#lastMs = nowMs
     this.#principal = connection.principal
@@ -95,7 +95,7 @@ export class ClientHistory {
     }
     api.version = version
     api.count++
-    api.bytes += frame.length
+    api.bytes += bytes
     api.lastMs = nowMs
     if (failure !== undefined) api.errors++
     if (apiKey === API_KEY.API_VERSIONS) this.noteSoftware(connection)

@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { Slices } from '../../base/slices.ts'
+import { fitToMemory } from '../../base/system/memory.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
@@ -192,7 +193,7 @@ export class LogCleaner {
     try {
       await log.compaction.run(plan, {
         slices: new Slices(environment, SLICE_MS),
-        maxKeyBytes: config['log.cleaner.dedupe.buffer.size'],
+        maxKeyBytes: fitToMemory(config['log.cleaner.dedupe.buffer.size']),
         loadFactor: config['log.cleaner.io.buffer.load.factor'],
         maxBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'],
         backlogBytes: () => this.#backlogBytes + Math.max(0, bytesFrom(log, plan.to) - untouchedBytes),

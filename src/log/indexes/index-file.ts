@@ -1,4 +1,5 @@
 import type { Disk } from '../../base/disk.ts'
+import { fitToMemory } from '../../base/system/memory.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
 import { IndexMemory, type Releasable } from './index-memory.ts'
 
@@ -6,7 +7,7 @@ import { IndexMemory, type Releasable } from './index-memory.ts'
  * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
  * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
  */
-const memory = new IndexMemory(128 * 1024 * 1024)
+const memory = new IndexMemory(fitToMemory(128 * 1024 * 1024))
 /** Number of entries that are read from a file at once. */
 const BLOCK_ENTRIES = 4096
 

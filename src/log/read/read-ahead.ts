@@ -1,5 +1,6 @@
 import { DiskError } from '../../base/disk.ts'
 import { release, type SlabPool } from '../../base/slabs.ts'
+import { fitToMemory } from '../../base/system/memory.ts'
 import { type Clock, endOfTurn, type Timers } from '../../base/time.ts'
 import type { Segment } from '../segment.ts'
 import type { ReadStep } from './disk-reader.ts'
@@ -8,7 +9,7 @@ import type { ReadStep } from './disk-reader.ts'
  * The memory limit for data that has been prefetched for consumers, across all logs of a node. At the limit no new
  * prefetch starts. Older data is not evicted to make room, because it would then have to be read twice.
  */
-export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
+export const MAX_AHEAD_BYTES = fitToMemory(32 * 1024 * 1024)
 /** The minimum size of a prefetch. It keeps the prefetch memory from being divided among many tiny reads. */
 export const MIN_AHEAD_BYTES = 128 * 1024
 /** The maximum size of a single prefetch. */

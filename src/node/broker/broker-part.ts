@@ -34,6 +34,7 @@ import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { DiskWatch } from '../health/disk-watch.ts'
 import { HealthReporter } from '../health/health-reporter.ts'
+import { queuedBytesOf } from '../heap-share.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { noteVersion } from '../sent-versions.ts'
@@ -579,6 +580,9 @@ export class BrokerPart {
       onFailedLogin: measurements.loginFailed,
       authenticator: (listener) => saslServer?.authenticator(listener),
       tls: (listener) => this.#resources.tls?.listener(listener),
+      queuedBytes: queuedBytesOf(this.#resources.setup),
+      mayBeOfNode: (apiKey, connection) =>
+        connection.listener === listeners.interBroker && api.mayBeOfNode(apiKey, connection),
       pipelined: api.pipelined,
       reusesRequestBuffer: api.reusesRequestBuffer,
       slabs: logs.environment.slabs,

@@ -38,6 +38,7 @@ export class ControllerPart {
   readonly role: ControllerRole
   /** Handles requests on the controller listeners. */
   readonly dispatch: Dispatch
+  readonly mayBeOfNode: Dispatcher['mayBeOfNode']
   readonly #api: Dispatcher
   readonly #resources: NodeResources
   readonly #watch: BrokerWatch
@@ -50,6 +51,7 @@ export class ControllerPart {
     this.#watch = watchBrokers(resources, this.role)
     this.#api = new Dispatcher(services, 'controller')
     this.dispatch = reportFailedAssertions(this.#api.dispatch, resources.onFatal)
+    this.mayBeOfNode = this.#api.mayBeOfNode
     if (resources.controllerListeners.length > 0) keepRegistered(resources, client)
   }
 

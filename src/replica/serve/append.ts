@@ -281,6 +281,8 @@ export class ProduceOperation implements WriteWaiter {
       () => this.#resolve!(this.#results),
     )
     wait.start(this.#manager.produces, timeoutMs)
+    // Freed memory starts other requests, which must not append in the middle of this write.
+    if (wait.isWaiting) void Promise.resolve().then(this.#request.onWaiting)
   }
 
   /**

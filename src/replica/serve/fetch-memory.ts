@@ -1,8 +1,10 @@
+import { fitToMemory } from '../../base/system/memory.ts'
+
 /**
  * How much memory the records of all Fetch responses may use together. Beyond this limit, fetches are still served, but
  * with smaller responses.
  */
-export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
+export const MAX_FETCHED_BYTES = fitToMemory(128 * 1024 * 1024)
 /**
  * A Fetch response to a consumer may use only this fraction of the free memory, so that slow consumers never exhaust
  * the memory.

@@ -35,6 +35,10 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
     else purgatory.park(this, [...new Set(this.#entries.map(({ partition }) => partition))], timeoutMs)
   }
 
+  get isWaiting(): boolean {
+    return this.#entries.length > 0
+  }
+
   tryComplete(changed: Partition): boolean {
     this.#entries = this.#entries.filter((entry) => entry.partition !== changed || !this.#isDone(entry))
     if (this.#entries.length > 0) return false

@@ -41,6 +41,8 @@ function broken(failure: Error) {
       header: { apiKey: key, apiVersion: version, correlationId: 1, clientId: 'test' },
       body: new Reader(frame),
       frame,
+      bytes: frame.length,
+      release() {},
       connection: { listener: 'PLAINTEXT', remote: { host: '127.0.0.1', port: 1 }, principal: ANONYMOUS },
     })
     if (reply.kind !== 'reply') return reply

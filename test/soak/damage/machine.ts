@@ -17,8 +17,9 @@ const UNSHARE = ['unshare', '--net', '--mount', 'sh', '-ec', 'ip link set lo up;
 
 export const isUnshared: boolean = VARIABLE in process.env
 
-export const canUnshare = (): boolean =>
-  spawnSync(UNSHARE[0]!, [...UNSHARE.slice(1), 'sh', '-ec', 'iptables -L -n; strace -V']).status === 0
+/** Returns whether the namespaces can be made, and `probe` succeeds in them. */
+export const canUnshare = (probe = 'iptables -L -n; strace -V'): boolean =>
+  spawnSync(UNSHARE[0]!, [...UNSHARE.slice(1), 'sh', '-ec', probe]).status === 0
 
 /** Maven has no network in the namespace, so the jars are fetched first. */
 export const runUnshared = (seed: number, isApacheKafka: boolean): Promise<Outcome> =>
