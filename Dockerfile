@@ -25,7 +25,8 @@ COPY --from=build /src/dist/program dist/program
 
 # Turns on the defaults of the image, which rank below all settings: see src/entry/docker/container.
 ENV NODE_ENV=production ODRADEK_CONTAINER_DATA=/var/lib/odradek KAFKA_HOME=/opt/kafka
-USER node
+# The user node, as a number: the kubelet cannot check a name against runAsNonRoot.
+USER 1000
 WORKDIR /home/appuser
 VOLUME /var/lib/odradek
 # 8081 is the port of --schema-registry, and 9080 that of --console.

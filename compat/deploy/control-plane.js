@@ -59,7 +59,7 @@ export async function startControlPlane() {
     () => `the API server is ready:\n${etcd.log}\n${server.log}`,
     () => api('GET', '/readyz'),
   )
-  const controllers = 'statefulset,disruption,serviceaccount,pvc-protection'
+  const controllers = 'statefulset,disruption,serviceaccount,pvc-protection,garbagecollector'
   const manager = background(
     'kube-controller-manager',
     flags({ kubeconfig, controllers, 'leader-elect': false, 'secure-port': 0 }),

@@ -55,6 +55,12 @@ export class Pods {
     return response?.status ?? 0
   }
 
+  /** Runs a program of this machine in the network of a pod. */
+  async inNetworkOf(name, command) {
+    const pid = await output('podman', ['inspect', '--format={{.State.Pid}}', this.#newest(name).metadata.uid])
+    return output('nsenter', ['--target', pid, '--net', ...command])
+  }
+
   /** Kills the container of a pod, which the caller must then delete. */
   async kill(name) {
     const { uid } = this.#newest(name).metadata

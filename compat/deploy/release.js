@@ -9,6 +9,8 @@ const IMAGE = { repository: 'docker.io/library/odradek-deploy', tag: 'test' }
 
 /** The release `odradek` of the chart, in a namespace that enforces the restricted pod security standard. */
 export class Release {
+  program = 'helm'
+
   constructor(namespace) {
     this.namespace = namespace
     this.path = `/api/v1/namespaces/${namespace}`
@@ -23,7 +25,7 @@ export class Release {
 
   helm(args, values) {
     return output(
-      'helm',
+      this.program,
       [...args, CHART, '-n', this.namespace, '-f', '-'],
       JSON.stringify({ image: IMAGE, dnsCacheSeconds: 0, ...values }),
     )
@@ -41,6 +43,11 @@ export class Release {
   async rolledOut() {
     await this.kubectl(['rollout', 'status', 'statefulset/odradek'])
     await until('the Service leads to a pod', () => lookup(this.host))
+  }
+
+  /** Applies the rendered chart, as Argo CD does. */
+  async applyRendered(values) {
+    return this.kubectl(['apply', '-f', '-'], await this.helm(['template', 'odradek'], values))
   }
 
   restartAll() {

@@ -4,7 +4,7 @@
 #   compat/deploy/run.sh PART...  these parts:
 #     systemd   systemd-analyze reads the unit, and a broker runs under its filters on Node 20 and 24
 #     chart     what the chart and Kubernetes accept and refuse
-#     cluster   three nodes through a cold start, a rolling update under load and a lost volume
+#     cluster   three nodes through a cold start, a rolling update under load, a lost volume and a lagging node
 #     recovery  two of three volumes are lost
 #     secure    TLS, logins, the registry, the console, outside access, scaling and a renewed certificate
 #     single    one node
@@ -39,7 +39,8 @@ check_systemd() {
 }
 
 install_kubernetes() {
-  apt_install kcat curl openssl && conda helm kubernetes-helm=4 && conda kubernetes kubernetes-{server,client}=1.34 etcd &&
+  apt_install kcat curl openssl && conda helm kubernetes-helm=4 && conda helm3 kubernetes-helm=3 &&
+    conda kubernetes kubernetes-{server,client}=1.34 etcd &&
     use_podman && install_podman
 }
 
@@ -49,7 +50,7 @@ check_chart() {
   [ -z "$obstacle" ] || { skip "$*" "${obstacle#*, and }" && return; }
   check 'helm, Kubernetes and podman are installed' install_kubernetes || return
   [ "$*" = chart ] || check 'the image builds' build_image ../.. odradek-deploy:test || return
-  PATH=$tools/helm/bin:$tools/kubernetes/bin:$PATH with_engine node scenarios.js "${@/%/:}" || failed=$((failed + 1))
+  HELM_3=$tools/helm3/bin/helm PATH=$tools/helm/bin:$tools/kubernetes/bin:$PATH with_engine node scenarios.js "${@/%/:}" || failed=$((failed + 1))
 }
 
 [ $# != 0 ] || set -- systemd chart cluster recovery secure single

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { run, scenario } from '../lib/runner.js'
 import { Client } from './client.js'
-import { startControlPlane } from './control-plane.js'
+import { api, get, startControlPlane } from './control-plane.js'
 import { HOST_IP, startNetwork } from './network.js'
 import { Pods } from './pods.js'
 import { certificate, output, PATIENCE_MS, until } from './programs.js'
@@ -72,11 +72,57 @@ scenario(
     )
 
     await assert.rejects(release.apply({ nodes: 5, voters: 5 }), /voters and clusterDomain cannot change/)
-    const applyRendered = async (values) => release.kubectl(['apply', '-f', '-'], await render(values))
-    await assert.rejects(applyRendered({ nodes: 5, voters: 5 }), /updates to statefulset spec .* are forbidden/)
-    await applyRendered({ nodes: 5 })
+    await assert.rejects(release.applyRendered({ nodes: 5, voters: 5 }), /updates to statefulset spec .* are forbidden/)
+    await release.applyRendered({ nodes: 5 })
     await release.pods(5)
     await assert.rejects(release.apply({ nodes: 3 }), /one at a time/)
+  },
+  LIMITS,
+)
+
+for (const [tool, program] of Object.entries({ helm4: 'helm', helm3: process.env.HELM_3, kubectl: 'helm' })) {
+  scenario(
+    `chart: ${tool} changes an installed release to OnDelete and back`,
+    async () => {
+      const release = Object.assign(await Release.create(tool), { program })
+      for (const type of [undefined, 'OnDelete', 'RollingUpdate']) {
+        await release[tool === 'kubectl' ? 'applyRendered' : 'apply']({ updateStrategy: { type } })
+        const installed = await release.kubectl(['get', 'sts/odradek', '-o', 'jsonpath={.spec.updateStrategy.type}'])
+        assert.equal(installed, type ?? 'RollingUpdate')
+      }
+    },
+    LIMITS,
+  )
+}
+
+scenario(
+  'chart: the volumes grow as the page says, and a new node gets the new size',
+  async () => {
+    const release = await Release.create('volumes')
+    const storageClass = { metadata: { name: 'growing' }, provisioner: 'none', allowVolumeExpansion: true }
+    await api('POST', '/apis/storage.k8s.io/v1/storageclasses', storageClass)
+    await release.apply({ storage: { size: '1.5Gi', className: 'growing' } })
+    const uids = (await release.pods(3)).map(({ metadata }) => metadata.uid)
+    const claim = (id) => `${release.path}/persistentvolumeclaims/data-odradek-${id}`
+    assert.doesNotMatch(await release.apply({}), /WARNING/)
+    for (const id of [0, 1, 2]) {
+      await api('PATCH', `${claim(id)}/status`, { status: { phase: 'Bound' } })
+      await api('PATCH', claim(id), { spec: { resources: { requests: { storage: '500Gi' } } } })
+    }
+    assert.match(await release.apply({}), /WARNING: .* would get 1.5Gi, although a claim has 500Gi/)
+    await assert.rejects(release.apply({ nodes: 4 }), /although a claim has 500Gi/)
+    await assert.rejects(release.apply({ storage: { size: '500Gi' } }), /--cascade=orphan/)
+
+    await release.kubectl(['delete', 'statefulset/odradek', '--cascade=orphan'])
+    assert.doesNotMatch(await release.apply({ storage: { size: '500Gi' } }), /WARNING/)
+    await release.apply({ nodes: 4 })
+    const pods = await release.pods(4)
+    assert.deepEqual(
+      pods.slice(0, 3).map(({ metadata }) => metadata.uid),
+      uids,
+      'no pod was replaced',
+    )
+    assert.equal((await get(claim(3))).spec.resources.requests.storage, '500Gi')
   },
   LIMITS,
 )
@@ -87,23 +133,50 @@ const waitForThird = (pods) =>
     [0, 1].every((id) => /waiting for odradek-2\S*\n$/.test(pods.logOf(`odradek-${id}`))),
   )
 
+const overIpv6 = (pods, port) => pods.exec('odradek-0', ['nc', '-z', '::1', String(port)])
+
 /** Starts the third pod late, as when its machine or its volume is not there yet. */
 async function startCold(release, pods) {
   pods.pending.add('odradek-2')
-  await release.apply({ registry: { enabled: true }, config: { 'offsets.topic.num.partitions': 3 } })
+  await release.apply({
+    registry: { enabled: true },
+    config: { 'offsets.topic.num.partitions': 3, 'replica.lag.time.max.ms': 10_000 },
+  })
   await waitForThird(pods)
   await assert.rejects(release.tryEviction('odradek-0'), /disruption budget/)
+  await until('port 9099 answers over IPv6', async () => (await overIpv6(pods, 9099)) === '')
 
   pods.pending.clear()
   await release.rolledOut()
   await until('a pod may be evicted', () => release.tryEviction('odradek-0'))
   await new Client(release.host).metadata('-t', '__consumer_offsets')
   await curl(...SCHEMA, `http://${release.host}:8081/subjects/orders-value/versions`)
+  for (const port of [9404, 8081]) await overIpv6(pods, port)
+}
+
+/** Lets node 1 fall out of the ISRs that it follows, while it still leads a partition. */
+async function lagAndEvict(release, pods, odradek) {
+  const firewall = (action) =>
+    pods.inNetworkOf('odradek-1', `iptables ${action} OUTPUT -p tcp --dport 9092 -j DROP`.split(' '))
+  const isHeldBack = () =>
+    release.tryEviction('odradek-2').then(
+      () => false,
+      (error) => /disruption budget/.test(error),
+    )
+  await odradek('topics create lagging:3')
+  await new Client(release.host).writeDuring('lagging', async () => {
+    await until('a pod may be evicted', () => release.tryEviction('odradek-2'))
+    await firewall('-A')
+    await until('the eviction of another pod waits', isHeldBack)
+    assert.match(await pods.exec('odradek-1', ['curl', '-s', 'localhost:9404/ready']), /can spare no other replica/)
+    await firewall('-D')
+    await until('the eviction may go on', () => release.tryEviction('odradek-2'))
+  })
 }
 
 withPods(
   'cluster',
-  'no record is lost in a rolling update or with a volume',
+  'no record is lost in a rolling update or with a volume, and an eviction waits for a lagging node',
   async ({ release, pods, odradek, note }) => {
     await startCold(release, pods)
     await odradek('topics create orders:6')
@@ -136,6 +209,7 @@ withPods(
       'the new volume was read',
     )
     note(`${count} records were written, and each was read once`)
+    await lagAndEvict(release, pods, odradek)
   },
 )
 

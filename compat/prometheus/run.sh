@@ -14,4 +14,5 @@ if [ "${1:-}" = all ]; then export THOROUGH=1 && shift; fi
 WORK_DIR=$(mktemp -d)
 trap 'rm -rf "$WORK_DIR"' EXIT
 export WORK_DIR PATH=$tools/prometheus/bin:$PATH KAFKAJS_NO_PARTITIONER_WARNING=1
+promtool test rules rules.test.yml
 "${isolated[@]}" sh -c 'ip link set lo up && exec node scenarios.js "$@"' sh "$@"

@@ -57,6 +57,7 @@ const OF_RESTARTS = [
   'UnderReplicated',
   'Overloaded',
   'GroupStuck',
+  'Restarting',
 ]
 /** The alerts that a busy machine can cause by stalling a process. */
 const tolerated = THOROUGH ? [] : [...OF_RESTARTS, 'PartitionsOffline', 'UnderMinIsr', 'SteppedBack']
@@ -147,7 +148,7 @@ scenario(
   { deadlineMs: 3 * PATIENCE_MS },
 )
 
-failure('service discovery finds no node', { fires: ['NoTargets'], isSlow: true }, async (fired) => {
+failure('service discovery finds no node', { fires: ['NoTargets', 'JobGone'], isSlow: true }, async (fired) => {
   setTargets([])
   await fired().finally(() => setTargets(IDS))
 })
@@ -254,6 +255,26 @@ failure('the only copy is damaged', { fires: ['DamageFound', 'DamageRemains'] },
   await fired()
   await deleteTopics('single')
 })
+
+failure(
+  'a node keeps dying',
+  {
+    fires: ['Restarting'],
+    mayFire: [...OF_RESTARTS, 'PartitionsOffline', 'UnderMinIsr', 'UncleanElection'],
+    isSlow: true,
+  },
+  async (fired) => {
+    const startOf = async () => (await query('odradek:node_start_time_seconds{node_id="3"}'))[0]?.value
+    for (let restarts = 0; restarts < 4; restarts++) {
+      const before = await startOf()
+      await stop(3, 'SIGKILL')
+      launch(3)
+      await eventually('the new process is scraped', async () => ![undefined, before].includes(await startOf()))
+    }
+    await fired()
+    await start()
+  },
+)
 
 failure(
   'a node is killed',

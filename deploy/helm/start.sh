@@ -50,7 +50,8 @@ fi
 # waits until each other voter runs, or shows on port 9099 that it is empty too.
 metadata=$(find $data/__cluster_metadata-0 -size +0 \( -name '*.log' -o -name '*.checkpoint' \) 2>/dev/null || true)
 if ((id < VOTERS)) && [[ -z $metadata ]]; then
-  nc -dkl 9099 >/dev/null &
+  # Unlike nc, Node listens on both IP families.
+  node -e 'net.createServer((socket) => socket.destroy()).listen(9099)' &
   for ((other = 0; other < VOTERS; other++)); do
     host=${POD_NAME%-*}-$other.$POD_DOMAIN
     ((other != id)) || continue

@@ -15,7 +15,7 @@ nodes: 3
 # With 1, new topics get one replica, whatever the number of nodes.
 voters: 3
 
-# The volume of each node. Kubernetes lets neither value change after the installation.
+# The volume of each node. docs/kubernetes.md has the steps for a larger size.
 storage:
   size: 20Gi
   # Empty: the default class.

@@ -11,6 +11,28 @@ groups:
           summary: 'Prometheus knows no node of Odradek.'
           description: All nodes are gone, or no job has "odradek" in its name.
 
+      # Another cluster silences OdradekNoTargets.
+      - alert: OdradekJobGone
+        expr: |
+          group by (job) (last_over_time(up{job=~".*odradek.*"}[360m]))
+          unless group by (job) (up{job=~".*odradek.*"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'All nodes of {{ $labels.job }} are gone.'
+          description: Check that its pods can be scheduled. If the cluster was removed, this alert ends after 6 hours.
+
+      # A pod that is created again has another address, and so another series, but the same node id.
+      - record: odradek:node_start_time_seconds
+        expr: max by (job, node_id) (odradek_start_time_seconds)
+
+      - alert: OdradekRestarting
+        expr: changes(odradek:node_start_time_seconds[30m]) >= 3
+        labels: { severity: critical }
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of {{ $labels.job }} keeps restarting.'
+          description: See the end of the log of its former process, and whether it has reached its memory limit.
+
       - alert: OdradekNodeDown
         expr: up{job=~".*odradek.*"} == 0
         for: 2m

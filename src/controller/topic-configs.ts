@@ -17,7 +17,11 @@ const setInCluster = ({ configs }: MetadataImage, topic: string, key: string): s
   configs.of(RESOURCE.TOPIC, topic).get(key) ?? configs.of(RESOURCE.BROKER, '').get(key)
 
 /** Returns a topic's min.insync.replicas, capped at the replication factor of the topic's first partition. */
-export function effectiveMinIsr(image: MetadataImage, topic: string, config: DecisionConfig): number {
+export function effectiveMinIsr(
+  image: MetadataImage,
+  topic: string,
+  config: Pick<DecisionConfig, typeof MIN_ISR>,
+): number {
   const set = setInCluster(image, topic, MIN_ISR)
   const factor = image.topics.byName.get(topic)?.partitions.get(0)?.replicas.length ?? Number.POSITIVE_INFINITY
   return Math.min(set === undefined ? config[MIN_ISR] : Number(set), factor)

@@ -51,7 +51,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
   })
   const endHandshakes = at.isHttps ? tls!.secureHttp(server) : undefined
   try {
-    await once(server.listen(at.port, at.host).unref(), 'listening')
+    // Without a host, Node listens on both families, or on IPv4 alone if the machine has no IPv6.
+    await once(server.listen(at.port, at.host === '::' ? undefined : at.host).unref(), 'listening')
   } catch (error) {
     const { code = 'EIO', message } = error as NodeJS.ErrnoException
     const problem = portProblem({ code, holder: code === 'EADDRINUSE' ? portHolder(at.port) : undefined }, at)

@@ -61,7 +61,9 @@ export async function namesSoak(run: SoakRun): Promise<Outcome> {
         `${targets}: all are ready and in sync ${tookMs} ms after the names are right`,
         tookMs < WHOLE_WITHIN_MS,
       )
-      const lines = nodes.all.map(({ log }, i) => log.slice(before[i]).match(/\S+ leads to node \d instead/g) ?? [])
+      const lines = nodes.all.map(
+        ({ log }, i) => log.slice(before[i]).match(/\S+ leads to node \d instead of node \d; looking/g) ?? [],
+      )
       const isOnce = lines.flat().length > 0 && lines.every((own) => new Set(own).size === own.length)
       checks.check('each wrong name is logged once', isOnce, () => lines.join(' | '))
       await cluster.write(TOPIC, 1)

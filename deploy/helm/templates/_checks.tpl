@@ -9,6 +9,13 @@
   {{- if gt (sub .spec.replicas $.Values.nodes) 1 }}
     {{- fail (printf "nodes=%v would stop several of the %v brokers at once. Drain and remove one at a time." $.Values.nodes .spec.replicas) }}
   {{- end }}
+  {{- $installed := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
+  {{- if ne (include "odradek.bytes" $installed) (include "odradek.bytes" $.Values.storage.size) }}
+    {{- fail (printf "storage.size is %s, but Kubernetes keeps the StatefulSet at %s. %s" $.Values.storage.size $installed (include "odradek.resizing" $)) }}
+  {{- end }}
+  {{- if gt (int $.Values.nodes) (int .spec.replicas) }}
+    {{- with include "odradek.smallVolumes" $ }}{{ fail . }}{{ end }}
+  {{- end }}
 {{- end }}
 {{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
   {{- $installed := dig "metadata" "annotations" "odradek/voters" "" . }}

@@ -30,7 +30,7 @@ controller.quorum.voters: {{ include "odradek.voters" . }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: CLIENT
 listener.security.protocol.map: CLIENT:{{ $protocol }},CONTROLLER:{{ $protocol }},EXTERNAL:{{ $protocol }}
-odradek.admin.listener: 0.0.0.0:9404
+odradek.admin.listener: '[::]:9404'
 {{- if .Values.tls.secret }}
 ssl.keystore.type: PEM
 ssl.keystore.location: /etc/odradek/tls
@@ -38,11 +38,11 @@ ssl.truststore.type: PEM
 ssl.truststore.location: /etc/odradek/tls/ca.crt
 {{- end }}
 {{- if .Values.registry.enabled }}
-odradek.schema.registry.listener: {{ $scheme }}0.0.0.0:8081
+odradek.schema.registry.listener: '{{ $scheme }}[::]:8081'
 odradek.schema.registry.unprotected: {{ not (and .Values.tls.secret .Values.registry.secret) }}
 {{- end }}
 {{- if .Values.console.enabled }}
-odradek.console.listener: {{ $scheme }}0.0.0.0:9080
+odradek.console.listener: '{{ $scheme }}[::]:9080'
 {{- end }}
 {{- end }}
 

@@ -10,9 +10,12 @@ spec:
   serviceName: {{ include "odradek.name" . }}-nodes
   # No node is ready before a majority of the voters runs. An update still replaces one pod at a time.
   podManagementPolicy: Parallel
-  {{- with .Values.updateStrategy }}
-  updateStrategy: {{ toJson . }}
+  {{- $strategy := merge (deepCopy .Values.updateStrategy) (dict "type" "RollingUpdate") }}
+  {{- if eq $strategy.type "RollingUpdate" }}
+    {{- /* If the API server filled in this default, no upgrade could remove it, and OnDelete would be refused. */}}
+    {{- $strategy = merge $strategy (dict "rollingUpdate" (dict "partition" 0)) }}
   {{- end }}
+  updateStrategy: {{ toJson $strategy }}
   selector:
     matchLabels: {{- include "odradek.selector" . | nindent 6 }}
   template:
@@ -119,7 +122,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 12
-          # A node becomes ready when it is in sync. Updates and evictions wait for that.
+          # A node becomes ready when it is in sync, and stops being so while no other replica could be spared without it.
           readinessProbe:
             httpGet: { path: /ready, port: metrics }
             {{- if gt (int .Values.voters) 1 }}

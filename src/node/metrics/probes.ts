@@ -1,3 +1,4 @@
+import { effectiveMinIsr } from '../../controller/topic-configs.ts'
 import { type MetadataImage, NO_LEADER } from '../../metadata/image.ts'
 import { countedPartitions, QUORUM_REMEDY } from '../cluster-events.ts'
 import { healthOf, problemsOf } from '../health/evidence.ts'
@@ -16,7 +17,11 @@ export interface Readiness {
   readonly reason?: string
 }
 
-type ProbedNode = Pick<AdminOptions, 'components' | 'status'>
+type MinIsr = { readonly 'min.insync.replicas': number }
+type ProbedNode = Pick<AdminOptions, 'components' | 'status'> & { readonly config: MinIsr }
+
+/** One broker that is not ready keeps a disruption budget from evicting the others. Two keep it from evicting any. */
+const MAX_HOLDING_BACK = 2
 
 const NO_QUORUM = `no controller answers this node: ${QUORUM_REMEDY}`
 
@@ -50,7 +55,8 @@ export class Probes {
   /**
    * A node must be in sync to become ready, so that a rolling update waits for it. It need not stay in sync: under
    * overload all nodes have followers that lag, and a load balancer would be left without any node. The exceptions are a
-   * broker that has stepped back and one that is in no ISR, which cannot be true of all brokers at once.
+   * broker that has stepped back, one that is in no ISR, and one that holds evictions back. None of this can be true of
+   * all brokers at once.
    */
   readiness(): Readiness {
     const open = this.#node.components()
@@ -68,12 +74,39 @@ export class Probes {
     const reason = staysReady ? undefined : backlogOf(this.#nodeId, open)
     if (reason !== undefined) return { status: 'catching-up', reason }
     this.#ready.add(open)
-    return { status: 'ready' }
+    const fragile = holdsBackFor(this.#nodeId, open.loader.image, this.#node.config)
+    if (fragile === undefined) return { status: 'ready' }
+    return {
+      status: 'catching-up',
+      reason: `this broker is not in the ISR of ${countedPartitions(fragile)}, which can spare no other replica`,
+    }
   }
 }
 
 export const isFenced = (nodeId: number, { cluster }: MetadataImage): boolean =>
   cluster.brokers.get(nodeId)?.fenced !== false
+
+/**
+ * Returns the partitions that lack this broker and would fall below min.insync.replicas if another one stopped. Only the
+ * lagging brokers with the lowest ids get a result, so that some broker always stays ready.
+ */
+function holdsBackFor(nodeId: number, image: MetadataImage, config: MinIsr): Set<string> | undefined {
+  const lagging = new Set<number>()
+  const own = new Set<string>()
+  for (const { name, partitions } of image.topics.byId.values()) {
+    for (const { index, leader, replicas, adding, isr } of partitions.values()) {
+      if (leader === NO_LEADER || isr.length === replicas.length || isr.length > effectiveMinIsr(image, name, config))
+        continue
+      const missing = replicas.filter((id) => !isr.includes(id) && !adding.includes(id) && !isFenced(id, image))
+      for (const id of missing) lagging.add(id)
+      if (missing.includes(nodeId)) own.add(`${name}-${index}`)
+    }
+  }
+  if (own.size === 0) return undefined
+  const live = [...image.cluster.brokers.values()].filter(({ fenced }) => !fenced).length
+  const before = [...lagging].filter((id) => id < nodeId).length
+  return before < Math.min(MAX_HOLDING_BACK, live - 1) ? own : undefined
+}
 
 /** False for a node without replicas. */
 function isInNoIsr(nodeId: number, image: MetadataImage): boolean {

@@ -45,10 +45,14 @@ export class Scraper {
       '1 if GET /ready succeeds.',
       Number(this.#probes.readiness().status === 'ready'),
     )
-    if (open === undefined) return [ready]
+    const started = gauge('odradek_start_time_seconds', 'When the process of this node has started.', [
+      { value: Math.round(performance.timeOrigin / 1000), labels: { node_id: String(config['node.id']) } },
+    ])
+    if (open === undefined) return [ready, started]
     const partitions = config['odradek.metrics.partitions']
     return [
       ready,
+      started,
       ...nodeMetrics(open, { nodeId: config['node.id'], partitions, nowMs: () => clock.monotonicMs() }),
       ...this.#loop.metrics(),
       ...linuxIoMetrics(),

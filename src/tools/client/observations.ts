@@ -1,7 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { type Observations, observationIn, observationKey } from '../../../protocol/observations.ts'
-import { type Client, check } from './client.ts'
+import { type Client, check, type Sender } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
 
 const BROKER_RESOURCE = 4
@@ -17,7 +17,16 @@ export async function observationsOf<Question extends keyof Observations>(
   question: Question,
   about?: string,
 ): Promise<Observations[Question]> {
-  const broker = await client.broker(nodeId)
+  return observationsAt(await client.broker(nodeId), nodeId, question, about)
+}
+
+/** Asks over a given connection, which must lead to the broker `nodeId`. */
+export async function observationsAt<Question extends keyof Observations>(
+  broker: Sender,
+  nodeId: number,
+  question: Question,
+  about?: string,
+): Promise<Observations[Question]> {
   const configurationKeys = [observationKey(question, about)]
   const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, {
     resources: [{ resourceType: BROKER_RESOURCE, resourceName: String(nodeId), configurationKeys }],

@@ -2,6 +2,8 @@ import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { freePorts, Nodes } from '../../soak/nodes.ts'
 import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
 
@@ -45,3 +47,26 @@ t.test(
     t.match(await creation, { code: 0 })
   },
 )
+
+for (const isAdvertised of [true, false]) {
+  t.test(
+    `a broker without a vote says that its only controller is gone, ${isAdvertised ? 'at' : 'also apart from'} its advertised address`,
+    async (t) => {
+      const random = new SeededRandom(process.pid)
+      const [unused] = await freePorts(random, 1)
+      const nodes = await Nodes.start({
+        random,
+        roles: [['broker', 'controller'], ['broker']],
+        config: isAdvertised ? {} : { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${unused}` },
+      })
+      t.teardown(() => {
+        nodes.end()
+        nodes.remove()
+      })
+      await nodes.node(1).kill()
+      const run = (...args: string[]) => runCommand([...args, '-b', nodes.bootstrap[1]!, '--timeout', '12s'])
+      for (const result of await Promise.all([run('quorum', 'status'), run('cluster')]))
+        t.match(result, { code: 1, stderr: /no active controller/, stdout: /none/ })
+    },
+  )
+}

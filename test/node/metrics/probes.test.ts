@@ -6,7 +6,11 @@ import { SimulatedCluster } from './simulated-cluster.ts'
 const STATUS = { up: 'ok', starting: 'starting', stopping: 'stopping', down: 'stopping' } as const
 
 const probesOf = (node: SimNode) =>
-  new Probes(node.id, { components: () => node.components, status: () => STATUS[node.state] })
+  new Probes(node.id, {
+    config: { 'min.insync.replicas': 1 },
+    components: () => node.components,
+    status: () => STATUS[node.state],
+  })
 
 const isReady = (probes: Probes) => probes.readiness().status === 'ready'
 
@@ -59,7 +63,7 @@ t.test('a node stays ready through an election', async (t) => {
 
 t.test('a follower that falls behind stays ready, but after a restart it must be in sync first', async (t) => {
   const cluster = await new SimulatedCluster({ count: 5 }).start()
-  await cluster.createTopic('orders', [4, 5])
+  await cluster.createTopic('orders', [4, 5, 3])
   await cluster.createTopic('other', [1, 5])
   const follower = cluster.node(5)
   const probes = probesOf(follower)
@@ -67,7 +71,7 @@ t.test('a follower that falls behind stays ready, but after a restart it must be
   await cluster.until(() => isReady(probes))
   cluster.world.extraLatencyMs.set('n5 n4', 15_000)
   await cluster.produce(4, 'orders', 0, 1)
-  await cluster.until(() => isr().length === 1)
+  await cluster.until(() => isr().length === 2)
   t.ok(isReady(probes))
   follower.kill('written')
   await cluster.start()
@@ -78,8 +82,33 @@ t.test('a follower that falls behind stays ready, but after a restart it must be
   })
   cluster.world.extraLatencyMs.clear()
   await cluster.until(() => isReady(probes))
-  t.same(isr(), [4, 5])
+  t.same(isr().toSorted(), [3, 4, 5])
 })
+
+t.test(
+  'a lagging broker is not ready while its partitions can spare no other replica, unless all brokers lag',
+  async (t) => {
+    const cluster = await new SimulatedCluster().start()
+    await cluster.createTopic('orders', [1, 2], [2, 3], [3, 1])
+    const probes = cluster.nodes.map(probesOf)
+    const readiness = () => probes.map(isReady)
+    const lag = async (follower: number, leader: number) => {
+      cluster.world.network.block(`n${follower}`, { host: `n${leader}`, port: 9092 })
+      await cluster.produce(leader, 'orders', leader - 1, 1)
+      await cluster.world.run(1000)
+    }
+    t.same(readiness(), [true, true, true])
+    await lag(3, 2)
+    t.same(readiness(), [true, true, false])
+    t.match(probes[2]!.readiness(), { reason: /1 partition \(orders-1\), which can spare no other replica/ })
+    await lag(2, 1)
+    t.same(readiness(), [true, false, false])
+    await lag(1, 3)
+    t.same(readiness(), [false, false, true])
+    cluster.world.network.healAll()
+    await t.resolves(cluster.until(() => readiness().every(Boolean)))
+  },
+)
 
 t.test('a ready broker that drops out of all ISRs is no longer ready', async (t) => {
   const cluster = await new SimulatedCluster({ count: 5 }).start()
@@ -111,5 +140,6 @@ t.test('a voter with a new disk is not ready while the quorum still counts on it
   node.kill('written')
   node.replaceDisk()
   await cluster.start()
+  await cluster.until(() => probesOf(node).readiness().status !== 'fenced')
   t.match(probesOf(node).readiness(), { status: 'catching-up', reason: /voter 3 has another directory id/ })
 })

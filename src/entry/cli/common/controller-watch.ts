@@ -6,7 +6,8 @@ import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Timer, Timers } from '../../../base/time.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { NotOffered } from '../../../tools/client/client-error.ts'
-import { observationsOf } from '../../../tools/client/observations.ts'
+import { brokersAt } from '../../../tools/client/cluster-info.ts'
+import { observationsAt, observationsOf } from '../../../tools/client/observations.ts'
 import { errorCodeOf } from '../../../tools/client/retry.ts'
 import type { ClusterState } from '../../../tools/findings/cluster-state.ts'
 import { warn } from './progress.ts'
@@ -81,7 +82,9 @@ export class ControllerWatch {
     try {
       if (this.#isClosed) return undefined
       this.#client ??= await this.#connect(2 * LOOK_MS)
-      if (this.#isClosed || !(await this.#mayLackLeader(this.#client))) return undefined
+      const mayLackLeader = !this.#isClosed && (await this.#mayLackLeader(this.#client))
+      if (mayLackLeader === undefined) return await outageAtBootstrap(this.#client)
+      if (!mayLackLeader) return undefined
       const { clusterState } = await import('../../../tools/findings/cluster-state.ts')
       const state = await clusterState(this.#client, { withinMs: LOOK_MS })
       const found = state.findings.find(({ kind }) => kind === 'no-quorum')
@@ -98,8 +101,11 @@ export class ControllerWatch {
     }
   }
 
-  /** Asks the quickest broker for its quorum leader, which is far cheaper than the state of the cluster. */
-  async #mayLackLeader(client: Client): Promise<boolean> {
+  /**
+   * Asks the quickest broker for its quorum leader, which is far cheaper than the state of the cluster. Returns undefined
+   * if no broker in the metadata answers.
+   */
+  async #mayLackLeader(client: Client): Promise<boolean | undefined> {
     await client.topics([])
     const ask = (id: number) =>
       observationsOf(client, id, 'node').then(
@@ -111,7 +117,7 @@ export class ControllerWatch {
           throw error
         },
       )
-    return Promise.any([...client.brokers.keys()].map(ask)).catch(() => false)
+    return Promise.any([...client.brokers.keys()].map(ask)).catch(() => (this.#isClosed ? false : undefined))
   }
 
   close(): void {
@@ -119,6 +125,20 @@ export class ControllerWatch {
     this.#pause?.cancel()
     void this.#client?.close()
   }
+}
+
+/**
+ * Asks the bootstrap server itself. The metadata lacks it while it is fenced, and its advertised address may not be
+ * reachable from here. Its id is unknown, so each registered one is tried.
+ */
+async function outageAtBootstrap(client: Client): Promise<Outage | undefined> {
+  const brokers = (await brokersAt(client, client)).map(({ id }) => id)
+  const ask = async (id: number) => ({ id, ...(await observationsAt(client, id, 'node')).quorum })
+  const answer = await Promise.any(brokers.map(ask)).catch(() => undefined)
+  if (answer === undefined || answer.leaderId >= 0) return undefined
+  const { id, voters } = answer
+  const text = `The cluster has no active controller: none answers broker ${id}. The metadata quorum has the voters ${voters.join(', ')}. Start them, and check the network between the nodes.`
+  return { voters, brokers, down: [], silent: [], text }
 }
 
 /** Returns whether no election can succeed without the voters for which `isMissing` is true. */
