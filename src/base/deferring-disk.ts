@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from './disk.ts'
+import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat, type Lock } from './disk.ts'
 import type { Clock, Timers } from './time.ts'
 
 /** Creating a directory on disk is deferred for at most this long. Until then, the directory exists only in memory. */
@@ -127,7 +127,7 @@ export class DeferringDisk implements Disk {
     this.#diskFor(file).replaceFile(file, data, options)
   }
 
-  lock(file: string): { release(): void } {
+  lock(file: string): Lock {
     return this.#diskFor(file).lock(file)
   }
 

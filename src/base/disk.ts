@@ -41,7 +41,13 @@ export interface Disk {
    *
    * @throws DiskError ELOCKED if the path is already locked. The message names the process that holds the lock.
    */
-  lock(path: string): { release(): void }
+  lock(path: string): Lock
+}
+
+export interface Lock {
+  /** Returns whether the lock's file has been removed or replaced, so that it no longer keeps others out. */
+  isLost?(): boolean
+  release(): void
 }
 
 export interface DiskFile {
@@ -116,4 +122,10 @@ export const isUnreadable = (error: unknown): error is DiskError =>
 /** Returns whether an error means that the disk is full or that a disk quota is used up. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
+}
+
+/** Returns the space of the volume that holds `path`. Some network file systems report no size, or an endless one. */
+export function knownSpace(disk: Disk, path: string): ReturnType<Disk['space']> | undefined {
+  const space = disk.space(path)
+  return space.totalBytes > 0 && space.totalBytes < Number.MAX_SAFE_INTEGER ? space : undefined
 }

@@ -39,7 +39,7 @@ export function assignReplicasToDirs(
       topicId,
       partitions: partitions.map(({ partitionIndex }) => {
         const topic = image.topics.byId.get(topicId)
-        const errorCode = problemOf(topic, partitionIndex, broker, id)
+        const errorCode = problemOf(topic, partitionIndex, broker, id, config)
         if (errorCode === ErrorCode.NONE) records.push(...assigned(image, topic!, partitionIndex, broker, id, config))
         return { partitionIndex, errorCode }
       }),
@@ -53,11 +53,18 @@ const refused = (errorCode: ErrorCode): Decision<Response> => ({
   response: { throttleTimeMs: 0, errorCode, directories: [] },
 })
 
-function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerImage, directory: string): ErrorCode {
+function problemOf(
+  topic: TopicImage | undefined,
+  index: number,
+  broker: BrokerImage,
+  directory: string,
+  config: DecisionConfig,
+): ErrorCode {
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
   const partition = topic.partitions.get(index)
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   if (!partition.replicas.includes(broker.id)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+  if (config['odradek.auto.recover.enable']) return ErrorCode.NONE
   // Do not let a stale copy become leader. Suppose a replica has moved from disk A to disk B, and the broker restarts
   // without B and reports the old copy on A. The controller refuses this assignment, and the broker retries until B is
   // back or the partition has a leader.

@@ -29,7 +29,7 @@ export const controllerConfig = configTable({
     doc: 'Milliseconds between heartbeats of a broker.',
   }),
   'metadata.max.idle.interval.ms': int({
-    default: 500,
+    default: 1000,
     min: 0,
     doc: 'Milliseconds between no-op records that the active controller writes to the metadata log; 0 for none.',
   }),

@@ -308,7 +308,7 @@ export class Controller {
   }
 
   allocateProducerIds(request: AllocateProducerIdsRequest): Promise<Input<typeof AllocateProducerIdsResponse>> {
-    return this.#decisions.run(() => allocateProducerIds(this.image, request))
+    return this.#decisions.run(() => allocateProducerIds(this.image, request, this.#options.system.clock.wallMs()))
   }
 
   registerController(request: ControllerRegistrationRequest): Promise<Input<typeof ControllerRegistrationResponse>> {
@@ -350,7 +350,8 @@ export class Controller {
     if (former === undefined || former.incarnationId === incarnationId) return undefined
     // The same directory ids mean a restart, or a process that runs on a copy of the directories.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
-    return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
+    const mayBeSame = isSame || this.#options.config['odradek.auto.recover.enable']
+    return mayBeSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }
 
   #register(request: BrokerRegistrationRequest, version: number): Promise<Input<typeof BrokerRegistrationResponse>> {

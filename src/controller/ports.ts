@@ -66,7 +66,10 @@ export const FULL_ACCESS: Access = {
  * The static configuration of the controller's node. For min.insync.replicas and unclean.leader.election.enable, a
  * topic config or a cluster-wide default in the metadata takes precedence over the value here.
  */
-export type DecisionConfig = ControllerConfig & { readonly 'min.insync.replicas': number }
+export type DecisionConfig = ControllerConfig & {
+  readonly 'min.insync.replicas': number
+  readonly 'odradek.auto.recover.enable'?: boolean
+}
 
 /** What a controller operation needs besides the metadata image and the request. */
 export interface DecisionContext {

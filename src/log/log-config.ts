@@ -198,7 +198,15 @@ export const logConfig = configTable({
   'odradek.disk.reserve.bytes': long({
     default: null,
     min: 0,
-    doc: 'Free bytes of a volume below which producers are refused; 0 for no reserve. Unset: 5% of the volume, from 3 to 256 MiB.',
+    doc: 'Free bytes of a volume below which producers are refused; 0 for no reserve. Unset: 5% of the volume, from 3 to 256 MiB; without a reserve file, 3 MiB.',
+  }),
+  'odradek.disk.reserve.file.enable': boolean({
+    default: true,
+    doc: 'Whether each data directory has the file .disk-reserve, on which the node lives if another program fills the volume.',
+  }),
+  'odradek.auto.recover.enable': boolean({
+    default: false,
+    doc: 'Whether the node gives up lost data by itself, as odradek storage recover and accept-loss would. Metadata is rebuilt only by a single broker or a cluster in one process.',
   }),
   'odradek.log.dir.retention.bytes': long({
     default: -1,

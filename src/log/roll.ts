@@ -7,6 +7,7 @@ import type { LogEnvironment } from './environment.ts'
 import type { Flusher } from './flusher.ts'
 import type { LogState } from './log-state.ts'
 import { Segment } from './segment.ts'
+import { preallocatedBytes } from './space/volumes.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 
 /**
@@ -160,7 +161,7 @@ export class Roller {
     const { environment, dir, config, segments } = this.#log
     const segment = segmentOf(environment, dir, baseOffset, config, true)
     segment.removeLeftovers()
-    segment.create(config.preallocate ? segmentBytes(config) : 0)
+    segment.create(preallocatedBytes(environment, dir, config))
     segments.add(segment)
     this.#flusher.namesChanged()
   }

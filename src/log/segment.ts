@@ -91,10 +91,7 @@ export class Segment {
   isRemoved = false
   /** True if tiered storage is to take the segment off the disk, because its log directory exceeds its limit. */
   isSurplus = false
-  /**
-   * True while the index files have no preallocated space. The next append preallocates the files to their maximum
-   * size.
-   */
+  /** True while the index files are complete, which the next append ends. */
   #indexesTrimmed = true
   /** True while the segment file is preallocated, and so is longer than the batches in it. */
   #preallocated = false
@@ -130,7 +127,7 @@ export class Segment {
     return segmentFile(this.#dir, this.baseOffset, kind) + this.#suffix
   }
 
-  /** Creates the files of a new, empty segment. The index files are preallocated to their maximum size. */
+  /** Creates the files of a new, empty segment. */
   create(preallocateBytes = 0): void {
     this.#files.use(
       this.path,
@@ -140,7 +137,7 @@ export class Segment {
       true,
     )
     this.#preallocated = preallocateBytes > 0
-    this.preallocateIndexes()
+    this.openIndexes()
   }
 
   /**
@@ -176,10 +173,10 @@ export class Segment {
     return !this.#indexesTrimmed && this.sizeBytes > 0
   }
 
-  preallocateIndexes(): void {
+  openIndexes(): void {
     if (!this.#indexesTrimmed) return
-    this.offsetIndex.preallocate()
-    this.timeIndex.preallocate()
+    this.offsetIndex.open()
+    this.timeIndex.open()
     this.#indexesTrimmed = false
   }
 
@@ -219,7 +216,7 @@ export class Segment {
    */
   append(batch: BatchView, indexIntervalBytes: number): number {
     const position = this.sizeBytes
-    this.preallocateIndexes()
+    this.openIndexes()
     if (position === 0) this.#firstTimestamp = batch.maxTimestamp
     this.#index(batch, position, indexIntervalBytes)
     this.sizeBytes += batch.sizeInBytes
@@ -516,7 +513,7 @@ export class Segment {
     }
     this.#max = this.#readMaxTimestamp()
     this.#indexesTrimmed = true
-    this.preallocateIndexes()
+    this.openIndexes()
   }
 
   /**

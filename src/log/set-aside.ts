@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { assert } from '../base/assert.ts'
 import { defaultsOf } from '../base/config.ts'
-import { type Disk, DiskError, isDiskFull } from '../base/disk.ts'
+import { type Disk, DiskError, isDiskFull, knownSpace } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import type { Clock } from '../base/time.ts'
@@ -98,6 +98,12 @@ export class SetAside {
     const entries = new Set(found.flatMap(({ name }) => this.#read(fileIn(root, name)) ?? []))
     this.#byLogDir.set(logDir, entries)
     return entries
+  }
+
+  /** Like `load`, after another instance has set files aside. */
+  reload(logDir: string): void {
+    this.forget(logDir)
+    this.load(logDir)
   }
 
   /** Returns all entries. One that an operator has removed is listed until the next `expire`. */
@@ -208,7 +214,7 @@ export class SetAside {
     const ordered = [...entries].filter(isLimited).sort((a, b) => worthOf(a) - worthOf(b) || a.createdMs - b.createdMs)
     const bytes = ordered.reduce((sum, entry) => sum + entry.bytes, 0)
     // Half of the space that the logs do not use stays free for them.
-    const roomBytes = (bytes + this.#disk.space(logDir).usableBytes) / 2
+    const roomBytes = (bytes + (knownSpace(this.#disk, logDir)?.usableBytes ?? Number.POSITIVE_INFINITY)) / 2
     let excessBytes = bytes - Math.min(this.limits['odradek.set.aside.retention.bytes'], roomBytes)
     for (const entry of ordered.filter(mayGo)) {
       if (excessBytes > 0 && entry.bytes > 0) excessBytes -= this.#shrink(entry, excessBytes)

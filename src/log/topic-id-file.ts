@@ -32,7 +32,9 @@ export class TopicIdFile {
   /** Loads the topic id from partition.metadata. The file must exist. */
   read(logger: Logger): void {
     try {
-      this.topicId = decodePartitionMetadata(readOrDamage(this.#disk, this.#path).toString())
+      const text = readOrDamage(this.#disk, this.#path).toString()
+      if (text === '') throw new DecodeError('it is empty, as after a power failure')
+      this.topicId = decodePartitionMetadata(text)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       logger.warn('cannot read partition.metadata; treating it as missing', { reason: error.message })

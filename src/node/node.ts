@@ -11,7 +11,7 @@ import type { Volumes } from '../log/space/volumes.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
-import { ABSTENTION_REMEDY, MetadataQuorum } from '../quorum/metadata-quorum.ts'
+import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
@@ -32,6 +32,7 @@ import { type NodeQuorumPeers, quorumPeers } from './quorum-peers.ts'
 import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer, warnOfKeySets } from './sasl.ts'
 import { noteVersion } from './sent-versions.ts'
+import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/auto-recovery.ts'
 import { metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
 import type { NodeTls } from './tls.ts'
 
@@ -200,6 +201,7 @@ export class Node {
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
+    renameWrongFiles(this.#system, this.#setup, this.#logger)
     const volumes = volumesOf(this.#system, this.#setup, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {
       const disk = volumes.guard(this.#system.disk)
@@ -283,7 +285,7 @@ export class Node {
         storedTopicIds(logs.environment.disk, metadataDirOf(this.#setup), { brokerId: this.nodeId, isFetched }),
       )
     restoreTopicIds(false)
-    this.#quorum = this.#openQuorum(logs, voters, peers)
+    this.#quorum = this.#openQuorum(voters, peers)
     const components = createComponents({
       system: this.#system,
       setup: this.#setup,
@@ -308,6 +310,8 @@ export class Node {
     controller?.start()
     quorum.start()
     disks.start(() => {
+      logs.checkDirs()
+      this.#separateDir?.check((error) => this.#disksFailed(error))
       broker?.replicas.retryBlocked()
       controller?.handOverIfSlow(disks)
     })
@@ -346,7 +350,7 @@ export class Node {
         voters: values['controller.quorum.voters'].join(),
         bootstrapServers: values['controller.quorum.bootstrap.servers'].join(),
         ...(unreachable ? { unreachable } : {}),
-        ...(quorum.mayHaveForgotten ? { reason: quorum.mayHaveForgotten, remedy: ABSTENTION_REMEDY } : {}),
+        ...(quorum.mayHaveForgotten ? { reason: quorum.mayHaveForgotten, remedy: quorum.abstentionRemedy } : {}),
       })
       waiting = this.#system.timers.after(STILL_WAITING_MS, warn)
     }
@@ -462,6 +466,7 @@ export class Node {
         nodeId: this.nodeId,
         clusterId: this.#separateDir?.storedClusterId(clusterId) ?? clusterId,
         freshClusterId,
+        storageArguments: this.#setup.storageArguments,
       },
     })
     logs.onDirFailure((dir, error) => {
@@ -472,15 +477,23 @@ export class Node {
     return logs
   }
 
-  #openQuorum(logs: LogManager, voters: readonly string[] | undefined, peers: NodeQuorumPeers): MetadataQuorum {
+  /** Returns the logs of a node that is bound, and where its metadata log is. */
+  loaded(): LoadedNode {
+    const logs = this.#logs!
     const dir = metadataDirOf(this.#setup)
-    const clusterId = logs.clusterId!
     const shared = logs.dirs.find(({ path }) => path === dir)
     if (shared?.failure !== undefined) throw shared.failure
     if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
-      this.#separateDir?.identify(this.nodeId, clusterId, (cause) => this.#fatal(cause)) ?? shared!.id!
+      this.#separateDir?.identify(this.nodeId, logs.clusterId!, (cause) => this.#fatal(cause)) ?? shared!.id!
+    return { id: this.nodeId, directoryId, dir, logs }
+  }
+
+  #openQuorum(voters: readonly string[] | undefined, peers: NodeQuorumPeers): MetadataQuorum {
+    const loaded = this.loaded()
+    const { dir, directoryId, logs } = loaded
     const config = this.#setup.config.values
+    if (voters === undefined && !this.hasOtherNodes) recoverIfNeeded(this.#system, [loaded], config, this.#logger)
     return MetadataQuorum.open({
       environment: {
         ...logs.environment,
@@ -491,7 +504,8 @@ export class Node {
       dir,
       nodeId: this.nodeId,
       directoryId,
-      clusterId,
+      clusterId: logs.clusterId!,
+      storageArguments: this.#setup.storageArguments,
       isController: this.#roles.controller,
       config: voters ? { ...config, 'controller.quorum.voters': voters } : config,
       endpoints: (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised })),

@@ -96,3 +96,8 @@ function decodeRecord({ offset, key, value, headers }: DecodedRecord): MetadataR
   }
   return decodeMetadataRecord(value)
 }
+
+/** A batch of one NoOpRecord has this size. Every other record has fields, and is larger. */
+const NO_OP_BATCH_BYTES = 72
+
+export const isNoOp = ({ isControl, sizeInBytes }: BatchView): boolean => !isControl && sizeInBytes <= NO_OP_BATCH_BYTES

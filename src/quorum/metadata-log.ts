@@ -1,11 +1,12 @@
 import type { ControlRecord } from '../../protocol/control/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
-import { batches } from '../../protocol/records/batch.ts'
+import { BatchView, batches } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import { defaultsOf } from '../base/config.ts'
 import { fileIn } from '../base/file-in.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { WindowedRate } from '../base/windowed-rate.ts'
 import type { LogEnvironment } from '../log/environment.ts'
 import { Log } from '../log/log.ts'
@@ -13,7 +14,7 @@ import { topicConfig } from '../log/topic-config.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
 import { METADATA_TOPIC_ID } from '../raft/partition.ts'
 import type { CommittedBatch, EpochEnd, LogRead, LogView, SnapshotId } from '../raft/types.ts'
-import { decodeBatches, decodeControls, encodeControls, encodeRecords, type MetadataBatch } from './batches.ts'
+import { decodeBatches, decodeControls, encodeControls, encodeRecords, isNoOp, type MetadataBatch } from './batches.ts'
 import type { QuorumConfig } from './config.ts'
 import { contradiction } from './damage/foreign-snapshot.ts'
 import { DamagedMetadataError, DamageReport, isDamage, mayFollow } from './damage/metadata-damage.ts'
@@ -29,7 +30,9 @@ const MAX_BATCH_BYTES = 8 * 1024 * 1024
 /** Returns the directory of the metadata log, below metadata.log.dir. */
 export const metadataLogDir = (dir: string): string => fileIn(dir, `${METADATA_TOPIC}-0`)
 
-interface MetadataLogOptions extends RepairOptions {
+interface MetadataLogOptions extends Omit<RepairOptions, 'recoverCommand'> {
+  /** The arguments with which `odradek storage` finds the node. */
+  readonly storageArguments?: string | undefined
   /** The value of the setting `metadata.log.dir`. The metadata log is stored in a subdirectory of this directory. */
   readonly dir: string
   readonly config: Pick<QuorumConfig, 'metadata.log.segment.bytes' | 'metadata.log.segment.ms'>
@@ -45,9 +48,12 @@ export class MetadataLog implements LogView {
   readonly snapshots: SnapshotStore
   readonly progress: ProgressStore
   readonly damage: DamageReport
+  readonly recoverCommand: string
   /** Records written as the leader and as a follower, in the two windows of 30 s that Apache Kafka's metrics have. */
   readonly rates = { appended: new WindowedRate(30_000, 2), fetched: new WindowedRate(30_000, 2) }
   #truncations = 0
+  /** The end of the last batch that has more than a no-op record. */
+  #activeEnd: Offset
   readonly #voters = new VoterHistory()
   readonly #environment: LogEnvironment
 
@@ -65,8 +71,10 @@ export class MetadataLog implements LogView {
     this.progress = new ProgressStore(environment, metadataLogDir(dir))
     environment.setAside.lacksMetadata = () => this.progress.abstention !== undefined
     this.damage = new DamageReport(environment.logger)
-    repairAtStart(metadataLogDir(dir), options, this)
+    this.recoverCommand = `odradek storage recover ${options.storageArguments ?? `--data-dir ${shellWord(dir)}`}`
+    repairAtStart(metadataLogDir(dir), { ...options, recoverCommand: this.recoverCommand }, this)
     this.log = openLog(environment, metadataLogDir(dir), config)
+    this.#activeEnd = this.endOffset
     try {
       this.snapshots = new SnapshotStore(environment, this.log.dir)
       this.#reconcile()
@@ -154,8 +162,14 @@ export class MetadataLog implements LogView {
   }
 
   #noteSynced(): void {
-    if (this.syncedOffset > this.progress.current.synced.endOffset && this.syncedOffset >= this.startOffset)
-      this.progress.note({ synced: this.#endAt(this.syncedOffset) })
+    const noted = this.progress.current.synced.endOffset
+    if (this.syncedOffset > noted && this.syncedOffset >= this.startOffset)
+      this.progress.note({ synced: this.#endAt(this.syncedOffset) }, { isIdle: noted >= this.#activeEnd })
+  }
+
+  noteCommitted(committed: CommittedBatch): void {
+    const noted = this.lastCommitted?.endOffset ?? 0
+    if (committed.endOffset > noted) this.progress.note({ committed }, { isIdle: noted >= this.#activeEnd })
   }
 
   /** Announces that the records from `offset` on are removed on purpose. */
@@ -238,6 +252,7 @@ export class MetadataLog implements LogView {
         throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, reason)
       }
       end = { epoch, endOffset: nextOffset }
+      if (!isNoOp(batch)) this.#activeEnd = nextOffset
     }
     this.log.appendAsFollower(records, { leaderEpoch })
     this.log.write()
@@ -265,11 +280,12 @@ export class MetadataLog implements LogView {
   install(id: SnapshotId): void {
     this.snapshots.take({ step: 'install', id }, (records) => {
       const evidence = contradiction(this, records)
-      if (evidence !== undefined) throw new LostHistoryError(this.dir, evidence)
+      if (evidence !== undefined) throw new LostHistoryError(this, evidence)
       this.#disown(this.committedEnd?.endOffset ?? 0)
     })
     this.#truncations++
     this.log.truncateFullyAndStartAt(id.offset, 'outdated')
+    this.#activeEnd = id.offset
     this.#voters.restart(this.snapshots.controls(id), id.offset)
     this.snapshots.removeBelow(id.offset)
   }
@@ -348,6 +364,7 @@ export class MetadataLog implements LogView {
     assert(batch.length <= MAX_BATCH_BYTES, `a metadata batch of ${batch.length} bytes is too large`)
     const { lastOffset } = this.log.appendAsLeader(batch, { leaderEpoch, origin: 'raft', nowMs: this.#wallMs })
     this.log.write()
+    if (!isNoOp(new BatchView(batch, 0, batch.length))) this.#activeEnd = lastOffset + 1
     return lastOffset
   }
 

@@ -37,8 +37,6 @@ export type { CommitListener } from './committed-batches.ts'
 const NO_NODE = -1
 /** A voter that joins a healthy quorum has usually copied the log by then. */
 const ABSTENTION_WARNING_MS = 5000
-export const ABSTENTION_REMEDY =
-  'start the other controllers; if a majority of them has lost data, run odradek storage recover on the one with the newest log'
 
 export interface QuorumOptions {
   readonly environment: LogEnvironment
@@ -62,6 +60,8 @@ export interface QuorumOptions {
    * metadata log.
    */
   readonly hasPartitions?: boolean
+  /** The arguments with which `odradek storage` finds the node. */
+  readonly storageArguments?: string | undefined
   /** Called if the disk has failed or the log is damaged. The node must stop. */
   readonly onFailure: (cause: unknown) => void
 }
@@ -158,6 +158,7 @@ export class MetadataQuorum {
       logged,
       configured: this.#staticVoters,
       bootstrapServers,
+      recoverCommand: log.recoverCommand,
     })
     this.#committed = new CommittedBatches(this.#log)
     this.loader = this.#committed.loader
@@ -257,6 +258,10 @@ export class MetadataQuorum {
   /** Why this controller abstains from elections until it has copied the log, or undefined if it does not. */
   get mayHaveForgotten(): string | undefined {
     return this.#log.progress.abstention
+  }
+
+  get abstentionRemedy(): string {
+    return `all controllers must run; if most of them have lost data, stop them and run "${this.#log.recoverCommand}", or the same on the one with the newest log`
   }
 
   /** The latest damage that this node has found since its start, in its own files or in what the leader sent. */
@@ -469,7 +474,7 @@ export class MetadataQuorum {
     this.#log.log.highWatermark = offset
     this.#committed.advance(offset)
     const { last } = this.#committed
-    if (last && last.endOffset > (this.#log.lastCommitted?.endOffset ?? 0)) this.#log.progress.note({ committed: last })
+    if (last) this.#log.noteCommitted(last)
     while (this.#appends.length > 0 && this.#appends[0]!.lastOffset < offset) {
       const { lastOffset, resolve } = this.#appends.shift()!
       resolve(lastOffset)
@@ -498,7 +503,7 @@ export class MetadataQuorum {
     this.#warnAtMs = Number.POSITIVE_INFINITY
     logger.warn('this controller does not vote until it has copied the metadata log', {
       reason,
-      remedy: ABSTENTION_REMEDY,
+      remedy: this.abstentionRemedy,
     })
   }
 

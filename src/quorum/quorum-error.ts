@@ -12,11 +12,11 @@ export class QuorumError extends ExpectedError {
 export class LostHistoryError extends QuorumError {
   override name = 'LostHistoryError'
 
-  constructor(logDir: string, evidence: string) {
+  constructor({ dir, recoverCommand }: { dir: string; recoverCommand: string }, evidence: string) {
     super(
       `the quorum lacks metadata that this node knows to be committed (${evidence}), probably because other ` +
-        `controllers have lost their disks. ${logDir} was kept. Rebuild the quorum from it with ` +
-        'odradek storage recover, or move it out of the log directory to give that metadata up.',
+        `controllers have lost their disks. ${dir} was kept. Rebuild the quorum from it with ` +
+        `"${recoverCommand}", or move it out of the log directory to give that metadata up.`,
     )
   }
 }

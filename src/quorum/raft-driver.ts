@@ -233,7 +233,7 @@ export class RaftDriver {
   /** Stores the election state. A vote or a new leader must be on disk before it is announced to other nodes. */
   #persist({ lostHistory, standing, electionState, leadership }: Ready): void {
     const { stateStore, log, raft } = this.#options
-    if (lostHistory !== undefined) throw new LostHistoryError(log.dir, lostHistory)
+    if (lostHistory !== undefined) throw new LostHistoryError(log, lostHistory)
     if (standing) log.progress.setStanding(standing)
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters

@@ -107,6 +107,7 @@ interface Found {
   readonly logged: VoterSet | undefined
   readonly configured: VoterSet
   readonly bootstrapServers: readonly HostPort[]
+  readonly recoverCommand: string
 }
 
 /**
@@ -139,11 +140,11 @@ function epochProblem({ isController, dir }: Node, { epoch }: Found): string | u
 
 function loggedProblem(
   { nodeId, directoryId, dir }: Node,
-  { logged = [], bootstrapServers }: Found,
+  { logged = [], bootstrapServers, recoverCommand }: Found,
 ): string | undefined {
   const [only, ...others] = logged
   if (only?.id === nodeId && others.length === 0 && only.directoryId !== directoryId) {
-    return `the metadata log in ${dir} belongs to directory id ${only.directoryId}, not ${directoryId}: correct directory.id in meta.properties, or run odradek storage recover`
+    return `the metadata log in ${dir} belongs to directory id ${only.directoryId}, not ${directoryId}: correct directory.id in meta.properties, or run "${recoverCommand}"`
   }
   const isMember = logged.some(({ id }) => id === nodeId)
   const isReachable = bootstrapServers.length > 0 || logged.some(({ endpoints }) => endpoints.length > 0)

@@ -142,7 +142,7 @@ export class HostedPartitions {
     if (isStray) this.#logs.retainOnly((log) => log.topicId !== found.topicId || log.partition !== index)
     const { brokerId } = this.#context
     if (found === undefined || isStray) {
-      const reason = whyAbsent(registration, brokerId, this.#logs.dirs, this.#mayBeOld(topicId, index))
+      const reason = whyAbsent(registration, brokerId, this.#logs, this.#mayBeOld(topicId, index))
       if (reason !== undefined) throw new DiskError('EIO', reason)
     }
     const log = this.#logs.getOrCreate(topic, index, topicId, config, assignedDirectoryOf(registration, brokerId))

@@ -1,4 +1,4 @@
-import type { DirInfo } from '../log/dirs/log-manager.ts'
+import type { LogManager } from '../log/dirs/log-manager.ts'
 import { DIRECTORY } from '../metadata/directory-id.ts'
 import { NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 
@@ -24,7 +24,7 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 export function whyAbsent(
   partition: PartitionImage,
   brokerId: number,
-  dirs: readonly DirInfo[],
+  { dirs, acceptsLoss }: Pick<LogManager, 'dirs' | 'acceptsLoss'>,
   isOld: boolean,
 ): string | undefined {
   const assigned = assignedDirectoryOf(partition, brokerId)
@@ -32,5 +32,5 @@ export function whyAbsent(
   const isNamed = assigned !== DIRECTORY.UNASSIGNED && assigned !== DIRECTORY.MIGRATING
   if (dirs.some(({ isOnline }) => !isOnline)) return isNamed || isOld ? ABSENT.OFFLINE : undefined
   const hasSource = partition.leader !== NO_LEADER && partition.leader !== brokerId
-  return isNamed && !hasSource ? ABSENT.LOST : undefined
+  return isNamed && !hasSource && !acceptsLoss ? ABSENT.LOST : undefined
 }

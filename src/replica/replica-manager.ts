@@ -201,6 +201,7 @@ export class ReplicaManager {
       peers: this.#peers,
       timers,
       logger,
+      acceptsLoss: options.logs.acceptsLoss,
       isRegistered: () =>
         ports === undefined || this.#image.cluster.brokers.get(brokerId)?.epoch === ports.brokerEpoch(),
       handOver: (partition, successors) => this.isr?.handOver(partition, successors),

@@ -9,7 +9,8 @@ t.test('AllocateProducerIds never hands out the same block of producer ids twice
   const { send } = controllerApi(clusterOf(1, 2))
   const block = async (brokerId: number) =>
     (await send(API_KEY.ALLOCATE_PRODUCER_IDS, 0, { brokerId, brokerEpoch: BigInt(brokerId) })).producerIdStart
-  t.strictSame([await block(1), await block(2), await block(1)], [0n, 1000n, 2000n])
+  const first = await block(1)
+  t.strictSame([await block(2), await block(1)], [first + 1000n, first + 2000n])
   t.equal(
     (await send(API_KEY.ALLOCATE_PRODUCER_IDS, 0, { brokerId: 1, brokerEpoch: 9n })).errorCode,
     ErrorCode.STALE_BROKER_EPOCH,

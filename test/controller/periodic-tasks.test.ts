@@ -17,7 +17,7 @@ t.test('the controller writes no-op records unless it is the only voter', async 
   const noOps = (log: ManualLog) => log.records.filter(({ type }) => type === 'NoOpRecord').length
   const { system, log } = await active()
   await system.time.run(2000)
-  t.equal(noOps(log), 4)
+  t.equal(noOps(log), 2)
   const single = await active({ isOnlyVoter: true })
   await single.system.time.run(2000)
   t.equal(noOps(single.log), 0)

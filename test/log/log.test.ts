@@ -18,9 +18,9 @@ t.test('a new partition has the same files as in Apache Kafka', async (t) => {
   const w = new LogWorld({}, { topicId: TOPIC_ID })
   w.log.assignEpoch(0, 0)
   t.same(w.files(), {
-    '00000000000000000000.index': 10485760,
+    '00000000000000000000.index': 0,
     '00000000000000000000.log': 0,
-    '00000000000000000000.timeindex': 10485756,
+    '00000000000000000000.timeindex': 0,
     'partition.metadata': 43,
   })
   w.append(batch())
@@ -141,7 +141,7 @@ t.test('rolling a full segment writes a producer snapshot and flushes the old se
   t.equal(files['00000000000000000000.index'], 0)
   t.equal(files['00000000000000000000.timeindex'], 12)
   t.equal(files['00000000000000000002.snapshot'], 10)
-  t.equal(files['00000000000000000002.index'], 10485760)
+  t.equal(files['00000000000000000002.index'], 0)
 })
 
 t.test('a segment is rolled based on the timestamps of its records', async (t) => {
@@ -540,7 +540,7 @@ t.test(
     }
     w.log.config = configWith({ 'segment.index.bytes': 24 })
     w.log.roll()
-    t.equal(w.files()['00000000000000000050.index'], 24)
+    t.equal(w.files()['00000000000000000050.index'], 0)
     t.equal(w.append(batch()).firstOffset, 50)
     t.end()
   },

@@ -17,7 +17,7 @@ function setupOf(dirs: string) {
   return setUp({
     port: 0,
     host: '127.0.0.1',
-    flags: { 'log.dirs': dirs },
+    flags: { 'log.dirs': dirs, 'odradek.profile': 'production' },
     topics: [{ name: 't', partitions: PARTITIONS.length, replicationFactor: 1, configs: {} }],
   })
 }

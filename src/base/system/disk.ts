@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from '../disk.ts'
+import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat, type Lock } from '../disk.ts'
 import { keepDirectory } from './abandoned-directories.ts'
 import { CachedPages, evictPages } from './cached-pages.ts'
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
@@ -41,8 +41,11 @@ class SystemDisk implements Disk {
 
   space(file: string): { totalBytes: number; usableBytes: number } {
     return attempt('statfs', file, () => {
-      const { bsize, blocks, bavail } = fs.statfsSync(file)
-      return { totalBytes: bsize * blocks, usableBytes: bsize * bavail }
+      const stats: fs.StatsFs & { frsize?: number } = fs.statfsSync(file)
+      // Blocks are counted in `frsize`, which older versions of Node omit. On a bind mount of Docker Desktop, `bsize` is
+      // 256 times as large.
+      const blockBytes = stats.frsize || stats.bsize
+      return { totalBytes: blockBytes * stats.blocks, usableBytes: blockBytes * stats.bavail }
     })
   }
 
@@ -127,11 +130,12 @@ class SystemDisk implements Disk {
     }
   }
 
-  lock(file: string): { release(): void } {
-    return attempt('lock', file, () => {
+  lock(file: string): Lock {
+    const { isLost, release } = attempt('lock', file, () => {
       if (!isTemporary(file)) keepDirectory(path.dirname(file))
       return takeLock(file)
     })
+    return { isLost: () => attempt('stat', file, isLost), release }
   }
 }
 

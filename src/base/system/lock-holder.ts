@@ -60,11 +60,12 @@ export function parseHolder(content: string): Holder | undefined {
  *
  * @param lockIsFree true if this process was able to take the kernel lock on the file
  */
-export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone' | 'unknown' {
+export function stateOf(holder: Holder, file: string, lockIsFree: boolean): 'running' | 'gone' | 'unknown' {
   const self = thisProcess()
   if (holder.id === self.id) return 'running'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
-  if (isHere && lockIsFree && holder.kernel) return 'gone'
+  // After a reboot the boot id differs. So it does for a namesake on another machine, whose lock may not be shared.
+  if (lockIsFree && holder.kernel && (isHere || (holder.host === self.host && isOnLocalDisk(file)))) return 'gone'
   // The lock holder's pid is meaningful only on the same machine and in the same pid namespace (`pids`). Lock files
   // from Odradek 0.1.0 do not name a namespace. For those files, assume that the holder is in the same namespace as
   // this process.
@@ -80,6 +81,12 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   // the file), so assume that such a holder is gone.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
+
+/** Linux's numbers for ext2 to ext4, XFS, Btrfs, ZFS, F2FS, bcachefs, overlayfs and tmpfs. */
+const LOCAL_FILE_SYSTEMS = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x794c7630, 0x01021994]
+
+const isOnLocalDisk = (file: string): boolean =>
+  process.platform === 'linux' && LOCAL_FILE_SYSTEMS.includes(fs.statfsSync(file).type >>> 0)
 
 export function describeHolder(holder: Holder): string {
   const self = thisProcess()

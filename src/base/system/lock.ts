@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { DiskError } from '../disk.ts'
+import { DiskError, type Lock as DiskLock } from '../disk.ts'
 import { type KernelLockResult, tryKernelLock } from './kernel-lock.ts'
 import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from './lock-holder.ts'
 
@@ -13,9 +13,7 @@ import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from '
  * On release, the file is emptied rather than deleted. Deleting it would allow two owners: one that still has the old
  * file open, and one that creates a new file.
  */
-export interface Lock {
-  release(): void
-}
+export type Lock = Required<DiskLock>
 
 const REFRESH_MS = 2000
 
@@ -116,7 +114,7 @@ function refusalOf(file: string, content: string, modifiedMs: number, kernel: Ke
     const other = holder === undefined ? 'another process' : describeHolder(holder)
     return { holder: pid === undefined ? other : `process ${pid}`, isUnsure: false }
   }
-  const state = stateOf(holder, kernel === 'locked')
+  const state = stateOf(holder, file, kernel === 'locked')
   if (state === 'gone') return undefined
   if (state === 'running') return { holder: describeHolder(holder), isUnsure: false }
   const watched = watch(file, modifiedMs)
@@ -222,6 +220,10 @@ function hold(file: string, text: string, fd: number | undefined): Lock {
     })
   }, REFRESH_MS).unref()
   return {
+    isLost() {
+      const present = fs.statSync(file, { throwIfNoEntry: false })
+      return isHeld && (present === undefined || (fd !== undefined && present.ino !== fs.fstatSync(fd).ino))
+    },
     release() {
       if (!isHeld) return
       isHeld = false

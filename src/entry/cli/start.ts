@@ -198,6 +198,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
   const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
   const plain = {
     file: { ...(args.console === '' && { [CONSOLE_KEY]: String(DEFAULT_CONSOLE_PORT) }), ...file },
+    ...given(args.config, 'configFile'),
     owned: args.owned,
     environment: { ...environment, ...process.env },
     flags: {

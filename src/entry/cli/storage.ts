@@ -16,9 +16,13 @@ import {
 import { recoverStorage } from '../../node/storage/recover-storage.ts'
 import { CommandError } from './common/command-error.ts'
 
-interface FormatArguments {
-  config: string
+interface DirArguments {
+  config: string | undefined
+  dataDir: string | undefined
   processes: number | undefined
+}
+
+interface FormatArguments extends DirArguments {
   clusterId: string
   standalone: boolean
   /**
@@ -32,10 +36,7 @@ interface FormatArguments {
   ignoreFormatted: boolean
 }
 
-interface RepairArguments {
-  config: string | undefined
-  dataDir: string | undefined
-  processes: number | undefined
+interface RepairArguments extends DirArguments {
   execute: boolean
 }
 
@@ -77,7 +78,8 @@ const PROCESSES = {
 
 const configOption = (yargs: Argv) =>
   yargs
-    .option('config', { alias: 'c', type: 'string', demandOption: true, describe: 'a server.properties file' })
+    .option('config', { alias: 'c', type: 'string', requiresArg: true, describe: 'a server.properties file' })
+    .option('data-dir', { alias: 'd', type: 'string', requiresArg: true, describe: 'the data directory, as for start' })
     .option('processes', PROCESSES)
 
 const formatOptions = (yargs: Argv) =>
@@ -119,11 +121,11 @@ const formatOptions = (yargs: Argv) =>
     })
 
 const repairOptions = (yargs: Argv) =>
-  yargs
-    .option('config', { alias: 'c', type: 'string', requiresArg: true, describe: 'a server.properties file' })
-    .option('data-dir', { alias: 'd', type: 'string', requiresArg: true, describe: 'the data directory of the node' })
-    .option('processes', PROCESSES)
-    .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
+  configOption(yargs).option('execute', {
+    type: 'boolean',
+    default: false,
+    describe: 'carry out the plan; without it, nothing changes',
+  })
 
 const lossOptions = (yargs: Argv) =>
   repairOptions(yargs)
@@ -138,33 +140,27 @@ const recoverOptions = (yargs: Argv) =>
     describe: "also read this copy of another node's __cluster_metadata-0, and what is set aside beside it",
   })
 
-function repairConfigOf({ config, dataDir, processes }: RepairArguments): BrokerConfig {
-  if (config === undefined && dataDir === undefined) throw new CommandError('Give --config FILE or --data-dir DIR.')
-  const flags = dataDir === undefined ? {} : { 'log.dirs': dataDir }
-  return storageConfig(
-    { ...(config === undefined ? { file: {}, environment: process.env } : readNodeConfig(config)), flags },
-    processes,
-  )
-}
-
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const acceptLoss = (options: RepairArguments): Promise<void> =>
-  acceptStorageLoss(createSystem(), { ...options, config: repairConfigOf(options), print })
+  acceptStorageLoss(createSystem(), { ...options, config: settingsOf(options), print })
 
 function recover(options: RepairArguments & { from: string[] }): void {
-  recoverStorage(createSystem(), { ...options, config: repairConfigOf(options), print })
+  recoverStorage(createSystem(), { ...options, config: settingsOf(options), print })
 }
 
-export function configOf({ config, processes }: { config: string; processes?: number | undefined }): BrokerConfig {
-  return storageConfig(readNodeConfig(config), processes)
+function settingsOf({ config, dataDir, processes }: Partial<DirArguments>): BrokerConfig {
+  if (config === undefined && dataDir === undefined) throw new CommandError('Give --config FILE or --data-dir DIR.')
+  const given = config === undefined ? { file: {}, environment: process.env } : readNodeConfig(config)
+  const sources = { ...given, flags: dataDir === undefined ? {} : { 'log.dirs': dataDir } }
+  return processes === undefined ? resolveConfig(sources).values : machineNodes(sources, 1).first.config.values
 }
 
-function storageConfig(sources: Parameters<typeof resolveConfig>[0], processes: number | undefined): BrokerConfig {
-  if (processes !== undefined) return machineNodes(sources, 1).first.config.values
-  const { values } = resolveConfig(sources)
-  storageDirs(values).forEach(refuseShared)
-  return values
+/** Returns the configuration of one node. */
+export function configOf(options: Partial<DirArguments>): BrokerConfig {
+  const config = settingsOf(options)
+  storageDirs(config).forEach(refuseShared)
+  return config
 }
 
 function info(options: FormatArguments): void {

@@ -7,11 +7,18 @@ import { formatHostPort, formatShifted, parseListeners } from '../../net/listene
 import { ClientHold } from '../../node/client-hold.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../../node/config/config.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
-import { type NodeSetup, type StartOptions, setUp } from '../../node/config/options.ts'
+import { type NodeSetup, type StartOptions, setUp, storageArguments } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
 import type { Node } from '../../node/node.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
-import { nodeDirectory, refuseSingleNode } from '../../node/storage/data-dirs.ts'
+import { recoverIfNeeded } from '../../node/storage/auto-recovery.ts'
+import {
+  commonClusterId,
+  nodeDirectory,
+  refuseSingleNode,
+  refuseTooFew,
+  refuseTooManyEmpty,
+} from '../../node/storage/data-dirs.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import type { TestControls } from '../../tools/instruments/controls.ts'
@@ -104,13 +111,15 @@ export class Cluster {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#system = system
     this.#warnings = setup.controlsLogger ?? logger
-    this.#freshClusterId = randomUuid(system.random)
     refuseSingleNode(setup.dataDir)
+    refuseTooFew(setup.dataDir, setup.brokers)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
+    this.#freshClusterId = commonClusterId(system.disk, this.dataDirs) ?? randomUuid(system.random)
     refuseUnfinishedLoad(this.dataDirs[0]!, setup.dump)
     this.#initialData = { topics: [], schemas: setup.schemas ?? [], dump: setup.dump, dataDir: this.dataDirs[0] }
     const { values: common, given } = resolveConfig(setup.options)
     this.#common = common
+    if (!common['odradek.auto.recover.enable']) refuseTooManyEmpty(system, setup.dataDir, this.dataDirs)
     const links = new NodeLinks(system.network, system.timers)
     this.chaos = new ClusterChaos(() => ({
       observed: this.observed!,
@@ -189,6 +198,8 @@ export class Cluster {
       const voters = this.nodes.map(
         ({ id, controllerPort }) => `${id}@${formatHostPort({ host: loopbackHost(), port: controllerPort })}`,
       )
+      const loaded = this.nodes.map(({ broker }) => broker!.loaded())
+      recoverIfNeeded(this.#system, loaded, { ...this.#common, 'controller.quorum.voters': voters }, this.#warnings)
       await Promise.all(this.nodes.map((node) => node.start(voters)))
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.nodes.map((node) => node.hasTopics(topics)))
@@ -267,6 +278,7 @@ function nodeSetup(
     topics: [],
     clusterId: setup.clusterId,
     freshClusterId,
+    storageArguments: storageArguments([setup.dataDir]),
     maxTailBytes: setup.maxTailBytes,
     nodesInProcess: brokers,
   }

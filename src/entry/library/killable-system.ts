@@ -168,7 +168,10 @@ export class KillableSystem implements System {
       syncDir: checked((path) => disk.syncDir(path)),
       space: checked((path) => disk.space(path)),
       syncDirAsync: checked((path) => this.#whileAlive(disk.syncDirAsync(path))),
-      lock: checked((path) => ({ release: own(disk.lock(path).release) })),
+      lock: checked((path) => {
+        const lock = disk.lock(path)
+        return { ...lock, release: own(lock.release) }
+      }),
     }
   }
 

@@ -8,13 +8,11 @@ import { allowFreeingBuffers } from '../../base/system/object-stores/free-buffer
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
-import { BrokerReplacedError } from '../../node/broker/replaced-error.ts'
 import { resolveConfig } from '../../node/config/config.ts'
 import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
-import { QuorumError } from '../../quorum/quorum-error.ts'
 import { maybeOpenConsole } from '../../tools/console/open.ts'
 import { type InitialData, type SetupWithDump, withInitialData } from '../../tools/instruments/initial-data.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
@@ -24,6 +22,7 @@ import { inContainer, withExtraPorts } from '../docker/container/network.ts'
 import { awaitedLogLines, noteListener } from '../docker/container/readiness.ts'
 import { Cluster } from '../library/cluster.ts'
 import { banner, clusterBanner } from './banner.ts'
+import { halt, NO_ROOM } from './halt.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
@@ -40,9 +39,6 @@ export interface ProcessOptions extends StartOptions, Pick<InitialData, 'dump'> 
    */
   readonly clientDir?: string
 }
-
-const NO_ROOM =
-  'the disk is full, and no reserve is left: free a few megabytes, start again, and then delete topics or lower their retention'
 
 /**
  * How long a single-node cluster gets to shut down cleanly before the process exits anyway. The limit is extended while
@@ -100,16 +96,7 @@ export async function runNode(
   allowFreeingBuffers()
   await awaitDataDirs(setup.dataDirs, logger)
 
-  const fail = (error: Error) => {
-    if (error instanceof DiskError && error.code === 'ELOCKED') logger.error(`the broker stops: ${error.message}`)
-    else if (isDiskFull(error)) logger.error(`the broker stops: ${NO_ROOM}`, { reason: error.message })
-    else if (error instanceof DiskError)
-      logger.error('the broker stops: its disk has failed', { reason: error.message })
-    else if (error instanceof QuorumError || error instanceof BrokerReplacedError)
-      logger.error(`the broker stops: ${error.message}`)
-    else logger.error('the broker stops: unexpected error', { error: error.stack ?? error.message })
-    process.exit(1)
-  }
+  const fail = (error: Error) => halt('the broker', error, logger)
   process.on('uncaughtException', fail)
   const system = inContainer(withExtraPorts(createSystem(), extraPorts, logger), setup.config.values, logger)
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
@@ -192,17 +179,13 @@ export async function prepareCluster(
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }
-  const fail = (error: Error, node: string) => {
-    logger.error(`${node} stops`, { error: error.stack ?? error.message })
-    process.exit(1)
-  }
   // The handler for uncaught exceptions is installed only once, because `odradek chaos` runs several clusters in a row
   // in one process.
   if (process.listenerCount('uncaughtException') === 0)
-    process.on('uncaughtException', (error) => fail(error, 'the cluster'))
+    process.on('uncaughtException', (error) => halt('the cluster', error, logger))
   const { values } = resolveConfig(setup.options)
   const system = inContainer(createSystem(), values, logger)
-  const cluster = new Cluster(system, setup, logger, (error, nodeId) => fail(error, `node ${nodeId}`))
+  const cluster = new Cluster(system, setup, logger, (error, nodeId) => halt(`node ${nodeId}`, error, logger))
   await awaitDataDirs(cluster.dataDirs, logger)
   const start = async () => {
     await cluster.start(topics)

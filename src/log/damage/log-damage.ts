@@ -36,6 +36,8 @@ export class LogDamage {
   /** True while the broker keeps trying to repair the log. */
   hasRepairJob = false
   onFound: (() => void) | undefined
+  /** Set while the broker will repair or give up the damage by itself. Resolves when it has tried once more. */
+  settle: (() => Promise<void>) | undefined
   /** Gaps below this offset are in the compacted part of a log that has no list of its gaps. */
   unlistedTo = 0
   /** The offsets that were committed and synced before the start, if that has found fewer. */

@@ -11,14 +11,14 @@ import {
   withChecksum,
 } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, DiskError, isUnreadable } from '../../base/disk.ts'
+import { type Disk, DiskError, isUnreadable, type Lock } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import { readOrDamage } from '../damage/bad-blocks.ts'
 import { partitionDirName, type TopicPartition } from '../file-names.ts'
 
-const LOCK_FILE = '.lock'
+export const LOCK_FILE = '.lock'
 export const META_FILE = 'meta.properties'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
@@ -46,7 +46,7 @@ export class LogDir {
   readonly path: string
   readonly #disk: Disk
   readonly #logger: Logger
-  readonly #lock: { release(): void }
+  readonly #lock: Lock
   /**
    * Maps each checkpoint file to the content last written to it, so that a write that would change nothing can be
    * skipped.
@@ -110,6 +110,16 @@ export class LogDir {
       if (!(error instanceof DecodeError)) throw error
       throw new DiskError('EDAMAGED', `${file} is damaged: ${error.message}`, error)
     }
+  }
+
+  /**
+   * Writes to open files still succeed after a removal, so the node must look for itself.
+   *
+   * @throws DiskError ENOENT if the directory has been removed, moved, replaced or cleaned out
+   */
+  ensureInPlace(): void {
+    if (this.#lock.isLost?.() || (this.meta && this.#disk.stat(fileIn(this.path, META_FILE)) === undefined))
+      throw new DiskError('ENOENT', `${this.path} has lost its ${LOCK_FILE} or its ${META_FILE}`)
   }
 
   get isOnline(): boolean {

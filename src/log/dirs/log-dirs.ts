@@ -17,6 +17,8 @@ export interface Identity {
    * The cluster id to assign to a node that has no data yet, if `clusterId` is not given. The default is a random id.
    */
   readonly freshClusterId?: string | undefined
+  /** The arguments with which `odradek storage` finds the node. */
+  readonly storageArguments?: string | undefined
 }
 
 export interface DirInfo {
@@ -176,10 +178,10 @@ export class LogDirs {
    *
    * @param failed called if the background sync of a meta.properties file fails
    */
-  identify({ nodeId, clusterId, freshClusterId }: Identity, failed: Failed): void {
+  identify({ nodeId, clusterId, freshClusterId, storageArguments }: Identity, failed: Failed): void {
     const { random, clock } = this.#environment
     const known = this.#clusterOf(nodeId, clusterId) ?? freshClusterId ?? randomUuid(random)
-    this.#ensureNoneMissing(nodeId, known)
+    if (!this.#options.config['odradek.auto.recover.enable']) this.#ensureNoneMissing(nodeId, known, storageArguments)
     this.#clusterId = known
     for (const dir of this.online) {
       const { meta } = dir
@@ -204,7 +206,7 @@ export class LogDirs {
    * Throws if one log directory is empty while another has data, which usually means that a disk is not mounted. As in
    * Apache Kafka, a directory that really is new must be formatted first (`odradek storage format`).
    */
-  #ensureNoneMissing(nodeId: number, clusterId: string): void {
+  #ensureNoneMissing(nodeId: number, clusterId: string, storageArguments = ''): void {
     const unmarked = this.online.filter((dir) => dir.meta === undefined)
     const empty = unmarked.find((dir) => !dir.holdsAnything)
     const used = empty && this.online.find((dir) => dir.meta !== undefined && dir.holdsAnything)
@@ -212,7 +214,7 @@ export class LogDirs {
     throw new LogDirError(
       `log directory ${empty.path} is empty, while ${used.path} is in use by node ${nodeId}: mount its disk, ` +
         'or, if the directory is new or its data is lost, accept it with ' +
-        `odradek storage format --ignore-formatted --no-initial-controllers --cluster-id ${clusterId} --config FILE`,
+        `"odradek storage format --ignore-formatted --no-initial-controllers --cluster-id ${clusterId} ${storageArguments}"`,
     )
   }
 
@@ -316,7 +318,8 @@ export class LogDirs {
     dir.failure = error
     this.#failure = error
     const { code, message: reason } = error
-    this.#options.logger.error('log directory is offline after a disk failure', { dir: dir.path, code, reason })
+    const cause = code === 'ENOENT' ? 'its files were removed' : 'a disk failure'
+    this.#options.logger.error(`log directory is offline after ${cause}`, { dir: dir.path, code, reason })
     return dir
   }
 

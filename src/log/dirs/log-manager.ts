@@ -3,6 +3,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
 import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
@@ -83,6 +84,8 @@ export class LogManager {
   readonly environment: LogEnvironment
   readonly #options: LogManagerOptions
   readonly #logger: Logger
+  /** A power failure can leave a file of every log empty. */
+  readonly #lines: GatheredLines
   readonly #dirs: LogDirs
   readonly #logs = new Map<string, Log>()
   /**
@@ -128,7 +131,8 @@ export class LogManager {
     const manager = new LogManager(options)
     try {
       manager.#openDirs()
-      await manager.#loadAll()
+      manager.#lines.begin()
+      await manager.#loadAll().finally(() => manager.#lines.end())
       manager.#dirs.ensureOnline()
       manager.#schedule()
     } catch (error) {
@@ -141,7 +145,10 @@ export class LogManager {
   private constructor(options: LogManagerOptions) {
     this.#options = options
     this.#logger = options.logger
-    const { system, logger, maxTailBytes, heapBytes, volumes } = options
+    const { system, maxTailBytes, heapBytes, volumes } = options
+    // An operator needs to know each log that has lost records.
+    this.#lines = new GatheredLines(options.logger, this.acceptsLoss ? ['warn', 'error'] : ['warn'])
+    const { logger } = this.#lines
     this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
     this.limit = new DirLimit(this.environment)
     this.environment.setAside.limits = options.config
@@ -164,7 +171,11 @@ export class LogManager {
       logger,
       tasks: this.#tasks,
       checkpoints: this.checkpoints,
-      forEachLog: (visit) => this.#forEachOnline(visit),
+      forEachLog: (visit) => {
+        this.#lines.begin()
+        this.#forEachOnline(visit)
+        this.#lines.end()
+      },
     })
     this.cleaner = new LogCleaner({
       environment: this.environment,
@@ -191,6 +202,11 @@ export class LogManager {
   /** True if a log directory is on a file system that ignores the case of names, as on macOS and Windows. */
   get ignoresCase(): boolean {
     return this.#dirs.online.some((dir) => dir.ignoresCase)
+  }
+
+  /** True if the node gives up data that no replica has, instead of waiting for an operator. */
+  get acceptsLoss(): boolean {
+    return this.#options.config['odradek.auto.recover.enable']
   }
 
   usage(): DirUsage[] {
@@ -256,6 +272,7 @@ export class LogManager {
     return loadStoredLogs(this.#dirs.online, {
       environment: this.environment,
       logsAtATime: this.#options.config['num.recovery.threads.per.data.dir'],
+      toleratesOtherDirs: this.acceptsLoss,
       optionsOf: (dir, topic) => ({ ...this.#logOptions(dir), ...this.#configOf(topic) }),
       onLoaded: (log) => this.#loaded(log),
       onMissing: () => {
@@ -574,6 +591,11 @@ export class LogManager {
     for (const listener of this.#dirFailureListeners) listener(dir.path, error)
   }
 
+  /** Takes the log directories offline that have been removed. */
+  checkDirs(): void {
+    for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.ensureInPlace())
+  }
+
   #guardDir(dir: string, action: () => void): void {
     try {
       action()
@@ -654,6 +676,7 @@ export class LogManager {
     if (this.#tasks.isStopped) return
     this.#tasks.stop()
     this.#retired.close()
+    this.checkDirs()
     await this.#closeAll()
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')

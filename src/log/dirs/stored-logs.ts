@@ -22,6 +22,8 @@ export interface StoredLogsOptions {
   readonly environment: LogEnvironment
   /** How many logs are loaded at the same time in each log directory (`num.recovery.threads.per.data.dir`). */
   readonly logsAtATime: number
+  /** Whether to leave alone what a user has put into a data directory, such as `.git`. */
+  readonly toleratesOtherDirs?: boolean
   /**
    * Returns the options for opening a log. The result leaves out the topic, the partition and the topic id, because the
    * loader reads those three from the log's directory.
@@ -86,7 +88,7 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
 }
 
 type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMissing' | 'onDeleted'> &
-  Partial<Pick<StoredLogsOptions, 'onGone'>>
+  Partial<Pick<StoredLogsOptions, 'onGone' | 'toleratesOtherDirs'>>
 
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
 export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false): LogOptions[] {
@@ -98,8 +100,10 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   const compactions = dir.readCheckpoint('compaction')
   const hasCheckpoints = recoveryPoints.size > 0 || environment.disk.exists(fileIn(dir.path, CHECKPOINTS.topicId))
   const found: LogOptions[] = []
-  for (const name of dir.partitionDirs()) {
-    if (FOREIGN_DIRS.has(name)) continue
+  // A directory that no broker has used may have been named by mistake.
+  const isTolerated = (name: string) =>
+    options.toleratesOtherDirs && parseDirName(name) === undefined && (hasCheckpoints || name.startsWith('.'))
+  for (const name of dir.partitionDirs().filter((name) => !FOREIGN_DIRS.has(name) && !isTolerated(name))) {
     const parsed = parseDirName(name)
     const full = fileIn(dir.path, name)
     if (parsed === undefined) {

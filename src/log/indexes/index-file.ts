@@ -109,10 +109,13 @@ export abstract class IndexFile implements Releasable {
     this.free()
   }
 
-  /** Extends the active segment's index file to its maximum size, as a sparse file. Apache Kafka does the same. */
-  preallocate(): void {
+  /**
+   * Prepares for appends, and creates the file if it is missing. Apache Kafka extends the file to its maximum size, which
+   * takes that space where files are not sparse, as on Windows.
+   */
+  open(): void {
     this.#changed()
-    this.#write((file) => file.truncate(this.#maxBytes))
+    this.#write(() => {})
   }
 
   /**
@@ -175,7 +178,7 @@ export abstract class IndexFile implements Releasable {
 
   /**
    * Reads only the last entry of the index file, or returns undefined if the file is empty. Use it only for a closed
-   * segment, because the active segment's index file ends in unused, preallocated space.
+   * segment, because the active segment's index file lacks entries, or ends in Apache Kafka's padding.
    */
   protected readLastSlot(): Buffer | undefined {
     if (!this.disk.exists(this.path)) return undefined

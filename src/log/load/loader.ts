@@ -42,7 +42,8 @@ import { segmentOf } from '../roll.ts'
 import type { Segment } from '../segment.ts'
 import { SegmentGaps } from '../segment-gaps.ts'
 import { Segments } from '../segments.ts'
-import { segmentBytes, type TopicConfig } from '../topic-config.ts'
+import { preallocatedBytes } from '../space/volumes.ts'
+import type { TopicConfig } from '../topic-config.ts'
 import { lacksEpochs, lacksLatestEpochs, rebuildEpochs } from './epoch-recovery.ts'
 import { Recovery, snapshotIfRoom } from './recovery.ts'
 
@@ -573,9 +574,9 @@ class Loader {
   }
 
   #createFirst(baseOffset: number): void {
-    const { config } = this.#options
+    const { environment, dir, config } = this.#options
     const segment = this.#segment(baseOffset, true)
-    segment.create(config.preallocate ? segmentBytes(config) : 0)
+    segment.create(preallocatedBytes(environment, dir, config))
     this.#segments.add(segment)
     this.#producers.clear(baseOffset)
   }

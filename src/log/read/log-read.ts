@@ -15,6 +15,8 @@ import { headerAt, type LocatedBatch, type Reading } from './disk-reader.ts'
 import { walk } from './locate.ts'
 
 export interface ReadOptions {
+  /** True if damage must fail the read at once. Replicas that wait for each other's repairs would never end. */
+  failsFast?: boolean
   offset: number
   /** The most bytes to return. As in Apache Kafka, the last batch may be cut off at the limit. */
   maxBytes: number

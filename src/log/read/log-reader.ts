@@ -61,7 +61,13 @@ export class LogReader {
     if (offset < this.#log.localLogStartOffset) return this.#remote.read(options)
     const slice = tail.read(offset, options.maxBytes, upTo, options.minOneBatch)
     if (slice !== undefined) return this.#fetched(slice, options)
-    return this.#readFromDisk({ ...options, upTo }, acceptsRange)
+    return this.#readFromDisk({ ...options, upTo }, acceptsRange).catch(async (error: unknown) => {
+      const { settle } = this.#log.damage
+      if (!settle || options.failsFast || (error as ProtocolError).code !== ErrorCode.CORRUPT_MESSAGE) throw error
+      await settle()
+      this.#log.ensureOnline()
+      return this.read({ ...options, failsFast: true }, acceptsRange)
+    })
   }
 
   async #readFromDisk(options: ReadOptions, acceptsRange: AcceptsRange | undefined): Promise<SliceToSend> {

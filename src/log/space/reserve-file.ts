@@ -42,6 +42,10 @@ export class ReserveFile {
     return sizeBytes > 0 && this.#change((file) => file.truncate(Math.max(0, sizeBytes - bytes)))
   }
 
+  remove(): void {
+    unlessFailed(undefined, () => this.#disk.remove(this.#path))
+  }
+
   #change(change: (file: DiskFile) => void): boolean {
     return unlessFailed(false, () => {
       const file = this.#disk.open(this.#path, { create: true })

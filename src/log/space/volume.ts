@@ -1,4 +1,4 @@
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, knownSpace } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -15,7 +15,8 @@ const MAX_UNMEASURED_BYTES = 4 * MIB
 /** Writes resume a little above the reserve, so that a few freed blocks do not end and begin the state again. */
 const RESUME_FACTOR = 1.125
 
-const FULL_DISK_REMEDY = 'delete topics or records, lower their retention, or enlarge the volume'
+const FULL_DISK_REMEDY =
+  'free space on the volume, or lower odradek.disk.reserve.bytes; if topics fill it, delete records or lower their retention'
 
 /**
  * The kinds of writes, in the order in which a filling disk stops them. Followers go on longer than producers, so that
@@ -38,7 +39,7 @@ export interface VolumeOptions {
   readonly system: Pick<System, 'disk' | 'timers' | 'random'>
   readonly config: Pick<LogConfig, 'odradek.disk.reserve.bytes'>
   readonly logger: Logger
-  /** False for a test broker or temporary data, which get the smallest reserve and no reserve file. */
+  /** False in development, for a test broker and for temporary data, which get the smallest reserve and no reserve file. */
   readonly isKept: boolean
 }
 
@@ -59,6 +60,8 @@ export class Volume {
   reserveBytes = 0
   /** Counts the writes to files of this directory. */
   writes = 0
+  /** Counts the requests for space. The metadata log makes none. */
+  requests = 0
   readonly #options: VolumeOptions
   readonly #file: ReserveFile
   /** What may be admitted before the next measurement. */
@@ -78,6 +81,7 @@ export class Volume {
 
   /** Returns whether `bytes` may be written in this turn of the event loop. Most calls do not ask the file system. */
   admits(writer: Writer, bytes: number): boolean {
+    this.requests++
     if (bytes >= this.#allowanceBytes && !this.hasRoom(writer, bytes)) return false
     this.#allowanceBytes -= bytes
     this.#unwrittenBytes += bytes
@@ -122,13 +126,11 @@ export class Volume {
   #readSpace(): void {
     const { system, config, isKept } = this.#options
     try {
-      const { totalBytes, usableBytes } = system.disk.space(this.dir)
-      // Some network file systems report no size, or an endless one.
-      const isKnown = totalBytes > 0 && totalBytes < Number.MAX_SAFE_INTEGER
-      this.usableBytes = usableBytes
-      this.totalBytes = isKnown ? totalBytes : Number.NaN
-      this.reserveBytes = isKnown
-        ? (config['odradek.disk.reserve.bytes'] ?? defaultReserveBytes(totalBytes, isKept))
+      const space = knownSpace(system.disk, this.dir)
+      this.usableBytes = space?.usableBytes ?? 0
+      this.totalBytes = space?.totalBytes ?? Number.NaN
+      this.reserveBytes = space
+        ? (config['odradek.disk.reserve.bytes'] ?? defaultReserveBytes(space.totalBytes, isKept))
         : 0
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -152,6 +154,11 @@ export class Volume {
     if (!this.isFull || usableBytes < RESUME_FACTOR * reserveBytes) return
     this.isFull = false
     this.#options.logger.info('the disk has room again: accepting records', { dir, usableBytes })
+  }
+
+  /** Removes a reserve file that an earlier run has left, if none is wanted. */
+  dropUnwantedFile(): void {
+    if (!this.#options.isKept) this.#file.remove()
   }
 
   /** Adds a part to the reserve file if it lacks one, and the last `check` found room. Returns whether it did. */

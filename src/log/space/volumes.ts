@@ -1,6 +1,7 @@
 import path from 'node:path'
-import { type Disk, DiskError, type DiskFile, isDiskFull } from '../../base/disk.ts'
+import { type Disk, DiskError, type DiskFile, isDiskFull, knownSpace } from '../../base/disk.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
+import { segmentBytes, type TopicConfig } from '../topic-config.ts'
 import type { Volume, Writer } from './volume.ts'
 
 /** The data directories of a node. */
@@ -32,7 +33,13 @@ export class Volumes {
         const opened = withRoom(volume, 0, () => disk.open(file, options))
         return volume === undefined ? opened : new GuardedFile(opened, volume)
       },
-      makeDir: (dir) => withRoom(this.of(dir), 0, () => disk.makeDir(dir)),
+      makeDir: (dir) => {
+        const volume = this.of(dir)
+        // Created anew as a parent, a removed data directory would hold nothing but this one.
+        if (volume !== undefined && dir !== volume.dir && !disk.exists(volume.dir))
+          throw new DiskError('ENOENT', `cannot create ${dir}: ${volume.dir} is gone`)
+        withRoom(volume, 0, () => disk.makeDir(dir))
+      },
       rename: (from, to) => withRoom(this.of(to), 0, () => disk.rename(from, to)),
       replaceFile: (file, data, options) =>
         withRoom(this.of(file), data.length, () => disk.replaceFile(file, data, options)),
@@ -51,11 +58,20 @@ export class Volumes {
   }
 }
 
-/** Returns whether a copy of `bytes` fits into `dir`, also where no reserve is kept. */
+/** Returns whether a copy of `bytes` fits into `dir`, also where no reserve is kept. An unknown size has room. */
 export function fits({ disk, volumes }: { disk: Disk; volumes: Volumes }, dir: string, writer: Writer, bytes: number) {
   const volume = volumes.of(dir)
   if (volume?.hasRoom(writer, bytes) === false) return false
-  return (volume?.reserveBytes ?? 0) > 0 || disk.space(dir).usableBytes >= bytes
+  return (volume?.reserveBytes ?? 0) > 0 || (knownSpace(disk, dir)?.usableBytes ?? bytes) >= bytes
+}
+
+/** Returns the length of a new segment's file. Where files are not sparse it takes that space, so the space must be free. */
+export function preallocatedBytes(
+  environment: { disk: Disk; volumes: Volumes },
+  dir: string,
+  config: TopicConfig,
+): number {
+  return config.preallocate && fits(environment, dir, 'producer', segmentBytes(config)) ? segmentBytes(config) : 0
 }
 
 function withRoom<T>(volume: Volume | undefined, bytes: number, call: () => T): T {

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
@@ -30,6 +31,8 @@ export interface StartOptions {
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
+  /** The path from which `file` was read. */
+  configFile?: string
   /** A test's own validator for the tokens of OAUTHBEARER. It replaces the configured validator. */
   validateToken?: TokenValidator | undefined
   /**
@@ -58,6 +61,8 @@ export interface NodeSetup {
    */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
+  /** The arguments with which `odradek storage` finds this node's data, for the commands that messages advise. */
+  readonly storageArguments?: string | undefined
   /** Whether the data directory is temporary. A temporary directory is removed when the node stops. */
   readonly temporary: boolean
   readonly logLevel: LogLevel
@@ -109,7 +114,7 @@ export function setUp(options: StartOptions): NodeSetup {
   const temporary = !asked.given.has('log.dirs') && !asked.given.has('log.dir')
   if (temporary) flags['log.dirs'] = makeTemporaryDirectory()
   const config = temporary ? resolveConfig({ ...sources, flags }) : asked
-  const dirs = config.values['log.dirs'] ?? [config.values['log.dir']]
+  const dataDirs = (config.values['log.dirs'] ?? [config.values['log.dir']]).map((dir) => resolve(String(dir)))
   return {
     config: {
       ...config,
@@ -119,10 +124,14 @@ export function setUp(options: StartOptions): NodeSetup {
     },
     ...processSetup(options),
     freshClusterId: clusterIdByConfig(config.values),
-    dataDirs: dirs.map((dir) => resolve(String(dir))),
+    dataDirs,
+    storageArguments: storageArguments(dataDirs, options.configFile),
     temporary,
   }
 }
+
+export const storageArguments = (dataDirs: readonly string[], configFile?: string): string =>
+  `${configFile === undefined ? '' : `--config ${shellWord(resolve(configFile))} `}--data-dir ${shellWord(dataDirs.join())}`
 
 /**
  * Returns the settings that have no key in the properties file. These settings come from command-line options, or from

@@ -17,6 +17,12 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.streams.heartbeat.interval.ms': 200, 'group.streams.min.heartbeat.interval.ms': 200 },
   { 'group.streams.assignment.interval.ms': 0, 'group.streams.min.assignment.interval.ms': 0 },
   { 'group.streams.initial.rebalance.delay.ms': 0 },
+  { 'odradek.auto.recover.enable': true },
+  // After a recovery, a topic that seems deleted may only have been forgotten.
+  { 'odradek.tiered.unknown.topic.delay.ms': Number.MAX_SAFE_INTEGER },
+  { 'odradek.disk.reserve.file.enable': false },
+  // An idle cluster leaves the disk alone.
+  { 'metadata.max.idle.interval.ms': 0 },
 ]
 
 /** Returns the profile that the settings name. Without one, a node that has a quorum configuration is in production. */

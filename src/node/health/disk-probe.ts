@@ -11,6 +11,8 @@ const SECTOR = new Uint8Array(512)
 /** The wait for a sync is counted in timers of this length, so that a busy or paused process adds nothing to it. */
 const TICK_MS = 25
 const MIN_SAMPLES = 3
+/** A fast disk that takes no records is probed at one of this many polls. */
+const QUIET_POLLS = 5
 
 export interface DiskProbeOptions {
   readonly system: Pick<System, 'clock' | 'disk'>
@@ -27,6 +29,8 @@ export class DiskProbe {
   readonly #samples: { readonly atMs: number; readonly tookMs: number }[] = []
   #running: { tookMs: number } | undefined
   #seenWrites = 0
+  #seenRequests = 0
+  #quietPolls = 0
   #reported: 'fast' | 'slow' | 'stuck' = 'fast'
 
   constructor(volume: Volume, options: DiskProbeOptions) {
@@ -61,9 +65,13 @@ export class DiskProbe {
   /** Begins a probe unless one is running. A fast disk without writes is left asleep, unless it is compared. */
   poll(isCompared: boolean): void {
     this.#logChange()
-    const isIdle = !isCompared && this.volume.writes === this.#seenWrites && this.highMs < SLOW_DISK_MS
-    if (this.#running !== undefined || isIdle) return
-    this.#seenWrites = this.volume.writes
+    const { writes, requests } = this.volume
+    const isQuiet = requests === this.#seenRequests && this.highMs < SLOW_DISK_MS
+    const isIdle = isQuiet && !isCompared && writes === this.#seenWrites
+    if (this.#running !== undefined || isIdle || (isQuiet && ++this.#quietPolls < QUIET_POLLS)) return
+    this.#seenWrites = writes
+    this.#seenRequests = requests
+    this.#quietPolls = 0
     void this.#probe()
   }
 

@@ -39,7 +39,8 @@ export class DiskWatch {
 
   /** @param checked called after each check of the free space */
   start(checked: () => void): void {
-    const { live, logs, quorum } = this.#resources
+    const { live, logs, quorum, setup } = this.#resources
+    for (const { volume } of this.#probes) volume.dropUnwantedFile()
     const checkSpace = async () => {
       for (const { volume } of this.probes) this.#check(volume)
       checked()
@@ -47,7 +48,8 @@ export class DiskWatch {
       return false
     }
     this.#tasks.everyAsync(SPACE_CHECK_MS, checkSpace, REFILL.firstMs)
-    if (!live.values['odradek.step.back.enable']) return
+    // Nodes in one process share their disk, so there is nothing to compare.
+    if (!live.values['odradek.step.back.enable'] || (setup.nodesInProcess ?? 1) > 1) return
     this.#tasks.every(PROBES.interval * live.values['odradek.step.back.delay.ms'], () => {
       for (const probe of this.probes) probe.poll(quorum.loader.image.cluster.brokers.size > 1)
     })

@@ -10,6 +10,7 @@ import { createLogEnvironment } from '../../log/environment.ts'
 import { Log, type LogOptions } from '../../log/log.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
+import { ownDirs } from './data-dirs.ts'
 import { storageDirs } from './format-storage.ts'
 
 export interface AcceptLossOptions {
@@ -34,9 +35,9 @@ export async function acceptStorageLoss(system: Omit<System, 'network'>, options
     log.topic === (topic ?? log.topic) && log.partition === (partition ?? log.partition)
   const locked: LogDir[] = []
   try {
-    for (const dir of storageDirs(config).map((one) => resolve(one))) {
+    for (const dir of storageDirs(config).flatMap((one) => ownDirs(resolve(one)))) {
       if (!system.disk.exists(join(dir, META_FILE)))
-        throw new ConfigError(`${dir} has no ${META_FILE}: name the data directory of one node.`)
+        throw new ConfigError(`${dir} has no ${META_FILE}: name the data directory of a node or of a local cluster.`)
       locked.push(new LogDir(system.disk, dir, silentLogger))
     }
     const logs = locked

@@ -1,15 +1,22 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { decodeMetaProperties, type MetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
+import { DecodeError } from '../../../protocol/errors.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
-import type { Logger } from '../../base/logger.ts'
+import { type Disk, DiskError } from '../../base/disk.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system/lock.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
 import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { LogDirError } from '../../log/dirs/log-dirs.ts'
 import { Volume } from '../../log/space/volume.ts'
 import { Volumes } from '../../log/space/volumes.ts'
+import { ProgressStore } from '../../quorum/damage/progress-store.ts'
+import { metadataLogDir } from '../../quorum/metadata-log.ts'
 import type { NodeSetup } from '../config/options.ts'
 
 /** Returns a node's own data directory, which is a subdirectory of the directory `dir` that several nodes share. */
@@ -20,6 +27,17 @@ export const isFormatted = (dir: string): boolean => existsSync(join(dir, META_F
 /** Returns the names of the per-node subdirectories of `dir`, such as `node-1`. */
 export const nodesIn = (dir: string): string[] =>
   namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
+
+const nodeIdsIn = (dir: string): number[] =>
+  nodesIn(dir)
+    .map((name) => Number(name.slice('node-'.length)))
+    .sort((one, other) => one - other)
+
+/** Returns the directories of the nodes if `dir` is that of a local cluster, and otherwise `dir` itself. */
+export function ownDirs(dir: string): string[] {
+  const ids = isFormatted(dir) ? [] : nodeIdsIn(dir)
+  return ids.length === 0 ? [dir] : ids.map((id) => nodeDirectory(dir, id))
+}
 
 /**
  * Prevents a single node from starting in the data directory of a multi-node cluster. The node would mistake the
@@ -43,6 +61,50 @@ export function refuseSingleNode(dir: string): void {
     throw new LogDirError(
       `${dir} holds the data of a single broker: start one broker on it, or give the cluster another directory.`,
     )
+}
+
+/**
+ * Prevents a local cluster from starting without a majority of its former nodes. Those that are left out may have the
+ * only copies of records and of metadata.
+ */
+export function refuseTooFew(dir: string, brokers: number): void {
+  const ids = nodeIdsIn(dir)
+  const highest = Math.max(...ids)
+  if (2 * brokers <= highest)
+    throw new LogDirError(
+      `${dir} holds a cluster of ${highest} nodes, which cannot run on ${brokers}: give --brokers ${highest}, or use another directory.`,
+    )
+}
+
+/** Prevents a local cluster from waiting forever, because its empty nodes do not vote and the others are too few. */
+export function refuseTooManyEmpty(system: System, dir: string, nodeDirs: readonly string[]): void {
+  const logDirs = nodeDirs.map(metadataLogDir).filter((logDir) => system.disk.exists(logDir))
+  const known = logDirs.map((logDir) => new ProgressStore({ ...system, logger: silentLogger }, logDir).current)
+  const needsMajority =
+    known.some(({ synced }) => synced.endOffset > 0) && known.every(({ standing }) => standing.kind !== 'recovered')
+  // One of two voters has every committed record.
+  if (needsMajority && nodeDirs.length > 2 && 2 * logDirs.length <= nodeDirs.length)
+    throw new LogDirError(
+      `${dir} has the metadata of only ${logDirs.length} of ${nodeDirs.length} nodes, too few to elect a leader: give --brokers as before, ` +
+        `or run "odradek storage recover --data-dir ${shellWord(dir)} --execute". Removing ${dir} gives a fresh cluster without data.`,
+    )
+}
+
+/** Returns the meta.properties of a directory, or undefined if the file is missing, unreadable or incomplete. */
+export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefined {
+  try {
+    const meta = decodeMetaProperties(disk.readFile(join(dir, META_FILE)))
+    return meta.clusterId !== null && meta.nodeId !== null ? meta : undefined
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
+    return undefined
+  }
+}
+
+/** Returns the cluster id that most of these directories have. */
+export function commonClusterId(disk: Disk, dirs: readonly string[]): string | undefined {
+  const ids = dirs.flatMap((dir) => storedIdentity(disk, dir)?.clusterId ?? [])
+  return [...groupBy(ids, (id) => id).values()].sort((one, other) => other.length - one.length)[0]?.[0]
 }
 
 /**
@@ -81,7 +143,8 @@ export const metadataDirOf = ({ config, dataDirs }: Pick<NodeSetup, 'config' | '
 export function volumesOf(system: System, setup: NodeSetup, logger: Logger): Volumes {
   const dirs = new Set([...setup.dataDirs.map((dir) => resolve(dir)), metadataDirOf(setup)])
   const options = { system, config: setup.config.values, logger: logger.child({}, 'odradek.log') }
-  const isKept = (dir: string) => setup.hooks === undefined && !setup.temporary && !isTemporary(dir)
+  const wantsFile = options.config['odradek.disk.reserve.file.enable'] && setup.hooks === undefined && !setup.temporary
+  const isKept = (dir: string) => wantsFile && !isTemporary(dir)
   return new Volumes([...dirs].map((dir) => new Volume(dir, { ...options, isKept: isKept(dir) })))
 }
 
@@ -126,6 +189,16 @@ export class SeparateMetadataDir {
     this.#dir.writeMeta({ version: 1, clusterId, nodeId, directoryId }, clock.wallMs())
     this.#dir.syncMeta().catch(onFailure)
     return directoryId
+  }
+
+  /** Reports it if the directory has been removed. */
+  check(onFailure: (error: DiskError) => void): void {
+    try {
+      this.#dir.ensureInPlace()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      onFailure(error)
+    }
   }
 
   release(): void {

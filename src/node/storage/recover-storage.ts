@@ -6,18 +6,14 @@ import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
 import { parseDirName } from '../../log/file-names.ts'
 import { METADATA_TOPIC } from '../../metadata/topic-names.ts'
-import {
-  EPOCH_JUMP,
-  executeRecovery,
-  PRODUCER_ID_JUMP,
-  planRecovery,
-  type RecoveryPlan,
-} from '../../quorum/damage/recover.ts'
+import { LocalQuorum } from '../../quorum/damage/local-quorum.ts'
+import { EPOCH_JUMP, PRODUCER_ID_JUMP, type RecoveryPlan } from '../../quorum/damage/recover.ts'
 import { ensureDirSupported } from '../../quorum/directory-check.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
 import { addressesOf } from '../../quorum/setup.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController } from '../config/listeners.ts'
+import { ownDirs } from './data-dirs.ts'
 import { firstFeatures, metadataDir, storageDirs } from './format-storage.ts'
 
 export interface RecoverOptions {
@@ -29,67 +25,92 @@ export interface RecoverOptions {
 }
 
 /**
- * Prints the plan for rebuilding the metadata quorum from a stopped node, and carries it out if `execute` is set.
+ * Prints the plan for rebuilding the metadata quorum from a stopped node, or from all nodes in the directory of a local
+ * cluster, and carries it out if `execute` is set.
  *
- * @throws DiskError ELOCKED if the node is running
+ * @throws DiskError ELOCKED if a node is running
  */
-export function recoverStorage(
-  system: Omit<System, 'network'>,
-  { config, from, execute, print }: RecoverOptions,
-): void {
-  const { disk } = system
+export function recoverStorage(system: Omit<System, 'network'>, options: RecoverOptions): void {
+  const { config, execute } = options
   const dir = resolve(metadataDir(config))
   if (execute && !isController(config))
     throw new ConfigError(
       `This node is not a controller: copy ${metadataLogDir(dir)} to one, and name it there with --from.`,
     )
-  const unformatted = new ConfigError(
-    `${dir} has no complete ${META_FILE}: restore that file, or run odradek storage format.`,
-  )
-  if (!disk.exists(join(dir, META_FILE))) throw unformatted
-  const locked = new LogDir(disk, dir, silentLogger)
+  const locked: LogDir[] = []
   try {
-    const { nodeId: id, directoryId, clusterId } = locked.meta ?? {}
-    if (typeof id !== 'number' || !directoryId) throw unformatted
-    ensureDirSupported(disk, dir)
-    const options = {
-      environment: createLogEnvironment(system, silentLogger),
-      dir,
-      local: { id, directoryId },
-      staticVoters: addressesOf(config).staticVoters,
-      from: from
-        .map((copy) => resolve(copy))
-        .map((copy) => (disk.exists(metadataLogDir(copy)) ? metadataLogDir(copy) : copy)),
-      freshRecords: () => firstFeatures(config),
+    const dirs = ownDirs(dir)
+    for (const own of dirs) {
+      if (!system.disk.exists(join(own, META_FILE))) throw unformatted(own)
+      locked.push(new LogDir(system.disk, own, silentLogger))
+      ensureDirSupported(system.disk, own)
     }
-    const plan = planRecovery(options)
-    print(`Node ${id} of cluster ${clusterId}`)
-    for (const line of [...foundLines(plan, unknownPartitions(disk, config, plan)), '', ...planLines(plan, id), ''])
-      print(line)
-    if (!execute) {
-      print(
-        'Nothing was changed. Stop all nodes, and add --execute on one controller only: that with the newest metadata.',
-      )
-      return
-    }
-    print(`Recovered. The former files are in ${executeRecovery(options, plan)}.`)
-    print('Start this node first, and then the others. Controllers that have lost data start on empty directories.')
-    if (plan.voters !== undefined && config['controller.quorum.bootstrap.servers'].length > 0)
-      print(
-        `Format those with --cluster-id ${clusterId} --no-initial-controllers, and set controller.quorum.auto.join.enable=true on all other controllers.`,
-      )
+    recoverLocked(system, locked, dirs[0] !== dir, options)
   } finally {
-    locked.release()
+    for (const one of locked) one.release()
   }
 }
 
-function unknownPartitions(disk: Disk, config: BrokerConfig, { image }: RecoveryPlan): string[] {
-  const entries = storageDirs(config).flatMap((dir) => (disk.exists(resolve(dir)) ? disk.list(resolve(dir)) : []))
-  return entries.flatMap(({ name, isDirectory }) => {
+const unformatted = (dir: string) =>
+  new ConfigError(`${dir} has no complete ${META_FILE}: docs/recovery.md says how to restore that file.`)
+
+function recoverLocked(
+  system: Omit<System, 'network'>,
+  locked: readonly LogDir[],
+  isCluster: boolean,
+  { config, from, execute, print }: RecoverOptions,
+): void {
+  const { disk } = system
+  const voters = locked.map(({ path: dir, meta }) => {
+    const { nodeId: id, directoryId } = meta ?? {}
+    if (typeof id !== 'number' || !directoryId) throw unformatted(dir)
+    return { id, directoryId, dir, hasPartitions: false }
+  })
+  // A local cluster has static voters, whose addresses it chooses at each start.
+  const named = isCluster ? voters.map(({ id }) => `${id}@localhost:1`) : config['controller.quorum.voters']
+  const recovery = {
+    staticVoters: addressesOf({ ...config, 'controller.quorum.voters': named }).staticVoters,
+    from: from
+      .map((copy) => resolve(copy))
+      .map((copy) => (disk.exists(metadataLogDir(copy)) ? metadataLogDir(copy) : copy)),
+    freshRecords: () => firstFeatures(config),
+  }
+  const quorum = new LocalQuorum(createLogEnvironment(system, silentLogger), voters)
+  const plan = quorum.plan(recovery)
+  const clusterId = locked[0]!.meta!.clusterId
+  const dirs = isCluster ? voters.map(({ dir }) => dir) : storageDirs(config)
+  print(`${voters.length > 1 ? 'Nodes' : 'Node'} ${voters.map(({ id }) => id).join(', ')} of cluster ${clusterId}`)
+  for (const line of [
+    ...foundLines(plan, unknownPartitions(disk, dirs, plan)),
+    '',
+    ...planLines(plan, voters[0]!.id),
+    '',
+  ])
+    print(line)
+  if (!execute) {
+    const where = isCluster
+      ? 'Add --execute.'
+      : 'Stop all nodes, and add --execute on one controller only: that with the newest metadata.'
+    print(`Nothing was changed. ${where}`)
+    return
+  }
+  print(`Recovered. The former files are in ${quorum.rebuild(recovery, plan).join(', ')}.`)
+  if (isCluster) print('Start the cluster.')
+  else print('Start this node first, and then the others. Controllers that have lost data start on empty directories.')
+  if (plan.voters !== undefined && config['controller.quorum.bootstrap.servers'].length > 0)
+    print(
+      `Format those with --cluster-id ${clusterId} --no-initial-controllers, and set controller.quorum.auto.join.enable=true on all other controllers.`,
+    )
+}
+
+function unknownPartitions(disk: Disk, dirs: readonly string[], { image }: RecoveryPlan): string[] {
+  const entries = dirs.flatMap((dir) => (disk.exists(resolve(dir)) ? disk.list(resolve(dir)) : []))
+  const names = entries.flatMap(({ name, isDirectory }) => {
     const of = isDirectory ? parseDirName(name) : undefined
     if (of?.kind !== 'log' || of.topic === METADATA_TOPIC) return []
     return image.topics.byName.get(of.topic)?.partitions.has(of.partition) ? [] : name
   })
+  return [...new Set(names)]
 }
 
 function* foundLines(

@@ -16,6 +16,8 @@ const ABSTAIN_FILE = 'quorum-abstain'
 const FILE_BYTES = 512
 const VERSION = 0
 const LAZY_SYNC_MS = 1000
+/** The loss of no-op records changes no metadata, so their progress is synced rarely. */
+const IDLE_SYNC_MS = 30_000
 const WAS_EMPTY = 'its metadata directory was empty, while the cluster exists'
 
 /** What a node must know about its metadata log without trusting that log. */
@@ -39,6 +41,7 @@ type Environment = Pick<LogEnvironment, 'disk' | 'timers' | 'logger'>
 /** Reads and writes the files quorum-progress and quorum-abstain, which Apache Kafka ignores (ADR 24). */
 export class ProgressStore {
   readonly path: string
+  readonly markerPath: string
   /** The state of the file at the start. Apache Kafka and earlier releases leave none. */
   readonly found: 'intact' | 'damaged' | 'missing'
   readonly #environment: Environment
@@ -46,9 +49,12 @@ export class ProgressStore {
   #current: Progress
   #reason: string
   #isUnsynced = false
+  /** True while all unsynced changes are about no-op records. */
+  #isIdle = true
   #isNameSynced = false
   #syncing: Syncing | undefined
   #timer: Timer | undefined
+  #idleTimer: Timer | undefined
   #running: Promise<void> | undefined
 
   constructor(environment: Environment, dir: string) {
@@ -60,6 +66,7 @@ export class ProgressStore {
     this.found = stored ? 'intact' : disk.stat(this.path)?.size ? 'damaged' : 'missing'
     this.#current = stored ?? { standing: WHOLE, synced: { epoch: 0, endOffset: 0 } }
     const marker = fileIn(dir, ABSTAIN_FILE)
+    this.markerPath = marker
     this.#reason = readIfPossible(disk, marker)?.toString().trim() || 'it has lost a part of its metadata log'
     if (disk.exists(marker) && this.abstention === undefined) this.assume({ standing: { kind: 'forgetful' } })
   }
@@ -79,7 +86,7 @@ export class ProgressStore {
   }
 
   /** Writes a change, and syncs it in the background, so that no commit waits for it. */
-  note(change: Partial<Progress>): void {
+  note(change: Partial<Progress>, { isIdle = false } = {}): void {
     this.assume(change)
     const file = this.#open()
     if (file === undefined) return
@@ -88,6 +95,7 @@ export class ProgressStore {
     } finally {
       file.close()
     }
+    this.#isIdle = isIdle && (this.#isIdle || !this.#isUnsynced)
     this.#isUnsynced = true
     this.#scheduleSync()
   }
@@ -111,7 +119,7 @@ export class ProgressStore {
   /** Changes the standing durably. `reason` says why a voter is forgetful. */
   setStanding(standing: Standing, reason = WAS_EMPTY): void {
     const { disk, logger } = this.#environment
-    const marker = fileIn(this.#dir, ABSTAIN_FILE)
+    const marker = this.markerPath
     const before = this.#current.standing.kind
     this.save({ standing })
     if (standing.kind === 'forgetful') {
@@ -133,6 +141,7 @@ export class ProgressStore {
   stopSyncing(): void {
     this.#syncing = undefined
     this.#timer?.cancel()
+    this.#idleTimer?.cancel()
   }
 
   /** Resolves when all changes so far are on the disk. */
@@ -144,6 +153,14 @@ export class ProgressStore {
   #scheduleSync(): void {
     const syncing = this.#syncing
     if (syncing === undefined || this.#timer !== undefined || !this.#isUnsynced) return
+    if (this.#isIdle) {
+      this.#idleTimer ??= this.#environment.timers.after(IDLE_SYNC_MS, () => {
+        this.#idleTimer = undefined
+        this.#isIdle = false
+        this.#scheduleSync()
+      })
+      return
+    }
     this.#timer = this.#environment.timers.after(syncing.isUrgent() ? 0 : LAZY_SYNC_MS, () => {
       this.#running = this.#syncFile().then(() => {
         this.#timer = undefined

@@ -23,6 +23,7 @@ import { SnapshotStore } from '../snapshot-store.ts'
 import { isDamage, readIfPossible } from './metadata-damage.ts'
 import { ProgressStore } from './progress-store.ts'
 import { type Salvaged, salvage } from './salvage.ts'
+import { hasMetadata } from './start-repair.ts'
 import { type Survey, surveyLog } from './survey.ts'
 
 /** The lost voters may have handed out epochs and producer ids that the survivor has not seen. These are skipped. */
@@ -39,6 +40,8 @@ export interface RecoveryOptions {
   readonly from: readonly string[]
   /** Returns the feature levels to use if those of the cluster are lost. */
   readonly freshRecords: () => readonly MetadataRecord[]
+  /** The leader epochs to skip. The default is EPOCH_JUMP. */
+  readonly epochJump?: number
 }
 
 export interface RecoveryPlan extends Salvaged {
@@ -61,7 +64,7 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   const { standing, synced, committed, election } = new ProgressStore(environment, logDir).current
   const others = from.flatMap((copy) => {
     const parts = surveyParts(environment, copy)
-    if (parts.some(({ runs, snapshot }) => runs.length + snapshot.endOffset > 0)) return parts
+    if (parts.some(hasMetadata)) return parts
     throw new QuorumError(`${copy} has no intact metadata: name a copy of ${path.basename(logDir)}.`)
   })
   const copies = [...surveyParts(environment, logDir), ...others]
@@ -95,7 +98,7 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   return {
     ...salvaged,
     missing: [...salvaged.missing, ...(formerEnd > endOffset ? [{ start: endOffset, end: formerEnd }] : [])],
-    image: withoutLeaders(withFeatures(salvaged.image, options), local.id),
+    image: withoutLeaders(withFeatures(salvaged.image, options), local.id, options.epochJump ?? EPOCH_JUMP),
     sources: copies.map(({ source }) => source),
     snapshot,
     voters: isStatic ? undefined : [own],
@@ -139,14 +142,14 @@ function withFeatures(image: MetadataImage, { environment, dir, freshRecords }: 
 }
 
 /** The survivor's leaders and ISRs may be outdated. Without them, the controller elects the most complete replicas. */
-function withoutLeaders(image: MetadataImage, survivor: number): MetadataImage {
+function withoutLeaders(image: MetadataImage, survivor: number, jump: number): MetadataImage {
   const { metadataVersion: level, levels } = image.features
   const delta = new MetadataDelta(image)
   for (const broker of image.cluster.brokers.values()) delta.replay(brokerRecord({ ...broker, fenced: true }, level))
   for (const { id, partitions } of image.topics.byId.values()) {
     if (partitions.size === 0) delta.replay(record('RemoveTopicRecord', 0, { topicId: id }))
     for (const partition of partitions.values())
-      delta.replay(partitionRecord(id, leaderless(partition, survivor, levels.has(FEATURE.ELR_VERSION)), level))
+      delta.replay(partitionRecord(id, leaderless(partition, survivor, levels.has(FEATURE.ELR_VERSION), jump), level))
   }
   const nextProducerId = BigInt(image.producerIds.next + PRODUCER_ID_JUMP)
   delta.replay(record('ProducerIdsRecord', 0, { brokerId: -1, brokerEpoch: -1n, nextProducerId }))
@@ -154,7 +157,7 @@ function withoutLeaders(image: MetadataImage, survivor: number): MetadataImage {
 }
 
 /** Without eligible leader replicas an ISR cannot be empty. The state RECOVERING then marks its member as unclean. */
-function leaderless(partition: PartitionImage, survivor: number, hasElr: boolean): PartitionImage {
+function leaderless(partition: PartitionImage, survivor: number, hasElr: boolean, jump: number): PartitionImage {
   const { replicas, isr, elr, leaderEpoch, partitionEpoch } = partition
   const isReplicated = replicas.length > 1
   // A survivor that was in sync stands in for the last leader, so that the controller does not wait for lost disks.
@@ -166,7 +169,7 @@ function leaderless(partition: PartitionImage, survivor: number, hasElr: boolean
     elr: [],
     lastKnownElr: hasElr ? trusted : [],
     leaderRecoveryState: !hasElr && isReplicated ? LEADER_RECOVERY.RECOVERING : LEADER_RECOVERY.RECOVERED,
-    leaderEpoch: leaderEpoch + EPOCH_JUMP,
+    leaderEpoch: leaderEpoch + jump,
     partitionEpoch: partitionEpoch + EPOCH_JUMP,
   }
 }
@@ -175,9 +178,14 @@ function leaderless(partition: PartitionImage, survivor: number, hasElr: boolean
  * Replaces the metadata log by the snapshot of the plan. If this is interrupted, the node is as it was, or recovered,
  * or refuses to start until the recovery is repeated.
  *
+ * @param standing `forgetful` for a further voter, which follows the recovered one
  * @returns the directory with a copy of the former files
  */
-export function executeRecovery({ environment, dir, staticVoters }: RecoveryOptions, plan: RecoveryPlan): string {
+export function executeRecovery(
+  { environment, dir, staticVoters }: RecoveryOptions,
+  plan: RecoveryPlan,
+  standing: 'recovered' | 'forgetful' = 'recovered',
+): string {
   const { disk, clock, setAside } = environment
   const { snapshot, voters, image, missing, end } = plan
   const { epoch, offset } = snapshot
@@ -200,13 +208,14 @@ export function executeRecovery({ environment, dir, staticVoters }: RecoveryOpti
   const election = { epoch, leaderId: NO_NODE, votedKey: undefined }
   const progress = new ProgressStore(environment, logDir)
   progress.assume({ synced: { epoch, endOffset: offset }, committed: undefined, election })
-  progress.setStanding({ kind: 'recovered' })
+  progress.setStanding({ kind: standing })
   const state = new QuorumStateStore(disk, logDir)
   state.write(election, { kraftVersion: voters ? 1 : 0, voterIds: staticVoters.map(({ id }) => id) }, true)
   const nowMs = clock.wallMs()
   const batches = snapshotBatches({ records: imageRecords(image), voters, lastTimestamp: nowMs, nowMs, epoch })
   new SnapshotStore(environment, logDir).put(snapshot, batches)
-  for (const { file } of files) if (file !== progress.path && file !== state.path) disk.remove(file)
+  const written = [progress.path, state.path, ...(standing === 'forgetful' ? [progress.markerPath] : [])]
+  for (const { file } of files) if (!written.includes(file)) disk.remove(file)
   disk.syncDir(logDir)
   return saved
 }

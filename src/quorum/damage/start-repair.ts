@@ -23,6 +23,33 @@ export interface RepairOptions {
   readonly hasOtherControllers: boolean
   /** Whether the node has partition data, which proves that it has had committed metadata. */
   readonly hasPartitions?: boolean
+  /** The command that rebuilds the quorum from this node. */
+  readonly recoverCommand: string
+}
+
+export interface Examined {
+  readonly survey: Survey
+  readonly diagnosis: Diagnosis
+  /** True for a controller without a log, and without a record of one. */
+  readonly isBlank: boolean
+  readonly loss: MetadataDamage | undefined
+}
+
+export const hasMetadata = ({ runs, snapshot }: Survey): boolean => runs.length + snapshot.endOffset > 0
+
+/** Finds out what the metadata log in `dir` has and has lost. Changes nothing. */
+export function examine(
+  dir: string,
+  { environment, isController, hasPartitions }: Pick<RepairOptions, 'environment' | 'isController' | 'hasPartitions'>,
+  progress: ProgressStore,
+): Examined {
+  const { standing, synced } = progress.current
+  const isKnown = progress.found === 'intact' && standing.kind !== 'new'
+  const survey = surveyLog(environment.disk, dir, synced)
+  const diagnosis = diagnose(dir, survey, isKnown ? synced : undefined)
+  const isBlank = isController && diagnosis.end.endOffset === 0 && !isKnown && standing.kind !== 'forgetful'
+  const emptied = { file: dir, reason: 'it is empty, although the node has partitions', start: 0 }
+  return { survey, diagnosis, isBlank, loss: diagnosis.loss ?? (isBlank && hasPartitions ? emptied : undefined) }
 }
 
 interface Records {
@@ -39,15 +66,11 @@ interface Records {
  */
 export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): void {
   const { environment, isController, hasOtherControllers, hasPartitions } = options
-  const { standing, synced } = progress.current
-  const isKnown = progress.found === 'intact' && standing.kind !== 'new'
-  const survey = surveyLog(environment.disk, dir, synced)
-  const diagnosis = diagnose(dir, survey, isKnown ? synced : undefined)
-  const isBlank = isController && diagnosis.end.endOffset === 0 && !isKnown && standing.kind !== 'forgetful'
-  const emptied = { file: dir, reason: 'it is empty, although the node has partitions', start: 0 }
-  const loss = diagnosis.loss ?? (isBlank && hasPartitions ? emptied : undefined)
+  const { standing } = progress.current
+  const examined = examine(dir, options, progress)
+  const { survey, diagnosis, isBlank, loss } = examined
   const hasPeers = hasOtherControllers || (survey.voters?.length ?? 0) > 1
-  if (isController && (!hasPeers || standing.kind === 'recovered')) ensureNothingLost(loss, progress)
+  if (isController && (!hasPeers || standing.kind === 'recovered')) ensureNothingLost(dir, examined, progress, options)
 
   report({ progress, damage }, survey, { ...diagnosis, loss })
   if (progress.found === 'damaged') environment.disk.remove(progress.path)
@@ -79,16 +102,20 @@ function adjustProgress(progress: ProgressStore, { kept: [run], end }: Diagnosis
   progress.assume({ committed: { epoch, endOffset, timestamp } })
 }
 
-function ensureNothingLost(loss: MetadataDamage | undefined, { abstention, current }: ProgressStore): void {
+function ensureNothingLost(
+  dir: string,
+  { loss, survey }: Examined,
+  { abstention, current }: ProgressStore,
+  { recoverCommand }: RepairOptions,
+): void {
   if (loss !== undefined && current.standing.kind === 'recovered')
-    throw new QuorumError(
-      `odradek storage recover did not finish, or its result is damaged (${loss.file}): run it again`,
-    )
+    throw new QuorumError(`a recovery did not finish, or its result is damaged (${loss.file}): run "${recoverCommand}"`)
   const problem = loss ? damageText(loss) : abstention
   if (problem === undefined) return
+  const recovery = hasMetadata(survey) ? `, or run "${recoverCommand}", which shows what can be saved` : ''
   throw new QuorumError(
-    `${problem}. No other controller has a copy. Restore the directory from a backup, or run odradek storage recover, ` +
-      'which shows what can be saved.',
+    `${problem}. No other controller has a copy. Restore the directory from a backup${recovery}. ` +
+      `Removing ${path.dirname(dir)} gives a fresh broker without data.`,
   )
 }
 

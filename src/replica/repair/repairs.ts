@@ -1,9 +1,13 @@
+import { dirname, join } from 'node:path'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { acceptLossCommand } from '../../base/advice.ts'
 import { DiskError, isBusy, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
+import { acceptLoss } from '../../log/damage/accept-loss.ts'
 import type { DamagedRange } from '../../log/damage/log-damage.ts'
+import { SET_ASIDE_DIR } from '../../log/set-aside.ts'
 import { isCompacted, isDeleted } from '../../log/topic-config.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
@@ -16,6 +20,8 @@ export interface RepairsOptions {
   readonly peers: PeerReader | undefined
   readonly timers: Timers
   readonly logger: Logger
+  /** Whether a leader gives up the records that no replica has. */
+  readonly acceptsLoss: boolean
   /** Returns whether the metadata includes this broker's registration. Older metadata may name other replicas. */
   isRegistered(): boolean
   /** Asks the controller to elect one of these in-sync replicas. */
@@ -32,6 +38,8 @@ interface Job {
   problem?: string
   /** The ranges for which this broker has given up the leadership. Once is enough: the successor may be damaged too. */
   readonly handedOver: Set<number>
+  /** Reads that wait for the end of the next attempt. */
+  readonly readers: (() => void)[]
 }
 
 const REPAIRS_AT_A_TIME = 2
@@ -55,12 +63,22 @@ export class Repairs {
   add(partition: Partition): void {
     if (this.#isClosed) return
     const known = this.#jobs.get(partition)
-    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set() }
+    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set(), readers: [] }
     this.#jobs.set(partition, job)
     job.pauseMs = 0
     partition.log.damage.obstacle = undefined
     partition.log.damage.hasRepairJob = true
+    if (this.#options.acceptsLoss) partition.log.damage.settle = () => this.#settle(partition)
     if (known === undefined || known.pause !== undefined) this.#schedule(partition, job)
+  }
+
+  #settle(partition: Partition): Promise<void> {
+    return new Promise((resolve) => {
+      const job = this.#jobs.get(partition)
+      if (job === undefined) return resolve()
+      job.readers.push(resolve)
+      this.add(partition)
+    })
   }
 
   /** Settles what needs no other replica, before a coordinator or a client reads the log. */
@@ -88,7 +106,10 @@ export class Repairs {
 
   close(): void {
     this.#isClosed = true
-    for (const { pause } of this.#jobs.values()) pause?.cancel()
+    for (const { pause, readers } of this.#jobs.values()) {
+      pause?.cancel()
+      for (const resume of readers) resume()
+    }
     this.#jobs.clear()
   }
 
@@ -114,6 +135,7 @@ export class Repairs {
     if (isOver() || (partition.log.damage.ranges.length === 0 && !partition.awaitsRepair)) this.#jobs.delete(partition)
     else this.#schedule(partition, job)
     partition.log.damage.hasRepairJob = this.#jobs.has(partition)
+    for (const resume of job.readers.splice(0)) resume()
   }
 
   async #attempt(partition: Partition, job: Job): Promise<void> {
@@ -128,7 +150,7 @@ export class Repairs {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
       if (copies !== undefined && log.damage.ranges.some(({ end }) => log.repair.correctEpochsAt(end))) return
       if (partition.leader !== NO_LEADER && !copies?.silent.size) log.repair.acceptCompactedGaps()
-      if (!log.isTiered || !(await this.#repairFromStore(partition))) this.#reportNoCopy(partition, job, copies)
+      if (!log.isTiered || !(await this.#repairFromStore(partition))) await this.#withoutCopy(partition, job, copies)
       return
     }
     this.#maybeHandOver(partition, job, ranges, copies)
@@ -166,15 +188,26 @@ export class Repairs {
     this.#options.handOver(partition, successors)
   }
 
-  #reportNoCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): void {
+  async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
     if (partition.log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)) return
     const answered = this.#options.peers?.of(partition).filter((id) => !copies?.silent.has(id)) ?? []
     const absent = partition.replicas.length - 1 - answered.length
+    if (absent === 0 && this.#options.acceptsLoss) return this.#giveUp(partition)
     const problem =
       absent > 0
         ? `no replica that answers has them; waiting for ${absent} more`
-        : 'no replica has them; to give them up, stop this node and run odradek storage accept-loss'
+        : `no replica has them; to give them up, stop this node and run "${acceptLossCommand(dirname(partition.log.dir), partition.log)}"`
     this.#report(partition, job, problem)
+  }
+
+  /** Followers copy the empty batches with which their leader fills the damage. */
+  async #giveUp({ log, topic, index, isLeader }: Partition): Promise<void> {
+    if (!isLeader) return
+    const lost = log.damage.ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)
+    await acceptLoss(log)
+    const offsets = lost.map(({ start, end }) => `${start}-${end - 1}`).join()
+    const fields = { topic, partition: index, offsets, damagedBytesIn: join(dirname(log.dir), SET_ASIDE_DIR) }
+    this.#options.logger.warn('gave up records that no replica has intact; consumers pass their offsets', fields)
   }
 
   #failed(partition: Partition, job: Job, error: unknown): void {

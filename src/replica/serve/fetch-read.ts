@@ -350,6 +350,7 @@ class ReadPass {
         minOneBatch,
         isolated: committed,
         remoteWaitMs,
+        failsFast: isFollower(this.#request) || this.#request.isRepair === true,
       }
       const needsBytes = this.#request.apiVersion < SINCE.storedBytes || this.#mayMissDeletions(partition, asked)
       const read = partition.log.readToSend(options, needsBytes ? undefined : this.#request.acceptsRange)

@@ -31,9 +31,7 @@ export function listed(names: Iterable<string | number>): string {
   return `${all.slice(0, MAX_LISTED).join(', ')}${all.length > MAX_LISTED ? ` and ${all.length - MAX_LISTED} more` : ''}`
 }
 
-/** Quotes a name if necessary, so that a shell reads it as a single argument. */
-export const shellWord = (name: string): string =>
-  /^\w[\w.:-]*$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`
+export { shellWord } from '../../base/shell-word.ts'
 
 /** Turns a message into a sentence, which begins with a capital letter and has one punctuation mark at its end. */
 export const sentence = (message: string): string =>

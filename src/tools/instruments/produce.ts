@@ -1,4 +1,5 @@
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
 import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
@@ -16,6 +17,8 @@ import type { ProducedRecord } from './controls.ts'
 import { encodedRecords } from './framed-records.ts'
 import { checkedRecords, inSteps, listOfRecords } from './given-records.ts'
 import { connectionTo } from './local-connection.ts'
+
+class RefusedWrite extends ExpectedError {}
 
 /** The time limit for the replication of one batch. */
 const TIMEOUT_MS = 10_000
@@ -203,7 +206,7 @@ async function append(view: ClusterView, topic: TopicImage, index: number, { byt
     if (answer?.errorCode === ErrorCode.NONE) return answer.baseOffset
     if (answer !== undefined) {
       const detail = answer.errorMessage ? ` (${answer.errorMessage})` : ''
-      throw new Error(`${place}: ${name} answered ${errorName(answer.errorCode)}${detail}`)
+      throw new RefusedWrite(`${place}: ${name} answered ${errorName(answer.errorCode)}${detail}`)
     }
     const { log } = (await view.leaderOf(topic.name, index)).partition
     if (log.logEndOffset > logEndOffset && log.epochOf(logEndOffset) <= leaderEpoch)

@@ -209,3 +209,18 @@ t.test('a process exits with an error when it finds that another process has tak
   t.not(code, 0)
   t.match(stderr, /in use by process 7 on far/)
 })
+
+t.test(
+  'a free kernel lock on a local disk ends the wait for a process from before a reboot',
+  { skip: !linux },
+  async (t) => {
+    const file = path.join(t.testdir(), '.lock')
+    const stats = fs.statfsSync(path.dirname(file))
+    const [EXT4, NFS] = [0xef53, 0x6969]
+    const types = [NFS, EXT4]
+    t.capture(fs, 'statfsSync', () => ({ ...stats, type: types.shift() }))
+    write(file, { pid: 7, started: '1', boot: 'another', host, pids: 'pid:[1]', id: 'x', kernel: true })
+    t.throws(() => takeLock(file), { code: 'ELOCKED' })
+    takeLock(file).release()
+  },
+)

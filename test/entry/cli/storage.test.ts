@@ -107,9 +107,9 @@ t.test('storage recover names the lost offsets of a single broker, and acts only
     code: 0,
     stdout: /Lost: the metadata at offsets 0 to .*Nothing was changed/s,
   })
-  await t.rejects(startBroker({ dataDir }), { message: /odradek storage recover/ })
+  await t.rejects(startBroker({ dataDir, profile: 'production' }), { message: /odradek storage recover/ })
   t.match(await storage('recover', '-d', dataDir, '--execute'), { code: 0, stdout: /Recovered/ })
-  await using second = await startBroker({ dataDir })
+  await using second = await startBroker({ dataDir, profile: 'production' })
   const read = await runCommand(['consume', 'kept', '-b', `127.0.0.1:${second.port}`, '--exit'])
   t.match(read, { code: 0, stdout: 'x\n' })
 })

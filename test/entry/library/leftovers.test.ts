@@ -18,7 +18,7 @@ t.test('a failed start leaves no file open', { skip: process.platform !== 'linux
   await t.rejects(startBroker({ dataDir, topics: { a: { partitions: 1, seed: [{ value: 'x', partition: 1 }] } } }))
   t.same(openFilesIn(dataDir), [], 'after a wrong seed')
   writeFileSync(join(dataDir, '__cluster_metadata-0', `${'0'.repeat(20)}.log`), 'no batch')
-  await t.rejects(startBroker({ dataDir }), { message: /the metadata log is damaged/ })
+  await t.rejects(startBroker({ dataDir, profile: 'production' }), { message: /the metadata log is damaged/ })
   t.same(openFilesIn(dataDir), [], 'after a damaged metadata log')
 })
 

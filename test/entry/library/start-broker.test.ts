@@ -74,7 +74,7 @@ t.test('a start that fails releases the lock on the data directory', async (t) =
   for (const [name, config, dataDir] of [
     ['ConfigError', badListener, join(home, 'bad-listener')],
     ['ConfigError', unreachable, join(home, 'unreachable')],
-    ['QuorumError', {}, damaged],
+    ['QuorumError', { 'odradek.profile': 'production' }, damaged],
   ] as const) {
     await t.rejects(startBroker({ dataDir, config }), { name })
     // The second start must fail with the same error as the first. If the first start had left the data directory

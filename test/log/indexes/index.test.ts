@@ -21,30 +21,27 @@ t.test('offset index', async (t) => {
     t.equal(d.readFile('/d/100.index').toString('hex'), '00000005000010000000001400011170')
   })
 
-  t.test(
-    'the file is preallocated to a multiple of the entry size, and later trimmed to the entries in use',
-    async (t) => {
-      const d = disk()
-      const index = new OffsetIndex(d, '/d/i', 0, 10485760, true)
-      const time = new TimeIndex(d, '/d/t', 0, 10485760, true)
-      index.preallocate()
-      time.preallocate()
-      t.equal(d.stat('/d/i')?.size, 10485760)
-      t.equal(d.stat('/d/t')?.size, 10485756)
-      index.append(1, 1)
-      index.trim()
-      time.trim()
-      t.equal(d.stat('/d/i')?.size, 8)
-      t.equal(d.stat('/d/t')?.size, 0)
-    },
-  )
+  t.test('the file takes no more space than its entries', async (t) => {
+    const d = disk()
+    const index = new OffsetIndex(d, '/d/i', 0, 10485760, true)
+    const time = new TimeIndex(d, '/d/t', 0, 10485760, true)
+    index.open()
+    time.open()
+    t.equal(d.stat('/d/i')?.size, 0)
+    t.equal(d.stat('/d/t')?.size, 0)
+    index.append(1, 1)
+    index.trim()
+    time.trim()
+    t.equal(d.stat('/d/i')?.size, 8)
+    t.equal(d.stat('/d/t')?.size, 0)
+  })
 
   t.test('a preallocated file is decoded up to its last entry, not up to its end', async (t) => {
     const d = disk()
     const written = new OffsetIndex(d, '/d/i', 0, 10485760, true)
     for (let entry = 1; entry <= 5000; entry++) written.append(entry, entry * 10)
     written.trim()
-    written.preallocate()
+    d.open('/d/i').truncate(10485760)
     let decoded = 0
     class CountingIndex extends OffsetIndex {
       protected override decode(entry: number, from: Buffer, at: number): void {
@@ -95,7 +92,7 @@ t.test('offset index', async (t) => {
     async (t) => {
       const d = disk()
       const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
-      index.preallocate()
+      index.open()
       for (let i = 1; i <= 50; i++) index.append(i * 10, i)
       index.trim()
       index.truncateTo(300)
@@ -114,7 +111,7 @@ t.test('offset index', async (t) => {
     const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
     index.append(3, 30)
     index.trim()
-    index.preallocate()
+    d.open('/d/i').truncate(1024)
     t.equal(new OffsetIndex(d, '/d/i', 0, 1024, false).count, 1)
     t.equal(new OffsetIndex(d, '/d/missing', 0, 1024, false).count, 0)
   })
@@ -161,7 +158,7 @@ t.test('time index', async (t) => {
   t.test('a truncated index can be read back', async (t) => {
     const d = disk()
     const index = new TimeIndex(d, '/d/t', 0, 1024, true)
-    index.preallocate()
+    index.open()
     for (let i = 1; i <= 20; i++) index.maybeAppend({ timestamp: i * 100, offset: i })
     index.trim()
     index.truncateTo(11)
@@ -247,7 +244,7 @@ t.test(
     t.same(reads, ['/d/i', '/d/t'])
 
     index.truncateTo(900)
-    index.preallocate()
+    index.open()
     index.release()
     index.append(950, 95_000)
     t.same(index.lookup(949), { offset: 899, position: 89_900 })

@@ -57,15 +57,12 @@ t.test('a clean close trims the indexes and writes a producer snapshot', async (
   t.equal(files['00000000000000000010.snapshot'], 56)
 })
 
-t.test(
-  'the first append after a clean restart grows the trimmed indexes of the active segment back to their full size',
-  async (t) => {
-    const w = await filled()
-    await w.reopenClean()
-    w.append(batchOf(300))
-    t.equal(w.files()['00000000000000000009.index'], 10485760)
-  },
-)
+t.test('the first append after a clean restart does not lengthen the indexes of the active segment', async (t) => {
+  const w = await filled()
+  await w.reopenClean()
+  w.append(batchOf(300))
+  t.equal(w.files()['00000000000000000009.index'], 0)
+})
 
 t.test('a partial last batch is truncated', async (t) => {
   const w = await filled()

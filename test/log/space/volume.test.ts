@@ -1,8 +1,12 @@
+import fs from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
+import { defaultsOf } from '../../../src/base/config.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
+import { createSystemDisk } from '../../../src/base/system/disk.ts'
 import { defaultReserveBytes, Volume } from '../../../src/log/space/volume.ts'
-import { Volumes } from '../../../src/log/space/volumes.ts'
+import { fits, preallocatedBytes, Volumes } from '../../../src/log/space/volumes.ts'
+import { topicConfig } from '../../../src/log/topic-config.ts'
 import { createMemorySystem } from '../../../src/testing/memory-system.ts'
 
 const MIB = 1 << 20
@@ -68,4 +72,32 @@ t.test('a write that meets a full disk gets room from the reserve file, unless i
   write('0.log')
   t.ok(disk.readFile(resolve(DIR, '0.log')).equals(bytes))
   t.throws(() => write('1.log'), { code: 'ENOSPC' }, 'the reserve file is used up')
+})
+
+t.test('a copy is tried on a volume that reports no size', async (t) => {
+  const { disk, volume } = volumeOf(80_000)
+  disk.space = () => ({ totalBytes: 0, usableBytes: 0 })
+  t.ok(fits({ disk, volumes: new Volumes([volume]) }, DIR, 'replica', MIB))
+  t.ok(fits({ disk, volumes: new Volumes() }, DIR, 'replica', MIB))
+})
+
+t.test('a segment is preallocated only if the volume has room for it', async (t) => {
+  const { disk, volume } = volumeOf(80_000)
+  const config = { ...defaultsOf(topicConfig), preallocate: true }
+  const bytesOf = (size: number) =>
+    preallocatedBytes({ disk, volumes: new Volumes([volume]) }, DIR, { ...config, 'segment.bytes': size })
+  t.strictSame([bytesOf(MIB / 2), bytesOf(MIB)], [MIB / 2, 0])
+})
+
+t.test('a data directory that is gone is not created as the parent of a log', async (t) => {
+  const { disk, volume } = volumeOf(0)
+  disk.removeTree(DIR)
+  t.throws(() => new Volumes([volume]).guard(disk).makeDir(resolve(DIR, 'orders-0')), { code: 'ENOENT' })
+  t.notOk(disk.exists(DIR))
+})
+
+t.test('the size of a volume is counted in fragments, where they are smaller than its blocks', async (t) => {
+  const stats = { bsize: MIB, frsize: 4096, blocks: 1000, bavail: 10 }
+  t.capture(fs, 'statfsSync', () => stats)
+  t.strictSame(createSystemDisk().space(DIR), { totalBytes: 4_096_000, usableBytes: 40_960 })
 })

@@ -10,6 +10,7 @@ import { BROKER_KEYS, keysOf, TOPIC_KEYS } from './kafka-4.4-keys.ts'
  * file, and let consumer groups form without a delay.
  */
 const OWN_DEFAULTS = [
+  'metadata.max.idle.interval.ms',
   'controller.listener.names',
   'group.initial.rebalance.delay.ms',
   'listeners',

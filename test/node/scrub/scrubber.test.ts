@@ -18,7 +18,11 @@ async function finished(system: MemorySystem, work: Promise<void>): Promise<void
 }
 
 async function start(system: MemorySystem, intervalMs: number) {
-  const flags = { 'odradek.scrub.interval.ms': `${intervalMs}`, 'offsets.topic.num.partitions': '1' }
+  const flags = {
+    'odradek.profile': 'production',
+    'odradek.scrub.interval.ms': `${intervalMs}`,
+    'offsets.topic.num.partitions': '1',
+  }
   const topics = [{ name: 't', partitions: 1, replicationFactor: 1, configs: {} }]
   const node = new Node(system, setUp({ flags, topics, dataDir: '/data' }), silentLogger, (error) => {
     throw error

@@ -1,4 +1,5 @@
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
+import { acceptLossCommand } from '../../../base/advice.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { NO_DAMAGE_REPORT, silenceOf } from '../../client/damage.ts'
@@ -68,6 +69,9 @@ const offsetsIn = (ranges: readonly { start: number; end: number }[]): string =>
 const metadataOf = ({ topics }: Survey, topic: string, partition: number) =>
   topics.get(topic)?.partitions.find(({ partitionIndex }) => partitionIndex === partition)
 
+/** The path is that of the broker's machine, which may have other separators than this one. */
+const logDirOf = (segmentFile: string): string => segmentFile.replace(/([\\/][^\\/]+){2}$/, '')
+
 const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[] =>
   logs.flatMap(({ topic, partition, ranges }) => {
     if (ranges.length === 0) return []
@@ -84,7 +88,7 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
       evidence: firstOf(
         ranges.map(({ start, end, file, reason }) => sentence(`${offsetRange(start, end)} in ${file}: ${reason}`)),
       ),
-      advice: `${repair} stop the broker and run "odradek storage accept-loss --topic ${shellWord(topic)} --partition ${partition}". ${MANUAL}`,
+      advice: `${repair} stop the broker and run "${acceptLossCommand(logDirOf(ranges[0]!.file), { topic, partition })}". ${MANUAL}`,
       nodeId,
       topic,
       partition,

@@ -20,7 +20,8 @@ function fullDisk(nodeId: number, { dir, isFull, usableBytes, reserveBytes }: Di
       evidence: [
         `The volume of ${dir} has ${mebibytes(usableBytes)} free, and a reserve of ${mebibytes(reserveBytes)}.`,
       ],
-      advice: 'Delete topics or records, lower their retention, or enlarge the volume. Writes resume by themselves.',
+      advice:
+        'Free space on the volume, or lower odradek.disk.reserve.bytes. If topics fill it, delete records or lower their retention. Writes resume by themselves.',
       nodeId,
     },
   ]

@@ -45,7 +45,7 @@ t.test('the error for a misspelt command or option suggests the correct spelling
     ['start --prot 3', 'Unknown option: --prot. Did you mean --port?', 'See odradek start --help.'],
     ['cluster --old-style x --b-c', 'Unknown options: --old-style, --b-c.', 'See odradek cluster --help.'],
     ['topics list a b', 'Unexpected: a b', 'See odradek topics list --help.'],
-    ['storage format', 'Missing: --config, --cluster-id', 'See odradek storage format --help.'],
+    ['storage format', 'Missing: --cluster-id', 'See odradek storage format --help.'],
     ['topics delete', 'Missing: the name of a topic', 'See odradek topics delete --help.'],
     ['produce', 'Missing: the name of a topic', 'See odradek produce --help.'],
     ['consume -e', 'Missing: the name of a topic', 'See odradek consume --help.'],

@@ -1,0 +1,78 @@
+import { readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { runCommand } from '../../entry/cli/command.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
+import { until } from '../../until.ts'
+
+const home = temporaryDir()
+const topics = { orders: { config: { 'internal.segment.bytes': '100' } } }
+
+/** Returns the options of a stopped broker or cluster that has the records a, b and c, each in its own segment. */
+async function filled(name: string, start: typeof startBroker | typeof startCluster) {
+  const options = { dataDir: join(home, `with ${name}`), profile: 'production', topics } as const
+  await using first = await start(options)
+  for (const value of ['a', 'b', 'c']) await first.produce('orders', [value])
+  return options
+}
+
+/** Runs the command that a message quotes, as it is printed and then with --execute. */
+async function follow(t: Test, message: string): Promise<void> {
+  const [, command = ''] = /"odradek (storage .*?)"/.exec(message) ?? []
+  const args = [...command.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
+  t.match(await runCommand(args), { code: 0 }, command)
+  if (args[1] !== 'format' && !args.includes('--execute'))
+    t.match(await runCommand([...args, '--execute']), { code: 0 })
+}
+
+const refusalOf = (starting: Promise<unknown>): Promise<string> => starting.then(() => 'started', String)
+
+t.test('the advice for a metadata log that is cut short works', async (t) => {
+  const options = await filled('cut metadata', startBroker)
+  await (await startBroker(options)).stop()
+  const segment = join(options.dataDir, '__cluster_metadata-0', `${'0'.repeat(20)}.log`)
+  truncateSync(segment, statSync(segment).size - 1)
+  await follow(t, await refusalOf(startBroker(options)))
+  await using broker = await startBroker(options)
+  t.equal((await broker.waitForMessages('orders', 3)).length, 3)
+})
+
+t.test('without any metadata, the advice is to restore or remove the directory', async (t) => {
+  const options = await filled('no metadata', startBroker)
+  rmSync(join(options.dataDir, '__cluster_metadata-0'), { recursive: true })
+  t.match(await refusalOf(startBroker(options)), /from a backup\. Removing .*with no metadata gives a fresh broker/)
+})
+
+t.test('the advice for a local cluster that has lost two nodes works', async (t) => {
+  const options = await filled('lost nodes', startCluster)
+  for (const name of ['node-1', 'node-3']) rmSync(join(options.dataDir, name), { recursive: true })
+  const refusal = await refusalOf(startCluster(options))
+  t.strictSame(readdirSync(options.dataDir), ['node-2'])
+  await follow(t, refusal)
+  await using cluster = await startCluster(options)
+  t.equal((await cluster.waitForMessages('orders', 3)).length, 3)
+})
+
+t.test('the advice for a segment that all replicas lack works', async (t) => {
+  const options = await filled('lost segment', startCluster)
+  for (const id of [1, 2, 3]) rmSync(join(options.dataDir, `node-${id}`, 'orders-0', `${'1'.padStart(20, '0')}.log`))
+  const damaged = await startCluster(options)
+  await runCommand(['scrub', '-b', damaged.bootstrapServers])
+  const { advice } = await until(async () => (await damaged.findings()).find(({ kind }) => kind === 'log-damaged'))
+  await damaged.stop()
+  t.match(await runCommand(['storage', 'accept-loss', '-d', options.dataDir]), { code: 0, stdout: /offsets 1 to 1/ })
+  await follow(t, advice)
+  await using cluster = await startCluster(options)
+  const read = await until(() => cluster.messages('orders').catch(() => undefined))
+  t.match(read, [{ value: 'a' }, { value: 'c' }])
+})
+
+t.test('the advice for a new, empty log directory works', async (t) => {
+  const { dataDir, ...options } = await filled('new dir', startBroker)
+  const config = { 'log.dirs': `${dataDir},${dataDir}-2` }
+  await follow(t, await refusalOf(startBroker({ ...options, config })))
+  await using broker = await startBroker({ ...options, config })
+  t.equal((await broker.messages('orders')).length, 3)
+})

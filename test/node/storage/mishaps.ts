@@ -1,0 +1,65 @@
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { basename, dirname, extname, join } from 'node:path'
+import fc from 'fast-check'
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+
+/** What a developer, git, tar or a cleaner does to files. The numbers choose among the files and within a file. */
+export const mishaps = fc.record({
+  action: fc.constantFrom('remove', 'empty', 'cut', 'roll back'),
+  reach: fc.constantFrom('file', 'file', 'namesakes', 'extension', 'directory', 'node'),
+  area: fc.constantFrom('metadata', 'segments', 'any'),
+  choice: fc.noBias(fc.nat(9999)),
+  percent: fc.noBias(fc.nat(99)),
+})
+type Mishap = typeof mishaps extends fc.Arbitrary<infer T> ? T : never
+
+export const filesIn = (dir: string): string[] =>
+  readdirSync(dir, { recursive: true, encoding: 'utf8' })
+    .filter((name) => statSync(join(dir, name)).isFile())
+    .sort()
+
+const AREAS = {
+  metadata: (file: string) => /__cluster_metadata|meta\.properties|bootstrap/.test(file) && !file.endsWith('index'),
+  segments: (file: string) => file.endsWith('.log'),
+  any: () => true,
+}
+
+/** Applies a mishap to `dir`, of which `earlier` is an earlier copy. Returns what it has done. */
+export function apply({ action, reach, area, choice, percent }: Mishap, dir: string, earlier: string): string {
+  const files = filesIn(dir)
+  const candidates = files.filter(AREAS[area])
+  const chosen = candidates[choice % candidates.length]
+  if (chosen === undefined) return 'nothing'
+  const tree = reach === 'node' ? dirname(dirname(chosen)) : dirname(chosen)
+  if ((reach === 'directory' || reach === 'node') && (action === 'remove' || action === 'roll back') && tree !== '.') {
+    rmSync(join(dir, tree), { recursive: true })
+    if (action === 'roll back' && existsSync(join(earlier, tree)))
+      cpSync(join(earlier, tree), join(dir, tree), { recursive: true })
+    return `${action} ${tree}`
+  }
+  const keyOf = { file: String, namesakes: basename, extension: extname, directory: dirname, node: dirname }[reach]
+  for (const name of files.filter((file) => keyOf(file) === keyOf(chosen))) {
+    const file = join(dir, name)
+    if (action === 'empty') truncateSync(file)
+    else if (action === 'cut') truncateSync(file, Math.floor((statSync(file).size * percent) / 100))
+    else if (action === 'roll back' && existsSync(join(earlier, name))) cpSync(join(earlier, name), file)
+    else rmSync(file)
+  }
+  return `${action} ${percent}% ${reach} ${chosen}`
+}
+
+/** Returns the values like `<orders 7>` in the whole batches of the segments that `isWanted` accepts. */
+export function intactValues(dir: string, isWanted: (file: string) => boolean = () => true): Set<string> {
+  const values = new Set<string>()
+  for (const file of filesIn(dir).filter((name) => name.endsWith('.log') && isWanted(name))) {
+    const bytes = readFileSync(join(dir, file))
+    let end = 0
+    while (end + BATCH_OVERHEAD <= bytes.length) {
+      const sizeInBytes = bytes.readInt32BE(end + 8) + 12
+      if (sizeInBytes < BATCH_OVERHEAD || end + sizeInBytes > bytes.length) break
+      end += sizeInBytes
+    }
+    for (const [value] of bytes.toString('latin1', 0, end).matchAll(/<\w+ \d+>/g)) values.add(value)
+  }
+  return values
+}
