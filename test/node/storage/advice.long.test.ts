@@ -6,6 +6,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
+import { run } from '../broker-process.ts'
 
 const home = temporaryDir()
 const topics = { orders: { config: { 'internal.segment.bytes': '100' } } }
@@ -59,7 +60,7 @@ t.test('the advice for a segment that all replicas lack works', async (t) => {
   const options = await filled('lost segment', startCluster)
   for (const id of [1, 2, 3]) rmSync(join(options.dataDir, `node-${id}`, 'orders-0', `${'1'.padStart(20, '0')}.log`))
   const damaged = await startCluster(options)
-  await runCommand(['scrub', '-b', damaged.bootstrapServers])
+  t.match(await run(['scrub', '-b', damaged.bootstrapServers]), { code: 2 })
   const { advice } = await until(async () => (await damaged.findings()).find(({ kind }) => kind === 'log-damaged'))
   await damaged.stop()
   t.match(await runCommand(['storage', 'accept-loss', '-d', options.dataDir]), { code: 0, stdout: /offsets 1 to 1/ })
