@@ -109,7 +109,9 @@ function ensureNothingLost(
   { recoverCommand }: RepairOptions,
 ): void {
   if (loss !== undefined && current.standing.kind === 'recovered')
-    throw new QuorumError(`a recovery did not finish, or its result is damaged (${loss.file}): run "${recoverCommand}"`)
+    throw new QuorumError(
+      `odradek storage recover did not finish, or its result is damaged (${loss.file}): run "${recoverCommand}"`,
+    )
   const problem = loss ? damageText(loss) : abstention
   if (problem === undefined) return
   const recovery = hasMetadata(survey) ? `, or run "${recoverCommand}", which shows what can be saved` : ''

@@ -36,7 +36,7 @@ t.test('scrub repairs replicas that are each damaged in another place, and names
 
 t.test('damage without a copy remains, and accept-loss gives it up only after a repair was tried', async (t) => {
   const dataDir = mkdtempSync(join(home, 'data-'))
-  const start = () => startBroker({ dataDir, topics: { orders: 1 }, console: true })
+  const start = () => startBroker({ profile: 'production', dataDir, topics: { orders: 1 }, console: true })
   const acceptLoss = () => runCommand(['storage', 'accept-loss', '-d', dataDir, '--execute'])
   let broker = await start()
   t.teardown(() => broker.stop())
@@ -63,7 +63,7 @@ t.test(
   { skip: process.platform === 'win32' },
   async (t) => {
     const dataDir = mkdtempSync(join(home, 'data-'))
-    const broker = await startBroker({ dataDir, topics: { orders: 1 } })
+    const broker = await startBroker({ profile: 'production', dataDir, topics: { orders: 1 } })
     t.teardown(() => broker.stop())
     await broker.produce('orders', ['a'])
     const file = segmentIn(dataDir)
@@ -86,14 +86,14 @@ const GONE: Record<string, (dataDir: string) => void> = {
 for (const [what, lose] of Object.entries(GONE)) {
   t.test(`no command calls a broker healthy whose only replica has lost its ${what}`, async (t) => {
     const dataDir = mkdtempSync(join(home, 'data-'))
-    const before = await startBroker({ dataDir, topics: { orders: 1 } })
+    const before = await startBroker({ profile: 'production', dataDir, topics: { orders: 1 } })
     await before.produce('orders', ['a', 'b'])
     await before.stop()
     t.match(await run(['dump-log', '--verify', dataDir]), { code: 0 })
     lose(dataDir)
     const verified = await run(['dump-log', '--verify', dataDir])
     t.match([verified.code === 0, verified.stdout], [false, /orders-0.*missing/])
-    const broker = await startBroker({ dataDir })
+    const broker = await startBroker({ profile: 'production', dataDir })
     t.teardown(() => broker.stop())
     t.match(await scrub(broker.bootstrapServers), {
       code: 2,
@@ -116,7 +116,7 @@ t.test('a broker on a temporary directory runs no round until the interval is se
 })
 
 t.test('scrub needs ALTER on the cluster, and counts the damage of a hidden topic without naming it', async (t) => {
-  const node = await GuardedNode.start(t)
+  const node = await GuardedNode.start(t, { 'odradek.profile': 'production' })
   const bootstrap = `127.0.0.1:${node.broker.listeners[0]!.advertised.port}`
   const { logs, scrubber } = node.broker.components!
   await node.createTopic('secret')
