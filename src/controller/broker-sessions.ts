@@ -37,6 +37,7 @@ export class BrokerSessions {
    * have stopped, and gets no session.
    */
   activate(image: MetadataImage, nowMs: number, exceptBroker: number | undefined): void {
+    this.#checkedMs = nowMs
     for (const broker of image.cluster.brokers.values()) {
       if (!broker.fenced && broker.id !== exceptBroker) this.contact(broker.id, broker.epoch, nowMs)
     }

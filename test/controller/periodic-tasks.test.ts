@@ -50,6 +50,17 @@ t.test(
   },
 )
 
+t.test('a controller that is suspended right after it became active fences no broker', async (t) => {
+  const system = createMemorySystem(1)
+  let suspendedMs = 0
+  const clock = { wallMs: () => 0, monotonicMs: () => system.time.monotonicMs() + suspendedMs }
+  const controller = controllerOver(new ImmediateLog(), { image: clusterOf(1, 2), system: { ...system, clock } })
+  await controller.activate([], false)
+  suspendedMs = 30_000
+  await system.time.run(6000)
+  t.notOk([...controller.image.cluster.brokers.values()].some((broker) => broker.fenced))
+})
+
 t.test('preferred leaders are elected when the leader imbalance check interval has passed', async (t) => {
   const { system, controller } = await active()
   t.equal(partitionIn(controller.image).leader, 1)
