@@ -208,17 +208,7 @@ function link(from: string, to: string): boolean {
  */
 function hold(file: string, text: string, fd: number | undefined): Lock {
   let isHeld = true
-  const timer = setInterval(() => {
-    fs.readFile(file, 'utf8', (error, content) => {
-      if (!isHeld || error) return
-      const holder = parseHolder(content)
-      // If the lock file names another process, that process took the lock while this one was suspended. This process
-      // must then stop, because two writers would damage the logs.
-      if (holder !== undefined && content !== text) throw lockedBy(file, describeHolder(holder))
-      const now = new Date(Date.now())
-      fs.utimes(file, now, now, () => {})
-    })
-  }, REFRESH_MS).unref()
+  const timer = setInterval(() => refresh(file, text), REFRESH_MS).unref()
   return {
     isLost() {
       const present = fs.statSync(file, { throwIfNoEntry: false })
@@ -234,6 +224,22 @@ function hold(file: string, text: string, fd: number | undefined): Lock {
       if (fd !== undefined) fs.closeSync(fd)
     },
   }
+}
+
+function refresh(file: string, text: string): void {
+  let content: string
+  try {
+    // An asynchronous read could keep the file open after the release, and Windows could then not remove its directory.
+    content = fs.readFileSync(file, 'utf8')
+  } catch {
+    return
+  }
+  const holder = parseHolder(content)
+  // If the lock file names another process, that process took the lock while this one was suspended. This process
+  // must then stop, because two writers would damage the logs.
+  if (holder !== undefined && content !== text) throw lockedBy(file, describeHolder(holder))
+  const now = new Date(Date.now())
+  fs.utimes(file, now, now, () => {})
 }
 
 function lockedBy(file: string, holder: string): DiskError {

@@ -55,11 +55,15 @@ export function isTemporary(path: string): boolean {
 }
 
 export async function removeTemporaryDirectory(dir: string): Promise<void> {
-  locks.get(dir)?.release()
+  const lock = locks.get(dir)
   locks.delete(dir)
   try {
+    // Once unlocked, the directory looks abandoned. Another process may then lock it, which blocks its removal on Windows.
+    removeContent(dir, markerOf(dir))
+    lock?.release()
     removeAtOnce(dir)
   } catch {
+    lock?.release()
     await rm(dir, REMOVAL)
   }
 }
@@ -69,12 +73,16 @@ export async function removeTemporaryDirectory(dir: string): Promise<void> {
  * of each file and waits for the thread pool in each operation.
  */
 function removeAtOnce(dir: string): void {
+  removeContent(dir)
+  rmdirSync(dir)
+}
+
+function removeContent(dir: string, except?: string): void {
   for (const entry of readdirSync(dir, { withFileTypes: true })) {
     const path = dir + sep + entry.name
     if (entry.isDirectory()) removeAtOnce(path)
-    else unlinkSync(path)
+    else if (path !== except) unlinkSync(path)
   }
-  rmdirSync(dir)
 }
 
 function removeAll(): void {

@@ -1,9 +1,13 @@
 import fs, { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
+import { markerOf } from '../../../src/base/system/abandoned-directories.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { createSystemDisk } from '../../../src/base/system/disk.ts'
+import { takeLock } from '../../../src/base/system/lock.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
+import { withoutJunctions } from '../../platform.ts'
 
 t.test(
   'syncing a file or directory calls fsync or fdatasync, except inside a temporary directory of Odradek',
@@ -31,7 +35,7 @@ t.test(
   },
 )
 
-t.test('removing a temporary directory does not follow links', async (t) => {
+t.test('removing a temporary directory does not follow links', { skip: withoutJunctions }, async (t) => {
   const kept = t.testdir({ file: 'text' })
   const temporary = makeTemporaryDirectory()
   mkdirSync(join(temporary, 'orders-0'))
@@ -56,3 +60,30 @@ t.test(
     await removeTemporaryDirectory(temporary)
   },
 )
+
+t.test('a temporary directory stays locked until its content is removed', async (t) => {
+  const temporary = makeTemporaryDirectory()
+  mkdirSync(join(temporary, 'orders-0'))
+  const { rmdirSync } = fs
+  const removals = t.capture(fs, 'rmdirSync', (dir: string) => {
+    if (dir !== temporary) t.throws(() => takeLock(markerOf(temporary)), { code: 'ELOCKED' })
+    rmdirSync(dir)
+  })
+  syncBuiltinESMExports()
+  const removed = removeTemporaryDirectory(temporary)
+  removals.restore()
+  syncBuiltinESMExports()
+  await removed
+  t.same([removals.calls.length, existsSync(temporary)], [2, false])
+})
+
+t.test('the refresh of the lock leaves no read running that could outlast the directory', async (t) => {
+  const timers = t.capture(globalThis, 'setInterval', setInterval)
+  const reads = t.capture(fs, 'readFile', fs.readFile)
+  const temporary = makeTemporaryDirectory()
+  const [refresh] = timers.calls[0]!.args as [() => void]
+  refresh()
+  for (const spy of [timers, reads]) spy.restore()
+  t.equal(reads.calls.length, 0)
+  await removeTemporaryDirectory(temporary)
+})
