@@ -26,11 +26,30 @@ part_case() {
   return $status
 }
 
+# Installs the native packages that `npm ci` chooses on Windows, outside the repository, and names them in NODE_PATH.
+install_native_packages() {
+  local packages folder
+  packages=$(node -p "Object.entries(require('$repository/package-lock.json').packages)
+    .filter(([path]) => path.endsWith('-win32-x64-msvc'))
+    .map(([path, { version }]) => path.split('node_modules/').at(-1) + '@' + version).join(' ')") || return
+  folder=$tools/windows-packages-$(cksum <<<"$packages" | cut -d' ' -f1)
+  export NODE_PATH=Z:$folder/node_modules
+  [ -f "$folder/installed" ] ||
+    { mkdir -p "$folder" && npm install --prefix "$folder" --force --ignore-scripts $packages && touch "$folder/installed"; }
+}
+
+create_windows() {
+  wine winecfg -v win10 && wineserver -w || return
+  # The native packages take random bytes from this library, which wine 8 lacks.
+  printf 'EXPORTS\nProcessPrng=advapi32.SystemFunction036\n' >"$home/random.def"
+  ld -m i386pep --shared -e 0 -o "$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll" "$home/random.def"
+}
+
 # Runs a command that starts ./node-under-wine.
 with_wine() {
-  apt_install wine wine64 && conda node-windows --platform win-64 nodejs=22 || return
+  apt_install wine wine64 binutils && conda node-windows --platform win-64 nodejs=22 && install_native_packages || return
   export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= NODE_EXE=$tools/node-windows/node.exe
-  [ -d "$WINEPREFIX" ] || { wine winecfg -v win10 && wineserver -w; } || return
+  [ -d "$WINEPREFIX" ] || create_windows || return
   "$@"
   local status=$?
   wineserver -k

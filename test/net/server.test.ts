@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -10,6 +9,7 @@ import type { NetConfig } from '../../src/net/config.ts'
 import type { ListenerSpec } from '../../src/net/listener.ts'
 import { NetServer } from '../../src/net/server.ts'
 import { ANONYMOUS } from '../../src/security/principal.ts'
+import { withoutProc } from '../platform.ts'
 import { until } from '../until.ts'
 import { memoryServer, netConfigWith, RawClient, replyTo, smallRequest, specs } from './harness.ts'
 
@@ -117,7 +117,7 @@ t.test('if a port is in use, the error names the program that uses it, and no li
   t.equal(opened, undefined)
   t.type(failure, NetworkError)
   t.match(failure, { code: 'EADDRINUSE', message: new RegExp(`^port ${port} on 127.0.0.1 is in use by .*port 0`) })
-  if (existsSync('/proc/net/tcp')) t.match(failure.message, `(pid ${process.pid})`)
+  if (!withoutProc) t.match(failure.message, `(pid ${process.pid})`)
   await first.close()
 })
 

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -153,7 +154,7 @@ t.test(
     await t.rejects(start(t, disk), {
       name: 'LogDirError',
       message:
-        /^log directory \/two is empty, while \/one is in use by node \d+: mount its disk, or, .* storage format --ignore-f/,
+        /^log directory \S+two is empty, while \S+one is in use by node \d+: mount its disk, or, .* storage format --ignore-f/,
     })
     t.strictSame(
       disk.list('/two').filter(({ name }) => name !== '.lock'),
@@ -240,11 +241,11 @@ t.test(
     disk.open('/file', { create: true }).close()
     await t.rejects(start(t, disk, '/file'), {
       name: 'DiskError',
-      message: 'log directory /file cannot be used: it is a file',
+      message: `log directory ${resolve('/file')} cannot be used: it is a file`,
     })
     disk.hook = ({ path }) => (path.startsWith('/data') ? new DiskError('EACCES', 'no') : undefined)
     await t.rejects(start(t, disk, '/data'), {
-      message: 'log directory /data cannot be used: this user may not write to it',
+      message: `log directory ${resolve('/data')} cannot be used: this user may not write to it`,
     })
   },
 )

@@ -37,7 +37,7 @@ import {
 } from '../controller/harness.ts'
 
 const DIR = '/disk/data'
-const LOG_DIR = path.join(DIR, '__cluster_metadata-0')
+const LOG_DIR = `${DIR}/__cluster_metadata-0`
 const endpoints = [{ name: 'CONTROLLER', host: 'localhost', port: 9093 }]
 
 function world(seed = 1): MemorySystem {
@@ -380,7 +380,7 @@ t.test('a quorum-state file that cannot be parsed is reported, and no epoch is u
   for (const [index, text] of ['', '{', '{"leaderId":1}', '\0\0'].entries()) {
     system.disk.replaceFile(`${LOG_DIR}/quorum-state`, text)
     const quorum = open(system)
-    t.same([quorum.epoch, quorum.damage.map(({ file }) => file)], [index + 2, [`${LOG_DIR}/quorum-state`]])
+    t.same([quorum.epoch, quorum.damage.map(({ file }) => file)], [index + 2, [path.join(LOG_DIR, 'quorum-state')]])
     await quorum.close()
   }
 })

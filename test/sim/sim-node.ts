@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { decodeMetaProperties } from '../../protocol/checkpoint/meta-properties.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import type { Logger } from '../../src/base/logger.ts'
@@ -304,7 +305,7 @@ export class SimNode {
       topics: [],
       clusterId: this.#clusterId,
       features: this.#features,
-      dataDirs: [...this.dirs],
+      dataDirs: this.dirs.map((dir) => resolve(dir)),
       temporary: false,
       openTiering,
       logLevel: 'debug',

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
@@ -187,12 +188,12 @@ t.test('a log keeps its records in the store if older metadata shows its topic w
 t.test('a move to another log directory copies only the local segments', async (t) => {
   const topic = await tiered(t, { config: { 'log.dirs': '/data,/more' } })
   await topic.fill()
-  const path = topic.log.dir.includes('data') ? '/more' : '/data'
+  const path = resolve(topic.log.dir.includes('data') ? '/more' : '/data')
   topic.bucket.faults = () => ({ failure: 'unavailable' })
   await topic.cluster.ask(1, API_KEY.ALTER_REPLICA_LOG_DIRS, {
     dirs: [{ path, topics: [{ name: 't', partitions: [0] }] }],
   })
-  await topic.cluster.until(() => topic.log.dir.includes(path.slice(1)), 'the replica has moved')
+  await topic.cluster.until(() => topic.log.dir.startsWith(path), 'the replica has moved')
   topic.bucket.faults = () => undefined
   await topic.restart('power failure')
   t.same(await topic.read(), numbered(0, 10))

@@ -160,8 +160,12 @@ t.test(
   async (t) => {
     const tmp = t.testdir()
     const dir = abandoned(tmp)
-    t.capture(fs.promises, 'readdir', () => Promise.reject(Object.assign(new Error('scandir'), { code: 'EACCES' })))
-    await t.resolves(removeAbandoned(tmp))
+    const denied = Object.assign(new Error('scandir'), { code: 'EACCES' })
+    const listing = t.capture(fs.promises, 'readdir', () => Promise.reject(denied))
+    const removal = removeAbandoned(tmp)
+    // tap lists the test's directory to remove it, and other tests share this process.
+    listing.restore()
+    await t.resolves(removal)
     t.ok(existsSync(dir))
   },
 )

@@ -1,12 +1,12 @@
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
 import { portHolder } from '../../../src/base/system/port-holder.ts'
+import { withoutProc } from '../../platform.ts'
 
 t.test(
   'the process that listens on an IPv4 port is found on a system without IPv6',
-  { skip: !existsSync('/proc/net/tcp') },
+  { skip: withoutProc },
   async (t) => {
     const server = createServer().listen(0, '127.0.0.1')
     t.teardown(() => server.close())

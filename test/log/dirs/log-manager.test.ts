@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import t from 'tap'
 import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
@@ -9,7 +10,6 @@ import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
-import { withoutUnixPaths } from '../../platform.ts'
 import { batch, configWith, NOW_MS, TOPIC_ID } from '../world.ts'
 
 class World {
@@ -474,17 +474,16 @@ t.test('getOrCreate() throws if the log already exists with a different topic id
 
 t.test(
   'a new log goes to the preferred directory or to the directory with the fewest logs, never to a cordoned directory',
-  { skip: withoutUnixPaths },
   async (t) => {
     const w = new World()
     const manager = await w.open({ dirs: ['/a', '/b', '/c'], keys: { 'cordoned.log.dirs': ['/c'] } })
     for (let i = 0; i < 4; i++) create(manager, 't', i)
     t.same(
       [0, 1, 2, 3].map((i) => manager.get('t', i)?.dir),
-      ['/a/t-0', '/b/t-1', '/a/t-2', '/b/t-3'],
+      ['/a/t-0', '/b/t-1', '/a/t-2', '/b/t-3'].map((dir) => resolve(dir)),
     )
     const b = manager.dirs[1]!
-    t.equal(create(manager, 'u', 0, b.id).dir, '/b/u-0')
+    t.equal(create(manager, 'u', 0, b.id).dir, resolve('/b/u-0'))
     t.equal(manager.dirOf(manager.get('u', 0)!)?.id, b.id)
   },
 )
@@ -497,52 +496,44 @@ t.test('a partition that has a log in two log directories is rejected', async (t
   await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two logs: .*a.t-0 and .*b.t-0/ })
 })
 
-t.test(
-  'a failed log directory goes offline with its logs, while the second log directory stays online',
-  { skip: withoutUnixPaths },
-  async (t) => {
-    const w = new World()
-    const manager = await w.open({ dirs: ['/a', '/b'] })
-    const [one, two, three] = [0, 1, 2].map((i) => create(manager, 't', i))
-    const failed: string[] = []
-    manager.onDirFailure((dir) => failed.push(dir))
-    append(one!)
-    w.disk.hook = ({ path, kind }) =>
-      path.startsWith('/a/t-0') && kind === 'write' ? new DiskError('EIO', 'broken') : undefined
-    t.throws(() => append(one!), { name: 'DiskError', code: 'EIO' })
-    w.disk.hook = undefined
-    t.same(failed, ['/a'])
-    t.throws(() => append(one!), { code: 56 })
-    t.throws(() => append(three!), { code: 56 })
-    t.throws(() => manager.getOrCreate('t', 0, TOPIC_ID, configWith()), { code: 'EIO' })
-    append(two!)
-    t.equal(create(manager, 'new').dir, '/b/new-0')
-    t.same(
-      manager.dirs.map(({ isOnline }) => isOnline),
-      [false, true],
-    )
-    await manager.shutdown()
-    t.notOk(w.names('/a').includes('.kafka_cleanshutdown'), 'no clean shutdown marker')
-    t.ok(w.names('/b').includes('.kafka_cleanshutdown'))
-    t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
-  },
-)
+t.test('a failed log directory goes offline with its logs, while the second log directory stays online', async (t) => {
+  const w = new World()
+  const manager = await w.open({ dirs: ['/a', '/b'] })
+  const [one, two, three] = [0, 1, 2].map((i) => create(manager, 't', i))
+  const failed: string[] = []
+  manager.onDirFailure((dir) => failed.push(dir))
+  append(one!)
+  w.disk.hook = ({ path, kind }) =>
+    path.startsWith('/a/t-0') && kind === 'write' ? new DiskError('EIO', 'broken') : undefined
+  t.throws(() => append(one!), { name: 'DiskError', code: 'EIO' })
+  w.disk.hook = undefined
+  t.same(failed, [resolve('/a')])
+  t.throws(() => append(one!), { code: 56 })
+  t.throws(() => append(three!), { code: 56 })
+  t.throws(() => manager.getOrCreate('t', 0, TOPIC_ID, configWith()), { code: 'EIO' })
+  append(two!)
+  t.equal(create(manager, 'new').dir, resolve('/b/new-0'))
+  t.same(
+    manager.dirs.map(({ isOnline }) => isOnline),
+    [false, true],
+  )
+  await manager.shutdown()
+  t.notOk(w.names('/a').includes('.kafka_cleanshutdown'), 'no clean shutdown marker')
+  t.ok(w.names('/b').includes('.kafka_cleanshutdown'))
+  t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
+})
 
-t.test(
-  'if the failure of a log directory is reported twice, the failure listeners are called only once',
-  { skip: withoutUnixPaths },
-  async (t) => {
-    const w = new World()
-    const manager = await w.open()
-    const log = create(manager, 't')
-    const failed: string[] = []
-    manager.onDirFailure((dir) => failed.push(dir))
-    manager.failDir(log.dir, new DiskError('EIO', 'broken'))
-    manager.failDir(log.dir, new DiskError('EIO', 'broken'))
-    t.same(failed, ['/a'])
-    t.ok(log.failure)
-  },
-)
+t.test('if the failure of a log directory is reported twice, the failure listeners are called only once', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  const log = create(manager, 't')
+  const failed: string[] = []
+  manager.onDirFailure((dir) => failed.push(dir))
+  manager.failDir(log.dir, new DiskError('EIO', 'broken'))
+  manager.failDir(log.dir, new DiskError('EIO', 'broken'))
+  t.same(failed, [resolve('/a')])
+  t.ok(log.failure)
+})
 
 t.test(
   'a log directory that fails while its logs are loaded goes offline, and the start fails if no other log directory is online',
@@ -603,13 +594,13 @@ t.test('a damaged meta.properties takes only its own directory offline', async (
   await t.rejects(w.open({ dirs: [dir] }), { name: 'DiskError', message: /is damaged: / })
 })
 
-t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, async (t) => {
+t.test('a log can be moved to another directory', async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']
   const manager = await w.open({ dirs })
   const log = create(manager, 't', 0, manager.dirs[0]!.id)
   append(log, 5)
-  const future = manager.createFuture(log, '/b')
+  const future = manager.createFuture(log, resolve('/b'))
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-future/)
   t.equal(manager.get('t', 0), log)
   t.equal(manager.future('t', 0), future)
@@ -625,7 +616,7 @@ t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, as
   t.match(next.future('t', 0), { logEndOffset: 5, recoveryPoint: 5, topicId: TOPIC_ID })
   const [current, moved] = [next.get('t', 0)!, next.future('t', 0)!]
   t.equal(next.replaceWithFuture('t', 0), moved)
-  t.equal(moved.dir, '/b/t-0')
+  t.equal(moved.dir, resolve('/b/t-0'))
   t.equal(next.get('t', 0), moved)
   append(moved, 2)
   await moved.flush()
@@ -633,18 +624,17 @@ t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, as
   next.abandon()
   w.disk.crash('synced')
   const last = await w.open({ dirs })
-  t.match(last.get('t', 0), { dir: '/b/t-0', logEndOffset: 7 })
+  t.match(last.get('t', 0), { dir: resolve('/b/t-0'), logEndOffset: 7 })
   t.equal(last.future('t', 0), undefined)
 })
 
 t.test(
   "a future log replaces a missing current log if the metadata assigns the replica to the future log's directory",
-  { skip: withoutUnixPaths },
   async (t) => {
     for (const isAssignedDirectory of [true, false]) {
       const w = new World()
       const manager = await w.open({ dirs: ['/a', '/b'] })
-      manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
+      manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
       append(manager.future('t', 0)!, 3)
       manager.abandon()
       w.disk.removeTree('/a/t-0')
@@ -652,31 +642,26 @@ t.test(
       await next.promoteFutures(
         (log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id,
       )
-      t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? '/b/t-0' : undefined)
+      t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? resolve('/b/t-0') : undefined)
       t.equal(next.future('t', 0)?.logEndOffset, isAssignedDirectory ? undefined : 3)
     }
   },
 )
 
-t.test(
-  'the start fails if a partition has two future logs or two current logs',
-  { skip: withoutUnixPaths },
-  async (t) => {
-    for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
-      const w = new World()
-      await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
-      for (const dir of ['/a', '/b']) w.disk.makeDir(`${dir}/t-0${suffix}`)
-      await t.rejects(w.open({ dirs: ['/a', '/b'] }), {
-        name: 'LogDirError',
-        message: /t-0 has two logs: \/a.* and \/b/,
-      })
-    }
-  },
-)
+t.test('the start fails if a partition has two future logs or two current logs', async (t) => {
+  for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
+    const w = new World()
+    await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
+    for (const dir of ['/a', '/b']) w.disk.makeDir(`${dir}/t-0${suffix}`)
+    await t.rejects(w.open({ dirs: ['/a', '/b'] }), {
+      name: 'LogDirError',
+      message: /t-0 has two logs: \S*a.t-0.* and \S*b.t-0/,
+    })
+  }
+})
 
 t.test(
   'if a partition has logs in two log directories, the log in the directory named by the cluster metadata is kept, and the other log gets the suffix -stray',
-  { skip: withoutUnixPaths },
   async (t) => {
     for (const home of [0, 1]) {
       const w = new World()
@@ -692,10 +677,10 @@ t.test(
       const both = await w.open({ dirs: ['/a', '/b'] })
       t.throws(() => both.resolveDuplicates(() => 1), {
         name: 'LogDirError',
-        message: /t-0 has two logs: \/a.* and \/b/,
+        message: /t-0 has two logs: \S*a.t-0.* and \S*b.t-0/,
       })
       both.resolveDuplicates((_, dirId) => (dirId === both.dirs[home]!.id ? 2 : 1))
-      t.match(both.get('t', 0), { dir: ['/a/t-0', '/b/t-0'][home], logEndOffset: [3, 5][home] })
+      t.match(both.get('t', 0), { dir: resolve(['/a/t-0', '/b/t-0'][home]!), logEndOffset: [3, 5][home] })
       t.match(w.names(['/b', '/a'][home]!).join(), /t-0\.[0-9a-f]{32}-stray/, 'renamed, not deleted')
       await both.shutdown()
       t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, [3, 5][home])
@@ -706,7 +691,7 @@ t.test(
 t.test('the directories of future logs that are not assigned to this broker get the suffix -stray', async (t) => {
   const w = new World()
   const manager = await w.open({ dirs: ['/a', '/b'] })
-  manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
+  manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
   manager.retainOnly(() => false)
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-stray/)
   t.equal(manager.future('t', 0), undefined)

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -197,7 +198,7 @@ t.test(
     const fields = { 'base offset': 7, length: 11, magic: 16, 'offset delta': 26, 'record count': 60, value: 1000 }
     for (const [field, byte] of Object.entries(fields)) {
       const world = new World()
-      world.environment.files.use(`${DIR}/${SEGMENT}`, (file) => {
+      world.environment.files.use(join(DIR, SEGMENT), (file) => {
         file.underlying.isCached = () => true
         const position = 14 * BATCH_BYTES + byte
         file.write(position, [Buffer.of(world.file(SEGMENT)[position]! ^ 1)])
@@ -213,7 +214,7 @@ t.test(
 t.test('readers of one offset share a verification only for a moment', async (t) => {
   const world = new World()
   await world.read(0)
-  world.environment.files.use(`${DIR}/${SEGMENT}`, (file) => {
+  world.environment.files.use(join(DIR, SEGMENT), (file) => {
     file.underlying.isCached = () => true
     file.write(BATCH_BYTES + 70, [Buffer.of(world.file(SEGMENT)[BATCH_BYTES + 70]! ^ 1)])
   })
@@ -224,7 +225,7 @@ t.test('readers of one offset share a verification only for a moment', async (t)
 
 t.test('a short read does not vouch for a longer one from the same offset', async (t) => {
   const world = new World()
-  world.environment.files.use(`${DIR}/${SEGMENT}`, (file) => {
+  world.environment.files.use(join(DIR, SEGMENT), (file) => {
     file.underlying.isCached = () => true
     file.write(3 * BATCH_BYTES + 70, [Buffer.from('damage')])
   })

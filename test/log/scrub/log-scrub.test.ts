@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { DiskError } from '../../../src/base/disk.ts'
@@ -9,7 +10,7 @@ import { batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
-const fileOf = (offset: number, suffix = '.log') => `${DIR}/${String(offset).padStart(20, '0')}${suffix}`
+const fileOf = (offset: number, suffix = '.log') => join(DIR, String(offset).padStart(20, '0') + suffix)
 
 /** Returns three segments of four batches. Transactions at 2 and 8 are aborted at 7 and 11, after a commit at 1. */
 async function filled(): Promise<LogWorld> {

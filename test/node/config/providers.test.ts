@@ -10,6 +10,7 @@ import { resolveConfig } from '../../../src/node/config/config.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { clientSecurity } from '../../../src/node/connectors.ts'
 import { Node } from '../../../src/node/node.ts'
+import { withoutJunctions } from '../../platform.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 
 type Texts = Record<string, string>
@@ -64,10 +65,17 @@ t.test(
   },
 )
 
+t.test('a link does not lead a config provider out of its allowed.paths', { skip: withoutJunctions }, async (t) => {
+  symlinkSync(outside, join(allowed, 'link'), 'junction')
+  const limits = { 'config.providers.dir.param.allowed.paths': allowed }
+  t.throws(() => passwordOf(reference('dir', join(allowed, 'link'), 'password'), limits), {
+    message: /^(?!.*hush)ssl.key.password: .*outside the provider's allowed.paths/,
+  })
+})
+
 t.test(
   'a config provider reference that cannot be resolved makes startup fail, and the error gives the key and the reason but no secret',
   async (t) => {
-    symlinkSync(outside, join(allowed, 'link'), 'junction')
     const limits = {
       'config.providers.dir.param.allowed.paths': `${join(dir, 'missing')}, ${allowed}`,
       'config.providers.env.param.allowlist.pattern': 'PART.*|MISSING',
@@ -80,7 +88,6 @@ t.test(
       [reference('file', 'store'), /needs the path of a properties file/],
       [reference('dir', allowed, '../allowed-not/password'), /the name of a file in that directory/],
       [reference('dir', outside, 'password'), /outside the provider's allowed.paths/],
-      [reference('dir', join(allowed, 'link'), 'password'), /outside the provider's allowed.paths/],
       [reference('env', 'MISSING'), /the variable MISSING is not set/],
       [reference('env', 'SECRET'), /does not match the provider's allowlist.pattern/],
     ]

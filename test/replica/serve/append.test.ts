@@ -1,3 +1,4 @@
+import { dirname, resolve } from 'node:path'
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -455,9 +456,9 @@ t.test('the failure of one log directory does not affect appends to another log 
   const w = await World.start({ dirs: ['/one', '/two'] })
   w.createTopic('t', { partitions: 2 })
   const dirs = [0, 1].map((index) => w.partition('t', index).log.dir)
-  t.not(dirs[0]!.slice(0, 4), dirs[1]!.slice(0, 4))
+  t.not(dirname(dirs[0]!), dirname(dirs[1]!))
   w.disk.hook = ({ kind, path }) =>
-    kind === 'write' && path.startsWith(dirs[0]!) ? new DiskError('EIO', 'write: EIO') : undefined
+    kind === 'write' && resolve(path).startsWith(dirs[0]!) ? new DiskError('EIO', 'write: EIO') : undefined
   const appended = w.append([{ records: batch(['a']) }, { partition: 1, records: batch(['b']) }])
   await w.time.settle()
   t.match(await appended, [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }, { errorCode: 0, baseOffset: 0 }])
