@@ -163,6 +163,7 @@ async function lagAndEvict(release, pods, odradek) {
       () => false,
       (error) => /disruption budget/.test(error),
     )
+  pods.onReady = async () => {}
   await odradek('topics create lagging:3')
   await new Client(release.host).writeDuring('lagging', async () => {
     await until('a pod may be evicted', () => release.tryEviction('odradek-2'))

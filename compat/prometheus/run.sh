@@ -14,5 +14,14 @@ if [ "${1:-}" = all ]; then export THOROUGH=1 && shift; fi
 WORK_DIR=$(mktemp -d)
 trap 'rm -rf "$WORK_DIR"' EXIT
 export WORK_DIR PATH=$tools/prometheus/bin:$PATH KAFKAJS_NO_PARTITIONER_WARNING=1
-promtool test rules rules.test.yml
+# conda-forge's package lacks promtool. Debian's is only unpacked, since an installation would start a service.
+unpack_promtool() (
+  cd "$WORK_DIR" && apt-get update -qq && apt-get download -qq prometheus && dpkg -x prometheus_*.deb debian &&
+    mv debian/usr/bin/promtool "$tools/prometheus/bin"
+)
+if command -v promtool >/dev/null || unpack_promtool; then
+  promtool test rules rules.test.yml
+else
+  skip 'promtool test rules' 'needs promtool, or Debian and root'
+fi
 "${isolated[@]}" sh -c 'ip link set lo up && exec node scenarios.js "$@"' sh "$@"

@@ -90,6 +90,11 @@ export const controllerConfig = configTable({
     min: 0,
     doc: 'Milliseconds after which a partition without a clean replica elects the most complete live one in any case.',
   }),
+  'odradek.unclean.recovery.max.wait.ms': long({
+    default: -1,
+    min: -1,
+    doc: 'Milliseconds after which a partition elects its most complete live replica even if an absent one has all committed records, which may lose records; -1 for never.',
+  }),
   'odradek.rebalance.enable': boolean({
     default: false,
     doc: 'Whether replicas and leaders are rebalanced after a broker has joined or has been gone for the delay.',

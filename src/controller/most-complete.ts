@@ -25,6 +25,8 @@ export interface Choice {
   readonly absent: readonly number[]
   /** How long to wait for them, from the moment when the first replica could lead. */
   readonly waitMs: number
+  /** True if an absent replica is in the ISR or an eligible leader. */
+  readonly awaitsClean: boolean
 }
 
 const lastLeaderOf = ({ isr, lastKnownElr }: PartitionImage): number | undefined => isr[0] ?? lastKnownElr[0]
@@ -56,7 +58,15 @@ export function choose(
   config: DecisionConfig,
 ): Choice {
   const { replicas, isr, elr } = partition
-  if (!lacksCleanReplica(partition)) return { leader: undefined, absent: [...isr, ...elr], waitMs: Infinity }
+  const maxWaitMs =
+    config['odradek.unclean.recovery.max.wait.ms'] < 0 ? Infinity : config['odradek.unclean.recovery.max.wait.ms']
+  if (!lacksCleanReplica(partition)) {
+    const leader =
+      maxWaitMs < Infinity
+        ? byCompleteness(partition, ends).find((id) => isAcceptable(image, partition, id))
+        : undefined
+    return { leader, absent: [...isr, ...elr], waitMs: maxWaitMs, awaitsClean: true }
+  }
   const { minIsr, election } = topicChange(image, topic, config)
   // A log outside of its assigned directory may win, but the missing directory may hold a newer one.
   const absent = replicas.filter((id) => !ends.has(id) || !isAcceptable(image, partition, id))
@@ -71,22 +81,21 @@ export function choose(
   // If the controller cannot ask the last leader, it falls back on the rule of Apache Kafka and trusts it.
   const trusted = isCovered ? undefined : unanswered.find((id) => id === last)
   const leader = trusted ?? byCompleteness(partition, ends)[0] ?? unanswered[0]
-  const limitsMs = [config['odradek.unclean.recovery.timeout.ms']]
+  const limitsMs = [config['odradek.unclean.recovery.timeout.ms'], maxWaitMs]
   if (isCovered || trusted !== undefined) limitsMs.push(mayAnswer ? config['odradek.unclean.recovery.wait.ms'] : 0)
   // After `storage recover` no last leader is known, and the other brokers run on new disks.
   if (last === undefined && !mayAnswer) limitsMs.push(0)
   if (election === 'UNCLEAN') limitsMs.push(UNCLEAN_TOPIC_WAIT_MS)
-  return { leader, absent, waitMs: Math.min(...limitsMs) }
+  return { leader, absent, waitMs: Math.min(...limitsMs), awaitsClean: false }
 }
 
-/** Returns the record that makes `leader` the leader of a partition without a clean replica. */
+/** Returns the record that makes `leader` the leader of a partition that has no clean replica, or none that runs. */
 export function electMostComplete(
   image: MetadataImage,
   { topic, partition }: Leaderless,
   { leader, ends }: { leader: number; ends: ReadonlyMap<number, LogEnd> },
   config: DecisionConfig,
 ): MetadataRecord {
-  assert(lacksCleanReplica(partition), `${topic.name}-${partition.index} has a replica with all committed records`)
   const place = partition.replicas.indexOf(leader)
   const online = withoutLostDirectories(image, partition) ?? partition.directories
   const directories = partition.directories.map((id, at) => (at === place ? online[at]! : id))

@@ -76,7 +76,7 @@ export class UncleanRecovery {
       const { leader, waitMs } = choice
       const isAvailable = ends.size > 0 || partition.replicas.some((id) => isAcceptable(image, partition, id))
       // The time spent waiting for a clean replica does not count if that replica turns out to be unclean.
-      if (!isAvailable || (wait.choice?.waitMs === Infinity && waitMs < Infinity)) wait.sinceMs = undefined
+      if (!isAvailable || (wait.choice?.awaitsClean && !choice.awaitsClean)) wait.sinceMs = undefined
       wait.choice = choice
       if (!isAvailable) continue
       wait.sinceMs ??= nowMs
@@ -158,16 +158,17 @@ function addTo<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): vo
 
 const brokers = (ids: readonly number[]): string => `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
 
-function electionLine({ leader, absent }: Choice): string {
-  const elected = `no replica is known to be clean; elected broker ${leader}`
+function electionLine({ leader, absent, awaitsClean }: Choice): string {
+  const elected = `no ${awaitsClean ? 'running ' : ''}replica is known to be clean; elected broker ${leader}`
   const unseen = absent.filter((id) => id !== leader)
   if (unseen.length === 0) return `${elected}, which has the most complete log`
   return `${elected} without seeing the log of ${brokers(unseen)}, which may have more committed records`
 }
 
-function waitLine({ absent, waitMs }: Choice): string {
-  if (waitMs < Infinity)
+function waitLine({ absent, waitMs, awaitsClean }: Choice): string {
+  if (!awaitsClean)
     return `no replica is known to be clean; waiting up to ${waitMs} ms for the log of ${brokers(absent)}`
-  const remedy = 'odradek elect --unclean --topic NAME ends the wait, and may lose records'
-  return `waiting for ${brokers(absent)}: no other replica is known to have all committed records; ${remedy}`
+  const remedy = 'odradek elect --unclean --all ends the wait, and may lose records'
+  const limit = waitMs < Infinity ? ` up to ${waitMs} ms` : ''
+  return `waiting${limit} for ${brokers(absent)}: no other replica is known to have all committed records; ${remedy}`
 }

@@ -507,7 +507,11 @@ export class Node {
       clusterId: logs.clusterId!,
       storageArguments: this.#setup.storageArguments,
       isController: this.#roles.controller,
-      config: voters ? { ...config, 'controller.quorum.voters': voters } : config,
+      config: {
+        ...config,
+        ...(voters && { 'controller.quorum.voters': voters }),
+        ...(logs.wasShutDownCleanly && { 'odradek.quorum.start.wait.ms': 0 }),
+      },
       endpoints: (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised })),
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
       hasPartitions: !logs.all().next().done,

@@ -59,6 +59,11 @@ export const quorumConfig = configTable({
     default: [],
     doc: 'Static voters, as id@host:port. Leave it empty if the quorum keeps its voters in the metadata log (KIP-853).',
   }),
+  'odradek.quorum.start.wait.ms': int({
+    default: 10_000,
+    min: 0,
+    doc: 'Milliseconds that a voter waits after a crash for all other voters, before a majority may elect it.',
+  }),
   'metadata.log.dir': string({
     default: null,
     doc: 'Directory of the metadata log; default: the first of log.dirs.',

@@ -17,6 +17,7 @@ export const raftConfigOf = (config: QuorumConfig): RaftConfig => ({
   fetchMaxBytes: config['controller.quorum.fetch.max.bytes'],
   fetchSnapshotMaxBytes: config['controller.quorum.fetch.snapshot.max.bytes'],
   autoJoin: config['controller.quorum.auto.join.enable'],
+  startWaitMs: config['odradek.quorum.start.wait.ms'],
 })
 
 const DEFAULT_LISTENER = 'CONTROLLER'

@@ -82,7 +82,7 @@ function isPossible({ lastOffset, lastOffsetEpoch, replicaEpoch, preVote }: Vote
 export function requestVotes(quorum: QuorumState, role: Prospective | Candidate): number {
   let nextMs = Number.POSITIVE_INFINITY
   const peers =
-    role.name === 'prospective' && role.election.isWon
+    role.name === 'prospective' && role.election.isWon && role.unheard.size > 0
       ? role.unheard.values()
       : role.election.outstanding.flatMap(({ id, endpoints }) => quorum.peer(id, endpoints) ?? [])
   for (const to of peers) {
@@ -126,6 +126,7 @@ export function handleVoteResponse(
   if (outcome === 'current' && (role.name === 'prospective' || role.name === 'candidate')) {
     role.election.record(from.id, partition.voteGranted)
     if (!partition.voteGranted) retryEarly(quorum, role)
+    if (!partition.voteGranted) quorum.startWait.refused(quorum.nowMs)
     // A node refuses a pre-vote only if it has a longer log, or knows of one.
     if (!partition.voteGranted) clusterExists(quorum)
   }

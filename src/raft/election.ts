@@ -31,6 +31,10 @@ export class Election {
     return isWon(this.#tally)
   }
 
+  get isUnanimous(): boolean {
+    return this.granting.length === this.#voters.length
+  }
+
   get isLost(): boolean {
     return isLost(this.#tally)
   }

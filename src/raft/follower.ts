@@ -86,6 +86,7 @@ export class Follower implements RoleState {
     this.isLeaderUnreachable = false
     this.attempts = 0
     this.fetchAtMs = quorum.nowMs + quorum.config.fetchTimeoutMs
+    quorum.startWait.end()
     quorum.heard = { epoch: this.epoch, untilMs: this.fetchAtMs }
   }
 

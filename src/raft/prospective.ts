@@ -58,11 +58,13 @@ export class Prospective implements RoleState {
   }
 
   poll(quorum: QuorumState): number {
+    const heldUntilMs = quorum.startWait.holdsUntilMs(this.election, quorum.nowMs)
+    const isWon = this.election.isWon && heldUntilMs === undefined
     if (!quorum.mayStartElection) quorum.endProspective(this)
-    else if (this.election.isWon && this.unheard.size > 0) return requestVotes(quorum, this)
-    else if (this.election.isWon) quorum.becomeCandidate()
+    else if (isWon && this.unheard.size > 0) return requestVotes(quorum, this)
+    else if (isWon) quorum.becomeCandidate()
     else if (this.election.isLost || this.electionAtMs <= quorum.nowMs) quorum.endProspective(this)
-    else return Math.min(this.electionAtMs, requestVotes(quorum, this))
+    else return Math.min(this.electionAtMs, heldUntilMs ?? Number.POSITIVE_INFINITY, requestVotes(quorum, this))
     return quorum.nowMs
   }
 }

@@ -11,6 +11,7 @@ import { Prospective } from './prospective.ts'
 import { Resigned } from './resigned.ts'
 import { NO_NODE, UNKNOWN_OFFSET } from './role.ts'
 import { WHOLE } from './standing.ts'
+import { StartWait } from './start-wait.ts'
 import type {
   ElectionState,
   Leadership,
@@ -55,6 +56,7 @@ export class QuorumState {
   readonly channel: Channel
   readonly parked: ParkedFetches
   readonly history = new HistoryCheck(this)
+  readonly startWait: StartWait
   role: Role
   /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
   isLogPending = false
@@ -71,6 +73,8 @@ export class QuorumState {
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
     this.parked = new ParkedFetches(this)
+    // A new voter has no log to be outdated, and a wait of its own before it founds a cluster.
+    this.startWait = new StartWait(options.standing.kind === 'new' ? 0 : (options.config.startWaitMs ?? 0), this.nowMs)
     this.role = this.#restored()
   }
 
@@ -246,6 +250,7 @@ export class QuorumState {
     assert(this.#standing.kind !== 'forgetful', 'a voter that may have lost records cannot lead')
     const leader = new Leader(candidate, this)
     if (this.#standing.kind === 'new') this.setStanding(WHOLE)
+    this.startWait.end()
     this.#enter(leader)
     this.#persist()
     leader.begin(this)

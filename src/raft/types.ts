@@ -156,6 +156,8 @@ export interface RaftConfig {
   readonly fetchMaxBytes: number
   readonly fetchSnapshotMaxBytes: number
   readonly autoJoin: boolean
+  /** How long the first election after this start waits for the voters beyond a majority. */
+  readonly startWaitMs?: number
 }
 
 export interface RaftOptions {

@@ -76,6 +76,7 @@ interface UnopenedDir {
   readonly failure: DiskError
   readonly meta?: undefined
   readonly lastBrokerEpoch?: undefined
+  readonly clean?: undefined
 }
 
 /** At startup, the log directories are synced in the background. This callback is called if such an fsync fails. */
@@ -114,6 +115,11 @@ export class LogDirs {
 
   get online(): LogDir[] {
     return this.#dirs.filter(isOnline)
+  }
+
+  /** Whether the former process has shut down cleanly. */
+  get areClean(): boolean {
+    return this.#dirs.every(({ clean }) => clean)
   }
 
   get infos(): DirInfo[] {

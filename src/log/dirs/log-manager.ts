@@ -199,6 +199,10 @@ export class LogManager {
     return this.#dirs.infos
   }
 
+  get wasShutDownCleanly(): boolean {
+    return this.#dirs.areClean
+  }
+
   /** True if a log directory is on a file system that ignores the case of names, as on macOS and Windows. */
   get ignoresCase(): boolean {
     return this.#dirs.online.some((dir) => dir.ignoresCase)

@@ -17,6 +17,7 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.streams.heartbeat.interval.ms': 200, 'group.streams.min.heartbeat.interval.ms': 200 },
   { 'group.streams.assignment.interval.ms': 0, 'group.streams.min.assignment.interval.ms': 0 },
   { 'group.streams.initial.rebalance.delay.ms': 0 },
+  { 'odradek.quorum.start.wait.ms': 0 },
   { 'odradek.auto.recover.enable': true },
   // After a recovery, a topic that seems deleted may only have been forgotten.
   { 'odradek.tiered.unknown.topic.delay.ms': Number.MAX_SAFE_INTEGER },

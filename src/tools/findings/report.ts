@@ -3,6 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { lacksApi } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { FINDING_KINDS, type Finding } from './finding.ts'
+import { withOneWait } from './one-wait.ts'
 import { count, sentence } from './words.ts'
 
 /**
@@ -79,7 +80,7 @@ const rank = ({ severity, kind }: Finding): number =>
  * Builds a sorted report of the detected problems. The report includes only a limited number of problems of each kind.
  */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
-  const findings = [...groupBy(all, ({ kind }) => kind).values()].flatMap(firstOfKind)
+  const findings = [...groupBy(withOneWait(all), ({ kind }) => kind).values()].flatMap(firstOfKind)
   findings.sort((one, other) => rank(one) - rank(other))
   return { findings, unchecked: [...sentences].sort(), failures: [...failures].sort() }
 }

@@ -3,6 +3,7 @@ import { REPLICATED } from '../cluster.ts'
 import { KcatLoad } from '../loads.ts'
 import { COMBINED, LAYOUTS, Nodes } from '../nodes.ts'
 import { Checks, type Outcome, type SoakRun, say, total, withNodes } from '../outcome.ts'
+import { ALL_NODES_CASES } from './cases/all-nodes.ts'
 import { CLONE_CASES } from './cases/clone.ts'
 import { COORDINATOR_CASES } from './cases/coordinators.ts'
 import { FULL_DISK_CASES } from './cases/full-disks.ts'
@@ -23,6 +24,7 @@ const CASES = [
   ...UNREAD_CASES,
   ...COORDINATOR_CASES,
   ...POWER_CASES,
+  ...ALL_NODES_CASES,
   ...METADATA_CASES,
   ...CLONE_CASES,
   ...LOSS_CASES,

@@ -7,7 +7,7 @@ import { observationsOf } from '../../client/observations.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, offsetRange, sentence, shellWord } from '../words.ts'
+import { count, duration, listed, offsetRange, sentence } from '../words.ts'
 import { sickNodes } from './sick-nodes.ts'
 
 const MAX_EVIDENCE = 5
@@ -225,7 +225,7 @@ function waitingPartitions({ waiting }: DamageEvidence, survey: Survey): Finding
           return `Partition ${partition} waits for broker ${listed(absent)}, ${limit}.`
         }),
       ),
-      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: odradek elect --unclean --topic ${shellWord(topic)}`,
+      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: odradek elect --unclean --all`,
       topic,
     }),
   )
