@@ -58,7 +58,10 @@ with_wine() {
 
 part_wine() { with_wine timeout 900 "$here/node-under-wine" "Z:$here/rounds.mjs" "Z:$repository"; }
 
-tests_under_wine() { (cd "$repository" && TEST_NODE=$here/node-under-wine with_wine node scripts/test.js "$1"); }
+# Tests take several times as long under wine, so their processes get an hour.
+tests_under_wine() {
+  (cd "$repository" && TAP_TIMEOUT=${TAP_TIMEOUT:-3600} TEST_NODE=$here/node-under-wine with_wine node scripts/test.js "$1")
+}
 
 parts=("$@")
 [ $# != 0 ] || parts=(renames case)
