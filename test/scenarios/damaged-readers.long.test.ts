@@ -12,7 +12,7 @@ import { routesAt } from '../tools/console/routes.ts'
 import { until } from '../until.ts'
 
 const home = temporaryDir()
-const config = { ...SMALL_STATE, 'transaction.state.log.num.partitions': 1 }
+const config = { ...SMALL_STATE, 'odradek.profile': 'production', 'transaction.state.log.num.partitions': 1 }
 const DAMAGES = { 'a flipped value': flippedValue, 'a flipped length': flippedLength, zeros: zeros(40) }
 
 /** Writes nine batches of one record, runs `prepare`, and restarts the broker with damage in the middle of `topics`. */
