@@ -24,7 +24,8 @@ export class Flusher {
   #truncatedTo = Number.POSITIVE_INFINITY
   /** True if a file was created, renamed or removed in the log's directory since the directory was last synced. */
   #dirUnsynced: boolean
-  #parentUnsynced: boolean
+  /** When the log's directory got its name, as a mark of `DirSyncs`. Undefined once the parent is synced. */
+  #namedAt: number | undefined
   /** True if the next flush must sync the directories even if there are no records to flush. */
   #namesWanted = false
   #lastFlushMs: number
@@ -33,7 +34,7 @@ export class Flusher {
     this.#log = log
     this.#recoveryPoint = recoveryPoint
     this.#dirUnsynced = isNew
-    this.#parentUnsynced = isNew
+    this.#namedAt = isNew ? log.environment.dirSyncs.mark : undefined
     this.#lastFlushMs = log.environment.clock.wallMs()
     // A failed flush takes the log offline by itself.
     if (log.truncated)
@@ -93,7 +94,7 @@ export class Flusher {
 
   /** Notes that the log's directory was renamed, so that the next flush syncs the parent directory. */
   renamed(): void {
-    this.#parentUnsynced = true
+    this.#namedAt = this.#log.environment.dirSyncs.mark
     this.#namesWanted = true
   }
 
@@ -219,9 +220,8 @@ export class Flusher {
         return this.#flushDirs()
       }
     }
-    if (this.#parentUnsynced) {
-      this.#parentUnsynced = false
-      await dirSyncs.sync(path.dirname(dir))
-    }
+    const namedAt = this.#namedAt
+    this.#namedAt = undefined
+    if (namedAt !== undefined) await dirSyncs.sync(path.dirname(dir), namedAt)
   }
 }

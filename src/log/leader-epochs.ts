@@ -6,7 +6,7 @@ import {
 import { DecodeError } from '../../protocol/errors.ts'
 import { assert } from '../base/assert.ts'
 import type { Disk } from '../base/disk.ts'
-import { replaceFileAsync } from '../base/replace-file.ts'
+import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
 import { readOrDamage } from './damage/bad-blocks.ts'
 
 /** A leader epoch and the offset at which it ends. Both fields are -1 if the epoch is unknown. */
@@ -187,6 +187,15 @@ export class LeaderEpochs {
     const text = this.#textBelow(endOffset)
     if (text === undefined) return
     this.#disk.replaceFile(this.#path, text, { sync: true })
+    this.#saved = text
+  }
+
+  /** Writes the file without a sync, unless it has older content that a power failure could destroy. */
+  saveIfFirst(endOffset: number): void {
+    const text = this.#saved === '' ? this.#textBelow(endOffset) : undefined
+    if (text === undefined) return
+    this.#writes++
+    writeInPlace(this.#disk, this.#path, Buffer.from(text))
     this.#saved = text
   }
 

@@ -43,6 +43,9 @@ import type { TopicConfig } from './topic-config.ts'
 import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
+/** With the default index interval, a log of this size has no entry in its offset index. */
+const TINY_LOG_BYTES = 4096
+
 export type { AppendInfo, LeaderAppend } from './append.ts'
 export type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 
@@ -773,13 +776,23 @@ export class Log {
 
   #finish(): void {
     this.#state.writeQueued()
-    const { active } = this.#state.segments
+    const { segments, producers, epochs } = this.#state
+    const { active } = segments
+    // A stop saves syncs on a tiny log. If a power failure takes its time index or its first list of epochs, the next
+    // start notices that and reads the batches.
+    const isTiny =
+      segments.all.length === 1 &&
+      active.sizeBytes <= TINY_LOG_BYTES &&
+      active.txnIndex.entries().length === 0 &&
+      !this.#state.remoteRange
     // If the active segment is empty, its indexes have no entries to lose, so they need no flush.
-    if (active.close() && active.sizeBytes > 0) this.#flusher.ended(active)
-    const { producers } = this.#state
+    if (active.close() && active.sizeBytes > 0 && !isTiny) this.#flusher.ended(active)
+    if (isTiny && active.sizeBytes > 0) epochs.saveIfFirst(this.#state.writtenEndOffset)
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
-    if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
+    // After a clean stop, a missing producer snapshot stands for an empty one.
+    const needsSnapshot = !isTiny || producers.producers.size > 0
+    if (producers.snapshots.latest() !== newest && needsSnapshot) this.#flusher.namesChanged()
     // Make sure that a compacted log has its segment-gap-checkpoint file, which lists the gaps that compaction left
     // between segments. Without that file, the broker could not tell lost records from compacted ones after a restart.
     if ((this.compactedTo ?? 0) > 0 && this.repair.holeOffset === undefined) this.#state.gaps.ensureFile()

@@ -56,7 +56,7 @@ for (const [name, change] of Object.entries(DAMAGES)) {
         kind: 'log-damaged',
         severity: 'error',
         evidence: [/^Offset 4 in .*0\.log: /],
-        advice: /^There is no other replica.*accept-loss --topic jobs --partition 0/,
+        advice: /^There is no other replica.*accept-loss --data-dir .* --topic jobs --partition 0/,
       },
     ])
   })

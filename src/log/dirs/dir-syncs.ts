@@ -9,12 +9,22 @@ export class DirSyncs {
   readonly #running = new Map<string, Promise<void>>()
   readonly #next = new Map<string, Promise<void>>()
 
+  #started = 0
+  /** The number of the last completed fsync of each directory. */
+  readonly #completed = new Map<string, number>()
+
   constructor(disk: Disk) {
     this.#disk = disk
   }
 
-  /** Resolves when the current entries of the directory `dir` would survive a power failure. */
-  sync(dir: string): Promise<void> {
+  /** Stands for the present in a later call of `sync`. */
+  get mark(): number {
+    return this.#started
+  }
+
+  /** Resolves when the entries that the directory `dir` had at the time of `mark` would survive a power failure. */
+  sync(dir: string, mark = this.mark): Promise<void> {
+    if ((this.#completed.get(dir) ?? 0) > mark) return Promise.resolve()
     const running = this.#running.get(dir)
     if (running === undefined) return this.#start(dir)
     let next = this.#next.get(dir)
@@ -31,9 +41,10 @@ export class DirSyncs {
 
   #start(dir: string): Promise<void> {
     const done = () => this.#running.delete(dir)
+    const number = ++this.#started
     const running = this.#disk.syncDirAsync(dir)
     this.#running.set(dir, running)
-    running.then(done, done)
+    running.then(() => done() && this.#completed.set(dir, number), done)
     return running
   }
 }

@@ -182,9 +182,9 @@ t.test('a clean shutdown syncs each file once, and does not sync the log directo
   t.equal(manager.flushed, undefined)
   await manager.shutdown()
   t.equal(manager.flushed, count, 'progress')
-  // Three files are synced for each partition: the segment file, the time index and the leader epoch checkpoint. Four
-  // more files are synced for the log directory as a whole: its checkpoint files and the clean shutdown file.
-  t.strictSame(syncs, { files: 3 * count + 4, partitionDirs: count, logDirs: 4 })
+  // Only the segment file is synced for each of these tiny partitions. Four more
+  // files are synced for the log directory as a whole: its checkpoint files and the clean shutdown file.
+  t.strictSame(syncs, { files: count + 4, partitionDirs: 0, logDirs: 4 })
 
   w.disk.hook = undefined
   const again = await w.open()

@@ -481,3 +481,34 @@ t.test(
     t.equal((await w.reopenClean()).logEndOffset, 5)
   },
 )
+
+t.test('a tiny log is closed with the sync of one file, and a power failure after that costs nothing', async (t) => {
+  const rest = ['00000000000000000000.timeindex', 'leader-epoch-checkpoint', '00000000000000000001.snapshot']
+  for (const lost of [...rest.map((name) => [name]), rest]) {
+    for (const clean of [true, false]) {
+      const w = new LogWorld()
+      await w.time.settle()
+      w.append(batch(), { leaderEpoch: 3 })
+      const syncs: string[] = []
+      w.disk.hook = ({ kind, path }) => void (kind === 'sync' && syncs.push(path))
+      await w.log.close()
+      t.equal(syncs.length, 1)
+      for (const name of lost) w.disk.remove(`${DIR}/${name}`)
+      const log = w.open({ clean, recoveryPoint: 1 })
+      const found = [log.epochOf(0), log.segments[0]!.maxTimestamp.timestamp > 0]
+      t.strictSame([...found, log.wasIncomplete], [3, true, false], lost.join())
+    }
+  }
+})
+
+t.test('new logs share a sync of their parent that began after they were created', async (t) => {
+  const { environment, disk } = new LogWorld()
+  const { dirSyncs } = environment
+  const before = dirSyncs.mark
+  await dirSyncs.sync(DIR)
+  const syncs = t.capture(disk, 'syncDirAsync', async () => {})
+  await dirSyncs.sync(DIR, before)
+  t.equal(syncs().length, 0)
+  await dirSyncs.sync(DIR)
+  t.equal(syncs().length, 1)
+})
