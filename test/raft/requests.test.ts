@@ -256,6 +256,16 @@ t.test('DescribeQuorum lists voters and observers with their progress', async (t
   t.same(partitionOf(request(sim, sim.leader!, 55, inTopic({}))).observers, [])
 })
 
+t.test('DescribeQuorum lists a leader that is removing itself as an observer', async (t) => {
+  const { sim, leader } = quorum()
+  sim.isolate(leader.id)
+  leader.receive({ apiKey: 81, version: 0, body: { clusterId: null, ...removal(leader.id) } } as never, () => {})
+  const described = partitionOf(request(sim, leader, 55, inTopic({})))
+  const idsOf = (replicas: unknown) => (replicas as { replicaId: number }[]).map(({ replicaId }) => replicaId).sort()
+  const others = [1, 2, 3].filter((id) => id !== leader.id)
+  t.same([idsOf(described.currentVoters), idsOf(described.observers)], [others, [leader.id]])
+})
+
 t.test(
   'the checks of an AddRaftVoter request run in the same order as in Apache Kafka, and the response has the error of the first check that fails',
   async (t) => {

@@ -231,3 +231,12 @@ t.test('a new log keeps its records in the store if it loses its range file in a
   await topic.rounds(10)
   t.same(await topic.read(), numbered(0, 10))
 })
+
+t.test('a tiered log is not copied to another log directory without its first producer snapshot', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  const { log } = topic
+  t.match(log.tiering.history(), { offset: log.localLogStartOffset, producerSnapshot: Buffer })
+  topic.cluster.node(1).disk.remove(log.producers.snapshots.path(log.localLogStartOffset))
+  t.throws(() => log.tiering.history(), /lacks the producer snapshot/)
+})

@@ -197,6 +197,14 @@ t.test(
   },
 )
 
+t.test('the protocol of the majority wins against that of the last member', async (t) => {
+  const g = await Harness.start()
+  const offer = (...names: string[]) => ({ protocols: names.map((name) => ({ name, metadata: Buffer.from(name) })) })
+  const [first] = [offer('a', 'b'), offer('a', 'b'), offer('b', 'a')].map((protocols) => g.join(3, protocols))
+  await g.time.run(0)
+  t.equal(first!.value!.protocolName, 'a')
+})
+
 t.test('the initial rebalance delay is extended while members keep joining', async (t) => {
   const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 3000 } })
   const first = g.join(3, {}, 'a')

@@ -59,3 +59,10 @@ t.test('adding a partition again writes no record', async (t) => {
   t.equal(await h.add(producer, ['orders-1']), NONE)
   t.equal(h.allRecords().length, length)
 })
+
+t.test('a programming error in the allocation of producer ids is not answered as a lack of them', async (t) => {
+  const h = await Harness.start()
+  h.producerIds.next = () => Promise.reject(new TypeError('a bug'))
+  const request = { transactionalId: 't', timeoutMs: 1000, producerId: -1, producerEpoch: -1 }
+  await t.rejects(h.coordinator.initProducerId(request), TypeError)
+})

@@ -135,3 +135,10 @@ t.test(
     t.match(await (await h.restart()).init(former), { errorCode: ErrorCode.PRODUCER_FENCED })
   },
 )
+
+t.test('state that a coordinator has taken over beyond its memory budget does not lock producers out', async (t) => {
+  const h = await Harness.start()
+  for (let index = 0; index < 20; index++) await h.init(undefined, 60_000, String(index).padEnd(30_000))
+  const small = await h.restart({ heapBytes: 8 * 1024 * 1024 })
+  t.equal((await small.init(undefined, 60_000, 'modest')).errorCode, NONE)
+})

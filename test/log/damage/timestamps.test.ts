@@ -71,6 +71,15 @@ t.test('retention keeps a recent record between old ones, whatever has happened 
   t.same(new Set(Array.from(withDamagedIndex(w, 0), (log) => log.applyRetention())), new Set([0]))
 })
 
+t.test('retention keeps a recent record before the batch that a wrong time index names', async (t) => {
+  const w = await closedWith([5000, 0, 5000, 5000, 5000, 0].map((ageMs) => NOW_MS - ageMs))
+  const entry = Buffer.alloc(12)
+  entry.writeBigInt64BE(BigInt(NOW_MS - 4000))
+  entry.writeInt32BE(4, 8)
+  w.disk.tamper(segmentFile(DIR, 0, '.timeindex'), entry)
+  t.equal(w.open({ clean: true, highWatermark: 6 }).applyRetention(), 0)
+})
+
 t.test('retention keeps a recent record far from both ends of a segment whose time index is cut', async (t) => {
   const w = new LogWorld({ 'retention.ms': 1000 })
   for (let i = 0; i < 8; i++) w.append(batchOf(500_000, { timestamp: i === 5 ? NOW_MS - 500 : NOW_MS - 100_000 }))

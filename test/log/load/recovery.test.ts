@@ -512,3 +512,12 @@ t.test('new logs share a sync of their parent that began after they were created
   await dirSyncs.sync(DIR)
   t.equal(syncs().length, 1)
 })
+
+t.test('a torn write above all checkpoints is cut off, and neither set aside nor taken for a loss', async (t) => {
+  const w = await filled()
+  w.append(batchOf(300))
+  w.disk.open(`${DIR}/00000000000000000009.log`).truncate(450)
+  const keep = t.capture(w.environment.setAside, 'keep')
+  t.match(w.reopenUnclean({ recoveryPoint: 9, highWatermark: 10 }), { logEndOffset: 10, wasIncomplete: false })
+  t.same(keep(), [])
+})
