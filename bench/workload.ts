@@ -36,7 +36,7 @@ export async function createTopic(
       validateOnly: false,
     })
     if (topics[0]!.errorCode !== 0) throw new Error(`CreateTopics of ${name}: error ${topics[0]!.errorCode}`)
-    await untilLed(connection, name, partitions)
+    await untilLed(connection, address, name, partitions)
   } finally {
     connection.close()
   }
@@ -65,11 +65,16 @@ export async function setConfig(
   if (responses[0]!.errorCode !== 0) throw new Error(`${name}=${value}: ${responses[0]!.errorMessage}`)
 }
 
-async function untilLed(connection: Connection, name: string, partitions: number): Promise<void> {
+async function untilLed(connection: Connection, address: string, name: string, partitions: number): Promise<void> {
   for (let attempt = 0; attempt < 2000; attempt++) {
-    const { topics } = await connection.call(API_KEY.METADATA, 4, { topics: [{ name }], allowAutoTopicCreation: false })
+    const { topics, brokers } = await connection.call(API_KEY.METADATA, 4, {
+      topics: [{ name }],
+      allowAutoTopicCreation: false,
+    })
     const led = topics[0]!.partitions.filter(({ errorCode }) => errorCode === 0).length
-    if (led === partitions) return
+    // Apache Kafka names a leader before that has opened its log. A single broker can be asked at this address.
+    const isOpen = async () => (await endOffsets(address, name, partitions)).every((end) => end >= 0)
+    if (led === partitions && (brokers.length > 1 || (await isOpen()))) return
     await sleep(25)
   }
   throw new Error(`not all partitions of ${name} got a leader`)

@@ -342,6 +342,14 @@ export interface ScrubFlaw extends OfPartition {
   readonly roundMs: number
 }
 
+/** What a comparison of a replica with the others has left open. */
+export interface Comparison {
+  /** The offsets at which the replica differs from the brokers `others`, and no majority decides. */
+  readonly differences: readonly (Offsets & { readonly others: readonly number[] })[]
+  /** Why parts were not compared. */
+  readonly omissions: readonly string[]
+}
+
 export interface ScrubEvidence {
   /** The start of the node, from which the counters count. */
   readonly sinceMs: number
@@ -377,6 +385,7 @@ export interface DamageEvidence {
   })[]
   /** Committed records that were gone at the start, and without which the broker has become the leader. */
   readonly lost?: readonly (OfPartition & Offsets)[]
+  readonly comparisons?: readonly (OfPartition & Comparison)[]
   /** True while a repair runs that has met no obstacle. */
   readonly isRepairing: boolean
   readonly scrub: ScrubEvidence
@@ -399,7 +408,8 @@ export interface DamageEvidence {
 }
 
 /** Counts the damaged ranges and files of a node. */
-export const unrepairedIn = ({ logs, scrub, hiddenDamage = 0 }: DamageEvidence): number =>
+export const unrepairedIn = ({ logs, scrub, comparisons = [], hiddenDamage = 0 }: DamageEvidence): number =>
+  comparisons.reduce((sum, { differences }) => sum + differences.length, 0) +
   logs.reduce((sum, { ranges }) => sum + ranges.length, hiddenDamage) +
   scrub.flaws.filter(({ isRepaired }) => !isRepaired).length
 

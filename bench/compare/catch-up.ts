@@ -1,8 +1,10 @@
 // Workloads in which a consumer reads a backlog, alone or while a producer writes to another topic.
+
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { errorName } from '../../protocol/errors.ts'
+import { Nodes } from '../../test/soak/nodes.ts'
 import { Connection } from '../connection.ts'
 import { percentilesOf } from '../latency.ts'
 import { evictFromPageCache } from '../phases.ts'
@@ -82,6 +84,19 @@ const withColdCache = (workload: Workload): Workload => ({
   },
 })
 
+/** The page cache has the log, but the broker has not seen its bytes. */
+const afterRestart = (workload: Workload): Workload => ({
+  ...workload,
+  async measure(run) {
+    const { contender, topic } = run
+    if (!(contender instanceof Nodes)) throw new Error('a restart needs a broker that the benchmark has started')
+    await contender.node(1).stop()
+    await contender.node(1).start()
+    await untilServed(contender, topic, PARTITIONS)
+    return workload.measure(run)
+  },
+})
+
 export const CATCHING_UP: Readonly<Record<string, Workload>> = Object.fromEntries(
   Object.entries(READERS).flatMap(([client, read]) => [
     ...Object.entries(BATCH_BYTES).map(([size, bytes]) => [
@@ -92,6 +107,7 @@ export const CATCHING_UP: Readonly<Record<string, Workload>> = Object.fromEntrie
       `Catch-up beside a producer, ${client}, cold cache`,
       withColdCache(besideProducer(alone(read, BATCH_BYTES['1 MB']))),
     ],
+    [`Catch-up after a restart, ${client}, batches of 16 kB`, afterRestart(alone(read, BATCH_BYTES['16 kB']))],
     [`Catch-up alone, ${client}, batches of 550 kB`, alone(read, BATCH_BYTES['550 kB'])],
   ]),
 )

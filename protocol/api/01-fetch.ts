@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, int8, int16, int32, int53, int64, records, string, struct, uuid } from '../schema/types.ts'
+import { array, boolean, int8, int16, int32, int53, int64, records, string, struct, uuid } from '../schema/types.ts'
 
 /**
  * Fetch reads record batches from partitions, for consumers and for followers. v1 adds the throttle time. v3 adds a
@@ -37,6 +37,8 @@ export const FetchRequest = message(
         partitionMaxBytes: int32,
         replicaDirectoryId: uuid.tag(0, 17).ignorable(),
         highWatermark: int64.default(9223372036854775807n).tag(1, 18).ignorable(),
+        /** Odradek's own: asks for a digest of the offsets from `fetchOffset` up to this one, in place of records. */
+        digestEnd: int53.default(-1).tag(10_000, 15).ignorable(),
       }),
     }),
     forgottenTopicsData: array({
@@ -68,6 +70,11 @@ export const FetchResponse = message(
         divergingEpoch: struct({ epoch: int32.default(-1), endOffset: int53.default(-1) }).tag(0, 12),
         currentLeader: struct({ leaderId: int32.default(-1), leaderEpoch: int32.default(-1) }).tag(1, 12),
         snapshotId: struct({ endOffset: int53.default(-1), epoch: int32.default(-1) }).tag(2, 12),
+        /** Odradek's own. `end` is -1 in the response of any other broker. */
+        digest: struct({ start: int53, end: int53.default(-1), epoch: int32, sum: int32, isCompacted: boolean }).tag(
+          10_000,
+          15,
+        ),
         abortedTransactions: array({ producerId: int64, firstOffset: int53 }).since(4).nullable().ignorable(),
         preferredReadReplica: int32.since(11).default(-1),
         records: records.nullable(),

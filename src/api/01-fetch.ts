@@ -4,7 +4,7 @@
  * Behavior:
  * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
- * - A broker that repairs its log sends replica id -2 with its epoch, and may read any replica to its end (ADR 23).
+ * - A broker that sends replica id -2 with its epoch may read any replica to its end, or get a digest (ADR 23, 31).
  * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
  * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
  *
@@ -23,6 +23,7 @@ import { giveBack } from '../base/slabs.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
 import type { FetchPartitionResult, PartitionName } from '../replica/types.ts'
 import { EVERYTHING, mayOnCluster, type Right, rightTo, split } from './authorize.ts'
+import { fetchDigest, wantsDigest } from './fetch-digests.ts'
 import { sessionRequest } from './fetch-session-request.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
@@ -43,6 +44,7 @@ export const fetch = (services: Services) =>
       const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId
       const isRepair = replicaId === ANY_REPLICA_ID && request.replicaState.replicaEpoch >= 0
       const isBroker = replicaId >= 0 || isRepair
+      if (wantsDigest(services, request, context)) return fetchDigest(services, request)
       const byTopicId = context.apiVersion >= TOPIC_IDS_SINCE
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
@@ -93,10 +95,7 @@ export const fetch = (services: Services) =>
 /** A partition without records gets an empty buffer in the response, because clients fail to parse null there. */
 const EMPTY = Buffer.alloc(0)
 
-/**
- * Returns a function that decides whether to send records straight from the log file, without reading them into memory.
- * Returns undefined if fault injection or request recording is on, because both need the response in memory.
- */
+/** Fault injection and the recording of requests need the response in memory, so they rule out ranges of files. */
 function rangesFor({ faults, requests }: Services, { connection }: RequestContext) {
   return faults === undefined && requests === undefined ? connection.acceptsRange?.bind(connection) : undefined
 }

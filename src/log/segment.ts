@@ -1,6 +1,6 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { FileRange } from '../base/chunks.ts'
-import { type Disk, DiskError, type DiskFile, isDiskFull } from '../base/disk.ts'
+import { type Disk, DiskError, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import { copyRange } from './copy-range.ts'
 import { isBadBlock } from './damage/bad-blocks.ts'
@@ -31,6 +31,7 @@ import {
 import { locate } from './read/locate.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
 import { ReadMarks } from './read/read-marks.ts'
+import { VerifiedBytes } from './read/verified-bytes.ts'
 
 export interface SegmentOptions {
   disk: Disk
@@ -80,6 +81,7 @@ export class Segment {
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
   readonly readMarks = new ReadMarks()
+  readonly verified: VerifiedBytes
   readonly damage = new SegmentDamage()
   /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
   hasUnlistedEpochs = false
@@ -114,6 +116,7 @@ export class Segment {
     this.#suffix = options.suffix ?? ''
     this.baseOffset = baseOffset
     this.createdMs = options.createdMs
+    this.verified = new VerifiedBytes(options.createdMs)
     this.path = this.#file(LOG_SUFFIX)
     this.offsetIndex = new OffsetIndex(disk, this.#file(OFFSET_INDEX_SUFFIX), baseOffset, maxIndexBytes, fresh)
     this.timeIndex = new TimeIndex(disk, this.#file(TIME_INDEX_SUFFIX), baseOffset, maxIndexBytes, fresh)
@@ -159,6 +162,7 @@ export class Segment {
     this.sizeBytes = size
     this.writtenBytes = size
     this.readMarks.clear()
+    this.verified.clear()
     return true
   }
 
@@ -254,6 +258,7 @@ export class Segment {
     this.#firstTimestamp = undefined
     this.#bytesSinceIndexEntry = 0
     this.readMarks.clear()
+    this.verified.clear()
   }
 
   recoverBatch(batch: BatchView, position: number, indexIntervalBytes: number): void {
@@ -285,6 +290,7 @@ export class Segment {
   write(position: number, buffers: readonly Uint8Array[], bytes: number): void {
     this.#files.use(this.path, (file) => file.write(position, buffers))
     this.writtenBytes = position + bytes
+    this.verified.add(position, position + bytes)
   }
 
   /**
@@ -351,12 +357,7 @@ export class Segment {
   }
 
   isCached(position: number, length: number): boolean {
-    return this.readIfCached(position, length, () => true) ?? false
-  }
-
-  /** Runs `read` on the segment file if these bytes are in the page cache. Returns undefined otherwise. */
-  readIfCached<T>(position: number, length: number, read: (file: DiskFile) => T): T | undefined {
-    return this.#files.use(this.path, (file) => (file.underlying.isCached?.(position, length) ? read(file) : undefined))
+    return this.#files.use(this.path, (file) => file.underlying.isCached?.(position, length) ?? false)
   }
 
   /**
@@ -494,6 +495,7 @@ export class Segment {
     this.timeIndex.truncateTo(offset)
     this.txnIndex.truncateTo(offset)
     this.readMarks.clear()
+    this.verified.clear()
     this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
       this.#truncateFile(position)

@@ -41,6 +41,9 @@ export function damageOf(
     lost: [...logs.all()].flatMap(({ topic, partition, damage: { lost } }) =>
       lost ? { topic, partition, ...lost } : [],
     ),
+    comparisons: [...logs.all()].flatMap(({ topic, partition, damage: { comparison } }) =>
+      comparison ? { topic, partition, ...comparison } : [],
+    ),
     isRepairing: [...logs.all()].some(({ damage }) => damage.found > 0 && damage.hasRepairJob && !damage.obstacle),
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],

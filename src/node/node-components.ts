@@ -100,6 +100,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
   const controller: ControllerPart | undefined = isController(live.values) ? new ControllerPart(options) : undefined
   const broker: BrokerPart | undefined = isBroker(live.values) ? new BrokerPart(options) : undefined
   const connectionRates = connectionRatesOf(resources)
+  scrubber.compare = broker && ((log, pace) => broker.replicas.compare(log, pace))
   broker?.server.limitAcceptRates(connectionRates)
   loader.subscribe((delta, image) => {
     if (resources.tls !== undefined && delta.configs.has(resourceKey(RESOURCE.BROKER, nodeName)))

@@ -125,6 +125,7 @@ const fetchRequest = ({ options, local, config, log, role, history: { wanted } }
           partitionMaxBytes: 0,
           replicaDirectoryId: local.directoryId,
           highWatermark: BigInt(role.highWatermark),
+          digestEnd: -1,
         },
       ],
     },

@@ -200,6 +200,10 @@ export class Partition {
     return this.#isr
   }
 
+  get isInSync(): boolean {
+    return this.#isr.includes(this.#context.brokerId)
+  }
+
   /** Eligible leader replicas (KIP-966): they are outside of the ISR, but have all committed records. */
   get elr(): readonly number[] {
     return this.#elr

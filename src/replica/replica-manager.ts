@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts'
+import type { Offsets } from '../../protocol/observations.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { DiskError } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
@@ -6,6 +7,9 @@ import { OrderedTasks } from '../base/ordered-tasks.ts'
 import type { System } from '../base/ports.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import type { LogManager } from '../log/dirs/log-manager.ts'
+import type { Log } from '../log/log.ts'
+import type { Digest } from '../log/scrub/digest.ts'
+import type { Pace } from '../log/scrub/pace.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
@@ -19,6 +23,7 @@ import { alterReplicaLogDir } from './move/alter-log-dir.ts'
 import { type DirectoryReports, ReplicaMoves } from './move/replica-moves.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicationPorts, TransactionPartitions } from './ports.ts'
+import { compareReplicas } from './repair/compare.ts'
 import { PeerReader } from './repair/peer-reader.ts'
 import { Repairs } from './repair/repairs.ts'
 import { countReplicas, type ReplicaCounts } from './replica-metrics.ts'
@@ -27,6 +32,7 @@ import { append } from './serve/append.ts'
 import { appendInTransaction } from './serve/append-in-transaction.ts'
 import { ClientTraffic } from './serve/client-traffic.ts'
 import { deleteRecords } from './serve/delete-records.ts'
+import { serveDigest } from './serve/digest.ts'
 import { offsetForLeaderEpoch } from './serve/epoch-end.ts'
 import { fetch } from './serve/fetch.ts'
 import { FetchMemory } from './serve/fetch-memory.ts'
@@ -318,6 +324,18 @@ export class ReplicaManager {
   /** Reads records; see serve/fetch.ts. */
   fetch(request: FetchRequest, partitions: readonly FetchPartition[]): Promise<FetchPartitionResult[]> {
     return fetch(this, request, partitions)
+  }
+
+  /** Returns the digest of a range of offsets; see serve/digest.ts. */
+  async digest(name: PartitionName, leaderEpoch: number, range: Offsets): Promise<Digest | ErrorCode> {
+    const partition = this.find(name)
+    return typeof partition === 'number' ? partition : serveDigest(partition, leaderEpoch, range)
+  }
+
+  /** Compares a log with its other replicas; see repair/compare.ts. */
+  async compare(log: Log, pace: Pace): Promise<void> {
+    const partition = this.#hosted.get(log.topic, log.partition)
+    if (partition?.log === log && this.#peers !== undefined) await compareReplicas(partition, this.#peers, pace)
   }
 
   /** Returns offsets by timestamp; see serve/list-offsets.ts. */

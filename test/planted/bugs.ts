@@ -44,6 +44,24 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'equal-epochs-pass-for-equal-records',
+    breaks: 'a replica with other records in the same leader epoch sets them aside before it joins the ISR',
+    tests: ['test/scenarios/equal-replicas.long.test.ts'],
+    patches: [
+      {
+        file: 'src/replica/follow/history-check.ts',
+        find: "if (own.sum === theirs.sum) return 'same'",
+        replace: "if (own.epoch === theirs.epoch) return 'same'",
+      },
+    ],
+  },
+  {
+    name: 'filler-passes-for-records',
+    breaks: 'a replica that returns with records gives them back to those that have accepted their loss',
+    tests: ['test/scenarios/equal-replicas.long.test.ts'],
+    patches: [{ file: 'src/replica/repair/compare.ts', find: 'votes.length > 0', replace: 'votes.length < 0' }],
+  },
+  {
     name: 'damage-read-as-segment-end',
     breaks: 'a reader gets an error at damage, and is not led on to the next segment',
     simulatorFlags: ['--disk-damage'],

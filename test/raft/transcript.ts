@@ -229,7 +229,7 @@ const controlText = ({ type, value }: Ready['controls'][number][number]): string
 
 /** The message fields that transcripts do not print, because they are constant or empty in these scripts. */
 const OMITTED_FIELDS =
-  /^(clusterId|throttleTimeMs|topicName|topicId|name|host|partitionIndex|partition|index|minBytes|maxBytes|isolationLevel|session\w+|forgotten\w+|rackId|replicaEpoch(?=n)|partitionMaxBytes|logStartOffset|lastStableOffset|preferredReadReplica|clientSoftware\w+|kRaftVersionFeature|timeoutMs|version|maxWaitMs|rack|topic)$/
+  /^(clusterId|throttleTimeMs|topicName|topicId|name|host|partitionIndex|partition|index|minBytes|maxBytes|isolationLevel|session\w+|forgotten\w+|rackId|replicaEpoch(?=n)|partitionMaxBytes|logStartOffset|lastStableOffset|preferredReadReplica|clientSoftware\w+|kRaftVersionFeature|timeoutMs|version|maxWaitMs|rack|topic|digest)$/
 
 function text(value: unknown): string {
   if (value === null || typeof value !== 'object') return shortened(value)

@@ -70,6 +70,7 @@ function visibleDamage(services: Services, all: DamageEvidence, mayDescribe: Rig
     logs: visible(all.logs),
     lost: visible(all.lost ?? []),
     scrub: { ...all.scrub, flaws: visible(all.scrub.flaws) },
+    comparisons: visible(all.comparisons ?? []),
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),
     waiting: visible(all.waiting),

@@ -131,6 +131,10 @@ const lossOptions = (yargs: Argv) =>
   repairOptions(yargs)
     .option('topic', { type: 'string', requiresArg: true, describe: 'only this topic' })
     .option('partition', { type: 'number', requiresArg: true, implies: 'topic', describe: 'only this partition' })
+    .option('force', {
+      type: 'boolean',
+      describe: 'go on although a replica that may have the records has not answered',
+    })
 
 const recoverOptions = (yargs: Argv) =>
   repairOptions(yargs).option('from', {

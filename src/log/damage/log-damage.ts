@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { decodeSegmentGaps, encodeSegmentGaps, type SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { Offsets, RepairedRange } from '../../../protocol/observations.ts'
+import type { Comparison, Offsets, RepairedRange } from '../../../protocol/observations.ts'
 import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../environment.ts'
@@ -30,6 +30,8 @@ export class LogDamage {
   /** The number of ranges that were found since the log was opened. */
   found = 0
   repaired = 0
+  /** What the last comparison with the other replicas has left open. */
+  comparison: Comparison | undefined
   lastRepairs: readonly RepairedRange[] = []
   /** Why the last attempt at a repair has failed. It is undefined until the present damage has had an attempt. */
   obstacle: string | undefined
@@ -112,11 +114,15 @@ export class LogDamage {
 
   #rangesOf({ damage, path: file }: Segment, logStartOffset: number): DamagedRange[] {
     return damage.stretches
-      .map(({ from, to, start, end }) => ({
+      .map(({ from, to, start, end, disowned }) => ({
         start: Math.max(start, logStartOffset),
         end,
         file,
-        reason: from < to ? `no valid batch in the bytes ${from} to ${to - 1}` : 'a segment is missing or cut short',
+        reason: disowned
+          ? 'the other replicas have other records there'
+          : from < to
+            ? `no valid batch in the bytes ${from} to ${to - 1}`
+            : 'a segment is missing or cut short',
         mayBeCompacted: from === to && end <= this.unlistedTo,
       }))
       .filter(({ start, end }) => start < end)

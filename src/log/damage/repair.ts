@@ -1,7 +1,10 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { AbortChecks } from '../indexes/abort-checks.ts'
+import type { Reading } from '../read/disk-reader.ts'
 import type { LogReader } from '../read/log-reader.ts'
 import type { Retention } from '../retention.ts'
 import type { Pace } from '../scrub/pace.ts'
@@ -10,7 +13,10 @@ import type { Segment } from '../segment.ts'
 import { fits } from '../space/volumes.ts'
 import type { CopySource } from './copies.ts'
 import { type DamagedRange, unreadable } from './log-damage.ts'
+import type { Stretch } from './scan-segment.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
+import { noteUnanswered } from './unanswered.ts'
 
 interface Parts extends RepairParts {
   readonly retention: Retention
@@ -49,6 +55,41 @@ export class Repair {
   readDoubtfulAge(): Promise<void> | undefined {
     const { log, retention, reader } = this.#parts
     return log.guard(() => retention.awaitsAge) ? reader.readAge(log.segments.first) : undefined
+  }
+
+  /** Runs a read on each segment that holds a part of the range. @throws ProtocolError if it is damaged or changes */
+  async readIntact({ start, end }: Offsets, read: (segment: Segment) => Reading<void>): Promise<void> {
+    const { log, examiner } = this.#parts
+    const { layoutVersion } = log
+    const segments = log.segments.from(start).filter(({ baseOffset }) => baseOffset < end)
+    const ensureUnchanged = (): void => {
+      log.ensureOnline()
+      const damaged = log.damage.ranges.find((range) => range.start < end && start < range.end)
+      if (damaged !== undefined) throw unreadable(damaged)
+      if (log.layoutVersion !== layoutVersion || segments.some(({ isRemoved }) => isRemoved))
+        throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `${log.dir} has changed meanwhile`)
+    }
+    for (const segment of segments) {
+      ensureUnchanged()
+      try {
+        await segment.readAsync(read(segment))
+      } catch (error) {
+        ensureUnchanged()
+        if (error instanceof SuspectedDamage) await examiner.examine(segment)
+        throw error
+      }
+    }
+    ensureUnchanged()
+  }
+
+  /** Counts valid batches as damage, because the other replicas have other records there. A scan forgets that. */
+  disown(segment: Segment, stretches: readonly Stretch[]): void {
+    const { log, roller } = this.#parts
+    if (log.isClosed || segment.isRemoved || !segment.damage.isEmpty) return
+    if (segment === log.segments.active) log.guard(() => roller.roll(log.logEndOffset))
+    segment.damage.set(stretches)
+    log.tail.releaseBelow(log.segments.next(segment)!.baseOffset)
+    log.damageChanged()
   }
 
   scrub(segment: Segment, pace: Pace, aborts: AbortChecks): Promise<Flaw | undefined> {
@@ -91,11 +132,26 @@ export class Repair {
     })
   }
 
+  /** Scans a segment, so that the log knows all its damage. */
+  examine(segment: Segment): Promise<void> {
+    return this.#parts.examiner.examine(segment)
+  }
+
   /** Scans the segments that begin below `offset`, so that the log knows all their damage. */
   async examineBelow(offset: number): Promise<void> {
     const { log, examiner } = this.#parts
     for (const segment of log.segments.all.filter(({ baseOffset }) => baseOffset < offset))
       await examiner.examine(segment)
+  }
+
+  /** Stores which replicas have not answered for the damage. A full disk must not keep a repair from being tried. */
+  noteUnanswered(brokerIds: readonly number[]): void {
+    const { environment, dir, isClosed } = this.#parts.log
+    try {
+      if (!isClosed) noteUnanswered(environment.disk, dir, brokerIds)
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+    }
   }
 
   /** Lists the gaps that may be the work of compaction as legal. */

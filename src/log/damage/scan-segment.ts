@@ -10,6 +10,8 @@ export interface Stretch {
   readonly to: number
   readonly start: number
   readonly end: number
+  /** Set if the bytes are valid batches after all, which the other replicas contradict. */
+  readonly disowned?: 'records' | 'filler'
 }
 
 export interface ScanBounds {

@@ -143,7 +143,8 @@ export class SegmentRepair {
       const piece = await (stretch ? this.#source.read(offset, stretch.end) : this.#readIntact(offset, end))
       this.#ensureUnchanged()
       assert(piece.next > offset && piece.next <= end, `a copy of ${offset} to ${end} ends at ${piece.next}`)
-      if (stretch && (piece.isMissing || piece.batches.some(isFiller))) this.#unreplaced.add(stretch)
+      if (stretch && (piece.isMissing || piece.batches.some(isFiller) || stretch.disowned === 'records'))
+        this.#unreplaced.add(stretch)
       if (stretch) for (const filler of piece.batches.filter(isFiller)) forgetLostBatches(this.#log, filler)
       this.#write(piece)
       offset = piece.next
@@ -257,9 +258,11 @@ export class SegmentRepair {
       environment.setAside.keep(dir, { start: baseOffset, end, reason: 'refetched' }, [{ file, baseOffset }])
   }
 
-  #setAside({ from, to, start, end }: Stretch): void {
+  #setAside({ from, to, start, end, disowned }: Stretch): void {
     if (from === to) return
     const bytes = { file: this.#old.path, baseOffset: start, copy: { from, to } }
-    this.#log.environment.setAside.keep(this.#log.dir, { start, end, reason: 'damaged' }, [bytes])
+    this.#log.environment.setAside.keep(this.#log.dir, { start, end, reason: disowned ? 'diverged' : 'damaged' }, [
+      bytes,
+    ])
   }
 }

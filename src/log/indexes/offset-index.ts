@@ -73,6 +73,12 @@ export class OffsetIndex extends IndexFile {
     return found === count ? undefined : this.entry(found)
   }
 
+  /** Returns the last indexed beginning of a batch that is not above `position`, or 0. */
+  lastPositionUpTo(position: number): number {
+    const below = countWhile(this.count, (entry) => this.#entries[2 * entry + 1]! <= position)
+    return below === 0 ? 0 : this.entry(below - 1).position
+  }
+
   /** Removes the entries at or above `offset`. */
   truncateTo(offset: number): void {
     this.cut(this.#firstFrom(offset))

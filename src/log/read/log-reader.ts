@@ -23,7 +23,7 @@ import {
   type Search,
   type SegmentSlice,
 } from './log-read.ts'
-import { findExtent, isCommitted, mayBeRange } from './range-read.ts'
+import { findVerified, isCommitted, mayBeRange } from './range-read.ts'
 
 /** The number of bytes that the `batches()` method reads ahead. */
 const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
@@ -147,8 +147,10 @@ export class LogReader {
     this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)
     const mark = segment.readMarks.take(options.offset)
     const wantsRange = acceptsRange !== undefined && mayBeRange(log, segment, options, acceptsRange)
-    const quick = wantsRange ? this.#unverifiedRange(segment, options, mark) : undefined
-    const slice = quick ?? (await segment.readLending(readBatches(log, segment, options, mark), slabs, readAhead))
+    const known = wantsRange && !readAhead.has(segment, mark ?? -1) && findVerified(segment, options, clock.wallMs())
+    const quick = known ? this.#asRange(known, options) : undefined
+    if (quick !== undefined) return quick
+    const slice = await segment.readLending(readBatches(log, segment, options, mark), slabs, readAhead)
     if (log.isClosed && wantsRange) {
       giveBack(slice?.records ?? [])
       log.ensureOnline()
@@ -160,37 +162,14 @@ export class LogReader {
       return this.#readSlice(segment, options, acceptsRange)
     }
     if (slice.next !== undefined) segment.readMarks.add(slice.next.offset, slice.next.position)
-    if (quick !== undefined) return quick
     const to = slice.next?.position ?? slice.position
-    segment.readMarks.addVerified({ offset: options.offset, from: slice.position, to, atMs: clock.monotonicMs() })
+    segment.verified.add(slice.position, to)
     // Verified bytes are still sent from the file, so that a slow client holds no memory.
     const range = wantsRange ? this.#asRange(slice, options) : undefined
     if (range !== undefined) giveBack(slice.records)
-    if (mark !== undefined && slice.next !== undefined)
-      this.#prefetch(segment, to, options.maxBytes, range !== undefined)
+    if (mark !== undefined && slice.next !== undefined && !(range && segment.verified.has(to, to + 1)))
+      readAhead.maybeStart(segment, { position: to, length: options.maxBytes })
     return range ?? slice
-  }
-
-  /** A reader that gets ranges needs no prefetch of what the page cache has. */
-  #prefetch(segment: Segment, position: number, length: number, getsRanges: boolean): void {
-    if (!getsRanges || !segment.isCached(position, Math.min(length, segment.writtenBytes - position)))
-      this.#log.environment.readAhead.maybeStart(segment, { position, length })
-  }
-
-  #unverifiedRange(
-    segment: Segment,
-    options: ReadOptions,
-    mark: number | undefined,
-  ): SegmentSlice<FileRange> | undefined {
-    const { clock, readAhead } = this.#log.environment
-    const verified =
-      mark === undefined ? segment.readMarks.justVerified(options.offset, clock.monotonicMs()) : undefined
-    const position = mark ?? verified?.from
-    // Prefetched bytes are in the page cache too, but have come from the disk and so are verified.
-    if (position === undefined || readAhead.has(segment, position)) return undefined
-    const extent = findExtent(this.#log, segment, options, position)
-    if (extent?.next === undefined || (verified !== undefined && extent.next.position > verified.to)) return undefined
-    return this.#asRange(extent, options)
   }
 
   #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {

@@ -106,6 +106,7 @@ export class SegmentScrub {
       this.#flaw = { file: segment.path, reason: 'it has bytes behind its last batch' }
     } else if (segment.writtenBytes > 0) {
       const coldBytes = segment.writtenBytes - (Math.abs(clock.wallMs() - segment.modifiedMs) > HOT_MS ? 0 : HOT_BYTES)
+      if (coldBytes > 0) segment.verified.clear()
       if (coldBytes > 0) await files.useAsync(segment.path, async (file) => file.underlying.evict?.(coldBytes))
     }
     if (segment !== segments.active)

@@ -31,6 +31,8 @@ function intervalOf({ setup: { config, dataDirs }, live }: Resources): number {
 
 /** Reads all logs of a node once in each interval, to find damage while other replicas can still repair it. */
 export class Scrubber {
+  /** Compares a log with its other replicas. Only a broker has any. */
+  compare: ((log: Log, pace: Pace) => Promise<void>) | undefined
   readonly #resources: Resources
   #intervalMs: number
   readonly #sinceMs: number
@@ -181,6 +183,7 @@ export class Scrubber {
       const onFlaw = (flaw: Flaw) => this.#note(log, flaw, startedMs)
       await scrubLog(log, from, { pace, mend: (segment, flaw) => this.#mend(log, segment, flaw), onFlaw, onProgress })
       if (!log.isClosed && log.repair.holeOffset !== undefined) log.damage.onFound?.()
+      if (!log.isClosed) await this.compare?.(log, pace)
     }
     pace.ensureRunning()
     this.#finish(startedMs, pace.checkedBytes)

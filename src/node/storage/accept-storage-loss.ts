@@ -4,6 +4,7 @@ import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { acceptLoss } from '../../log/damage/accept-loss.ts'
 import { findStoredDamage } from '../../log/damage/stored-damage.ts'
+import { readUnanswered } from '../../log/damage/unanswered.ts'
 import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { findLogs } from '../../log/dirs/stored-logs.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
@@ -18,6 +19,8 @@ export interface AcceptLossOptions {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
   readonly execute: boolean
+  /** Gives records up although a replica that may have them has not answered. */
+  readonly force?: boolean | undefined
   readonly print: (line: string) => void
 }
 
@@ -51,11 +54,15 @@ export async function acceptStorageLoss(system: Omit<System, 'network'>, options
   }
 }
 
-async function settle(logs: readonly LogOptions[], { execute, print }: AcceptLossOptions): Promise<void> {
+async function settle(logs: readonly LogOptions[], { execute, force, print }: AcceptLossOptions): Promise<void> {
   const ranges = logs.flatMap((log) => findStoredDamage(log).map((range) => ({ ...range, log })))
   if (ranges.length === 0) return print(`No records are damaged. Logs checked: ${logs.length}.`)
   const isAllKnown = ranges.every(({ isKnown }) => isKnown)
-  if (execute && isAllKnown) {
+  const unanswered = [...new Set(ranges.map(({ log }) => log))].flatMap(({ environment, dir }) => {
+    const who = force ? undefined : readUnanswered(environment.disk, dir)
+    return who === undefined ? [] : `${who} has not answered for ${basename(dir)}`
+  })
+  if (execute && isAllKnown && unanswered.length === 0) {
     for (const log of new Set(ranges.map(({ log }) => log))) await giveUp(log, print)
     return print('Start the node. Readers now pass these offsets without an error.')
   }
@@ -63,9 +70,12 @@ async function settle(logs: readonly LogOptions[], { execute, print }: AcceptLos
     const state = isKnown ? 'would be lost' : 'are damaged, and the node has not tried to repair them'
     print(`${basename(log.dir)}: offsets ${start} to ${end - 1} ${state} (${file})`)
   }
-  const next = isAllKnown
-    ? 'If no other replica has these records, repeat the command with --execute.'
-    : 'First start the node and run odradek scrub, which repairs what other replicas have.'
+  const next =
+    isAllKnown && unanswered.length > 0
+      ? `A replica may still have these records: ${unanswered.join('; ')}. Start this node and that replica, and run odradek scrub. If the replica is gone for good, add --force.`
+      : isAllKnown
+        ? 'If no other replica has these records, repeat the command with --execute.'
+        : 'First start the node and run odradek scrub, which repairs what other replicas have.'
   if (execute) throw new ConfigError(`Nothing was changed. ${next}`)
   print(`Nothing was changed. ${next}`)
 }

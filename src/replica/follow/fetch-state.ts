@@ -48,8 +48,10 @@ export class FetchState<Target extends FetchTarget = Partition> {
    * The number of Fetch requests that a newly elected leader rejected because it had not yet learned of its election.
    */
   earlyFetches = 0
-  /** True while other replicas are asked about gaps in the last response. The partition is not fetched meanwhile. */
-  isCheckingGaps = false
+  /** True while other replicas are asked about gaps or the last batch. The partition is not fetched meanwhile. */
+  isAskingPeers = false
+  /** The fetch offset at which the last batch was compared with the leader's. */
+  checkedOffset: Offset | undefined
   /** Why the leader's records could not be copied, and at which fetch offset. */
   refusal: { readonly offset: Offset; readonly reason: string } | undefined
 

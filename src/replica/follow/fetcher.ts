@@ -22,6 +22,7 @@ import { type AskedPartition, FetchSessionClient } from './fetch-session-client.
 import { FetchState } from './fetch-state.ts'
 import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
 import { checkGaps, hasUnexplainedGap } from './gap-check.ts'
+import { findOtherHistory } from './history-check.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from './inter-broker-versions.ts'
 import { leaderRange } from './leader-range.ts'
 import { WriteBarrier } from './write-barrier.ts'
@@ -187,8 +188,9 @@ export class Fetcher {
       const { partition } = state
       // A partition is no longer fetched if its log directory has failed, or if this broker is becoming its leader.
       if (partition.state !== 'follower') this.#states.delete(key)
-      else if (state.isCheckingGaps || state.readyAtMs > nowMs || traffic.followerQuota.throttles(partition, state.lag))
+      else if (state.isAskingPeers || state.readyAtMs > nowMs || traffic.followerQuota.throttles(partition, state.lag))
         continue
+      else if (hasUncheckedHistory(state)) void this.#checkHistory(state)
       else if (isWritten(state)) wanted.set(key, askedOf(state, maxBytes))
       else this.#writeBeforeFetch(state)
     }
@@ -204,8 +206,8 @@ export class Fetcher {
     let waitMs = Number.POSITIVE_INFINITY
     if (wanted.size === this.#states.size) return waitMs
     const backoffMs = Math.max(this.#context.config['replica.fetch.backoff.ms'], FIRST_BACKOFF_MS)
-    for (const [key, { readyAtMs, isCheckingGaps }] of this.#states) {
-      if (isCheckingGaps) waitMs = Math.min(waitMs, FIRST_BACKOFF_MS)
+    for (const [key, { readyAtMs, isAskingPeers }] of this.#states) {
+      if (isAskingPeers) waitMs = Math.min(waitMs, FIRST_BACKOFF_MS)
       // A partition that was left out of this fetch is either backing off or throttled by the replication quota. Try it
       // again at `readyAtMs` if it is backing off, and after `backoffMs` if it is throttled.
       if (!wanted.has(key)) waitMs = Math.min(waitMs, readyAtMs > nowMs ? Math.ceil(readyAtMs - nowMs) : backoffMs)
@@ -384,14 +386,19 @@ export class Fetcher {
     // response looks the same as for a diverged log.
     const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
     const isRefetched = divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
-    this.#truncate(state, truncationForDivergence(log, divergingEpoch, state.fetchOffset), isRefetched)
+    this.#truncate(
+      state,
+      truncationForDivergence(log, divergingEpoch, state.fetchOffset),
+      isRefetched ? 'refetched' : undefined,
+    )
   }
 
-  #truncate(state: FetchState, truncation: Truncation, isRefetched = false): void {
+  #truncate(state: FetchState, truncation: Truncation, cause?: 'refetched' | 'diverged'): void {
+    const isRefetched = cause === 'refetched'
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
-    const { mayExceedLeader, isr } = partition
-    const isInSync = isr.includes(this.#context.brokerId)
+    const { isInSync } = partition
+    const mayExceedLeader = partition.mayExceedLeader || cause === 'diverged'
     const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
     try {
@@ -482,6 +489,19 @@ export class Fetcher {
     }
   }
 
+  /** Pauses one partition while its last batch is compared with the leader's. The next fetch may put it into the ISR. */
+  async #checkHistory(state: FetchState): Promise<void> {
+    const { partition, fetchOffset } = state
+    state.isAskingPeers = true
+    const from = await findOtherHistory(partition, this.#context.peers)
+    state.isAskingPeers = false
+    if (!this.#isCurrent(state) || state.fetchOffset !== fetchOffset) return
+    if (from === 'later') this.#backOff(state, FIRST_BACKOFF_MS * 2 ** state.earlyFetches++)
+    else if (from === undefined) state.checkedOffset = fetchOffset
+    else this.#truncate(state, { kind: 'cut', to: from }, 'diverged')
+    this.#wake?.()
+  }
+
   /** Pauses one partition until its log can continue behind a segment in tiered storage (KIP-405). */
   async #startFromStore(state: FetchState): Promise<void> {
     const { partition } = state
@@ -568,6 +588,13 @@ const FIRST_BACKOFF_MS = 10
 /** The errors for data that was damaged in transit or at the leader. Such data is fetched again after the backoff. */
 const RETRIABLE_DAMAGE: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_RECORD])
 const NO_REPLICA_STATE = { replicaId: -1, replicaEpoch: -1n }
+
+/** True while a follower outside the ISR has only records from before its start, and has not compared the last one. */
+const hasUncheckedHistory = ({ partition, fetchOffset, checkedOffset }: FetchState): boolean =>
+  fetchOffset <= partition.loadedEnd &&
+  fetchOffset !== checkedOffset &&
+  fetchOffset > partition.log.localLogStartOffset &&
+  !partition.isInSync
 
 const isWritten = ({ partition, fetchOffset }: FetchState): boolean => partition.writtenEnd >= fetchOffset
 

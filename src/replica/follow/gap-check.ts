@@ -32,9 +32,9 @@ export async function checkGaps(
   fetched: readonly BatchView[],
 ): Promise<GapVerdict> {
   if (fetched.length === 0) return {}
-  state.isCheckingGaps = true
+  state.isAskingPeers = true
   const verdict = await askPeers(peers, state, fetched)
-  state.isCheckingGaps = false
+  state.isAskingPeers = false
   return verdict
 }
 

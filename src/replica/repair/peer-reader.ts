@@ -1,9 +1,11 @@
-import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
+import { ANY_REPLICA_ID, type FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { Timer, Timers } from '../../base/time.ts'
+import type { Digest } from '../../log/scrub/digest.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
 import type { Partition } from '../partition.ts'
@@ -23,6 +25,9 @@ export interface PeerReaderOptions {
   readonly timers: Timers
   image(): MetadataImage
 }
+
+type Asked = { fetchOffset: number; partitionMaxBytes: number; currentLeaderEpoch?: number; digestEnd?: number }
+type Answer = FetchResponse['responses'][number]['partitions'][number]
 
 const READ_BYTES = 1024 * 1024
 const TIMEOUT_MS = 10_000
@@ -49,10 +54,38 @@ export class PeerReader {
   }
 
   /** Returns undefined if the broker does not say what it has. */
-  read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
+  async read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
+    return this.#ask(brokerId, partition, { fetchOffset: offset, partitionMaxBytes: READ_BYTES }, (answer) => {
+      if (NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
+      if (answer.errorCode !== ErrorCode.NONE) return undefined
+      return { batches: validPrefix(Buffer.from(answer.records ?? []), offset), resumesAt: -1 }
+    })
+  }
+
+  /** Returns an error code if the broker refuses, and undefined if it does not answer. */
+  digest(brokerId: number, partition: Partition, { start, end }: Offsets): Promise<Digest | number | undefined> {
+    const asked = {
+      currentLeaderEpoch: partition.leaderEpoch,
+      fetchOffset: start,
+      digestEnd: end,
+      partitionMaxBytes: 0,
+    }
+    return this.#ask(brokerId, partition, asked, ({ errorCode, digest }) => {
+      if (errorCode !== ErrorCode.NONE) return errorCode
+      return digest.end < 0 ? ErrorCode.UNSUPPORTED_VERSION : digest
+    })
+  }
+
+  /** The other replicas of a partition, live or not. */
+  othersOf({ replicas }: Partition): number[] {
+    return replicas.filter((id) => id !== this.#options.brokerId)
+  }
+
+  #ask<T>(brokerId: number, partition: Partition, asked: Asked, take: (answer: Answer) => T): Promise<T | undefined> {
     return this.#requests.run(brokerId, async () => {
       try {
-        return this.#isClosed ? undefined : await this.#fetch(brokerId, partition, offset)
+        const answer = this.#isClosed ? undefined : await this.#fetch(brokerId, partition, asked)
+        return answer && take(answer)
       } catch (error) {
         if (error instanceof AssertionFailure) throw error
         this.#disconnect(brokerId)
@@ -61,7 +94,7 @@ export class PeerReader {
     })
   }
 
-  async #fetch(brokerId: number, { topicId, index }: Partition, fetchOffset: number): Promise<PeerCopy | undefined> {
+  async #fetch(brokerId: number, { topicId, index }: Partition, asked: Asked): Promise<Answer | undefined> {
     const { ports, timers, image } = this.#options
     const open = this.#links.get(brokerId) ?? { link: await ports.links.connect(brokerId, TIMEOUT_MS) }
     this.#links.set(brokerId, open)
@@ -73,14 +106,11 @@ export class PeerReader {
       maxWaitMs: 0,
       minBytes: 0,
       maxBytes: READ_BYTES,
-      topics: [{ topicId, partitions: [{ partition: index, fetchOffset, partitionMaxBytes: READ_BYTES }] }],
+      topics: [{ topicId, partitions: [{ partition: index, ...asked }] }],
     }
     const answer = (await open.link.fetch(request, version, TIMEOUT_MS)).responses[0]?.partitions[0]
     open.idle = timers.after(IDLE_MS, () => this.#disconnect(brokerId))
-    if (answer === undefined) return undefined
-    if (NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
-    if (answer.errorCode !== ErrorCode.NONE) return undefined
-    return { batches: validPrefix(Buffer.from(answer.records ?? []), fetchOffset), resumesAt: -1 }
+    return answer
   }
 
   #disconnect(brokerId: number): void {

@@ -142,6 +142,7 @@ export class Repairs {
     const { peers } = this.#options
     const { log } = partition
     const copies = peers && new PeerCopies(partition, peers)
+    if (log.damage.obstacle === undefined) this.#noteUnanswered(partition, [])
     const ranges: DamagedRange[] = []
     for (const range of log.damage.ranges)
       if (!(await lacksOnlyOldest(log, range)) && (await copies?.hasPartOf(range))) ranges.push(range)
@@ -171,6 +172,7 @@ export class Repairs {
 
   /** Without `suppliers`, the copies came from tiered storage. */
   #noteRepairs({ log, topic, index }: Partition, ranges: readonly DamagedRange[], suppliers: number[]): void {
+    if (log.damage.ranges.length === 0) log.repair.noteUnanswered([])
     for (const { start, end, mayBeCompacted } of ranges) {
       if (mayBeCompacted || log.damage.ranges.some((left) => left.start < end && start < left.end)) continue
       log.damage.noteRepair({ start, end, from: suppliers })
@@ -192,6 +194,7 @@ export class Repairs {
     if (partition.log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)) return
     const answered = this.#options.peers?.of(partition).filter((id) => !copies?.silent.has(id)) ?? []
     const absent = partition.replicas.length - 1 - answered.length
+    this.#noteUnanswered(partition, answered)
     if (absent === 0 && this.#options.acceptsLoss) return this.#giveUp(partition)
     const problem =
       absent > 0
@@ -208,6 +211,13 @@ export class Repairs {
     const offsets = lost.map(({ start, end }) => `${start}-${end - 1}`).join()
     const fields = { topic, partition: index, offsets, damagedBytesIn: join(dirname(log.dir), SET_ASIDE_DIR) }
     this.#options.logger.warn('gave up records that no replica has intact; consumers pass their offsets', fields)
+  }
+
+  #noteUnanswered(partition: Partition, answered: readonly number[]): void {
+    const { damage, repair } = partition.log
+    const others = this.#options.peers?.othersOf(partition) ?? []
+    if (damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted))
+      repair.noteUnanswered(others.filter((id) => !answered.includes(id)))
   }
 
   #failed(partition: Partition, job: Job, error: unknown): void {

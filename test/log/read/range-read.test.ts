@@ -192,43 +192,47 @@ t.test('the files that are held open for sendfile take up at most half of the li
   t.ok(files.lease('/c'))
 })
 
+/** Reports every page of the segment as cached while `cache.has` is true, and flips a bit in the value at an offset. */
+function cachedWorld(world: World) {
+  const cache = { has: true }
+  world.log.segments[0]!.isCached = () => cache.has
+  const flip = (offset: number) =>
+    world.disk.open(join(DIR, SEGMENT)).write(offset * BATCH_BYTES + 1000, [Buffer.of(1)])
+  return { cache, flip }
+}
+
 t.test(
-  'a sequential read from the page cache ends before a broken header, and a repeated one before a wrong value',
+  'cached bytes that this process has neither written nor verified are verified before they are sent',
   async (t) => {
-    const fields = { 'base offset': 7, length: 11, magic: 16, 'offset delta': 26, 'record count': 60, value: 1000 }
-    for (const [field, byte] of Object.entries(fields)) {
-      const world = new World()
-      world.environment.files.use(join(DIR, SEGMENT), (file) => {
-        file.underlying.isCached = () => true
-        const position = 14 * BATCH_BYTES + byte
-        file.write(position, [Buffer.of(world.file(SEGMENT)[position]! ^ 1)])
-      })
-      await world.read(0)
-      if (field === 'value') t.equal((await world.range(10)).length, 10 * BATCH_BYTES)
-      t.equal((await world.read(10)).bytes, 4 * BATCH_BYTES, field)
-      await t.rejects(world.read(14), { code: ErrorCode.CORRUPT_MESSAGE })
-    }
+    const world = new World()
+    await world.reopenClean({ highWatermark: 20 })
+    cachedWorld(world).flip(12)
+    t.equal((await world.range(0)).length, 10 * BATCH_BYTES)
+    t.equal((await world.read(10)).bytes, 2 * BATCH_BYTES)
+    await t.rejects(world.read(12), { code: ErrorCode.CORRUPT_MESSAGE })
   },
 )
 
-t.test('readers of one offset share a verification only for a moment', async (t) => {
+t.test('written and verified bytes are sent without a read, up to the end of a batch', async (t) => {
   const world = new World()
-  await world.read(0)
-  world.environment.files.use(join(DIR, SEGMENT), (file) => {
-    file.underlying.isCached = () => true
-    file.write(BATCH_BYTES + 70, [Buffer.of(world.file(SEGMENT)[BATCH_BYTES + 70]! ^ 1)])
-  })
-  t.equal((await world.read(0)).bytes, 10 * BATCH_BYTES)
-  world.time.advance(200)
-  t.equal((await world.read(0)).bytes, BATCH_BYTES)
+  for (const life of ['written', 'verified']) {
+    cachedWorld(world)
+    const reads = t.capture(world.log.segments[0]!, 'readLending')
+    t.match(await world.read(3, { maxBytes: 12_000, enoughBytes: 1 }), { position: 15_000, bytes: 10_000 }, life)
+    t.same(reads(), [])
+    await world.reopenClean({ highWatermark: 20 })
+    await world.read(0)
+  }
 })
 
-t.test('a short read does not vouch for a longer one from the same offset', async (t) => {
-  const world = new World()
-  world.environment.files.use(join(DIR, SEGMENT), (file) => {
-    file.underlying.isCached = () => true
-    file.write(3 * BATCH_BYTES + 70, [Buffer.from('damage')])
-  })
-  await world.read(0, { maxBytes: BATCH_BYTES })
-  t.equal((await world.read(0)).bytes, 3 * BATCH_BYTES)
+t.test('bytes are verified again once pages have left the cache, and after ten minutes', async (t) => {
+  for (const isEvicted of [true, false]) {
+    const world = new World()
+    const { cache, flip } = cachedWorld(world)
+    cache.has = !isEvicted
+    await (isEvicted ? world.read(15) : world.time.advance(600_000))
+    cache.has = true
+    flip(0)
+    await t.rejects(world.read(0), { code: ErrorCode.CORRUPT_MESSAGE })
+  }
 })

@@ -19,11 +19,15 @@ t.test('a dead letter whose record is in a store that is down waits, and asks on
     },
   } as unknown as ShareContext
   const partition = replicas.partition('t', 0)!
-  const source = { key: { groupId: 'g', topicId: partition.topicId, partition: 0 }, partition, ended: undefined }
+  const source = {
+    key: { groupId: 'g', topicId: partition.topicId, partition: 0 },
+    partition,
+    ended: undefined as object | undefined,
+  }
   const { read } = partition.log.tiering
   let reads = 0
   partition.log.tiering.read = (options) => {
-    if (++reads > 100) topic.bucket.faults = () => undefined
+    if (++reads > 100) source.ended = {}
     return read.call(partition.log.tiering, options)
   }
   topic.bucket.faults = () => ({ failure: 'unavailable' })

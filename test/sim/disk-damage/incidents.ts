@@ -1,3 +1,6 @@
+import { DiskError } from '../../../src/base/disk.ts'
+import { ConfigError, resolveConfig } from '../../../src/node/config/config.ts'
+import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
@@ -92,6 +95,27 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     if (isStopped) await takeDown(scene, leader)
     damage.loseOverwrites(leader, uncommitted)
     if (isStopped) await start(scene, leader)
+  },
+
+  'accept-loss while the last copy is away': async (scene) => {
+    const { world, damage } = scene
+    const [keeper, impatient, other] = scene.nodes
+    await takeDown(scene, keeper)
+    const oldest = keeper.disk
+      .paths()
+      .filter((path) => logOfSegment(path) === `${PLAIN_TOPIC}-0`)
+      .sort()[0]
+    for (const node of [impatient, other]) damage.toFile(node, (path) => path === oldest)
+    void impatient.components?.scrubber.runNow()
+    await world.sleep(500 + scene.random.below(1500))
+    impatient.kill('written')
+    const config = resolveConfig({ flags: impatient.flags }).values
+    const options = { config, topic: PLAIN_TOPIC, execute: true, print: () => {} }
+    await acceptStorageLoss(impatient.commandSystem(), options).catch((error: unknown) => {
+      if (!(error instanceof ConfigError || error instanceof DiskError)) throw error
+      world.count('accept-loss: refused')
+    })
+    for (const node of [impatient, keeper]) await start(scene, node)
   },
 
   'lost disks': async (scene) => {

@@ -1,6 +1,7 @@
 import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { BatchField, LOG_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { attempt, type ClusterClient } from '../cluster-client.ts'
 import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
 import { must } from '../violation.ts'
@@ -14,8 +15,8 @@ const FETCH_BYTES = [400, 65_536, 65_536]
 type Answer = FetchResponse['responses'][number]['partitions'][number]
 
 /**
- * A read_committed consumer that verifies checksums, and asks again after any error. Checks that it gets exactly the
- * committed records, and is led past none of them.
+ * A read_committed consumer that asks again after any error. Checks that it gets exactly the committed records, and is
+ * led past none of them. Like kafkajs it does not rely on checksums, so a whole batch with a wrong one is a violation.
  */
 export class Reader {
   readonly log: ReferenceLog
@@ -74,12 +75,15 @@ export class Reader {
     const aborted = new AbortedTransactions(abortedTransactions)
     let at = 0
     for (const batch of intactBatches(records ?? Buffer.alloc(0))) {
-      if (batch.start !== at) return
+      if (batch.start !== at) break
       at = batch.end
       const isAborted = aborted.has(batch)
       for (const record of recordsOf(batch)) if (record.offset >= this.position) this.#take(record, isAborted, host)
       this.#skipTo(batch.nextOffset, host)
     }
+    const rest = records?.subarray(at) ?? Buffer.alloc(0)
+    const isCutOff = rest.length < LOG_OVERHEAD || rest.length < LOG_OVERHEAD + rest.readInt32BE(BatchField.LENGTH)
+    must(isCutOff, 'a reader got damaged bytes', () => `${this.log.name}: offset ${this.position} from ${host}`)
   }
 
   #take({ offset, key, value, control }: StoredRecord, isAborted: boolean, host: string): void {

@@ -6,6 +6,7 @@ import { Checks, type Outcome, type SoakRun, say, total, withNodes } from '../ou
 import { ALL_NODES_CASES } from './cases/all-nodes.ts'
 import { CLONE_CASES } from './cases/clone.ts'
 import { COORDINATOR_CASES } from './cases/coordinators.ts'
+import { EQUALITY_CASES } from './cases/equality.ts'
 import { FULL_DISK_CASES } from './cases/full-disks.ts'
 import { LOSS_CASES } from './cases/losses.ts'
 import { METADATA_CASES } from './cases/metadata.ts'
@@ -22,6 +23,7 @@ import { TABLE_HEAD, tableRow } from './table.ts'
 const CASES = [
   ...SEGMENT_CASES,
   ...UNREAD_CASES,
+  ...EQUALITY_CASES,
   ...COORDINATOR_CASES,
   ...POWER_CASES,
   ...ALL_NODES_CASES,

@@ -1,5 +1,6 @@
 import { unrepairedIn } from '../../../../protocol/observations.ts'
 import { byteSize } from '../../../base/byte-size.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import type { ClusterScrub, NodeScrub } from '../../../tools/client/scrub.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
 import { count, listed, sentence, withCommas } from '../../../tools/findings/words.ts'
@@ -44,10 +45,22 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
       : `${repaired || 'nothing'} repaired, ${remains.join(', ') || 'none lost'}`
   const lines = [
     ...nodes.flatMap((node) => damageLines(node, nameOf(node.first.nodeId))),
+    ...omissionLines(nodes),
     ...leftOut,
     `Checked ${byteSize(total(checked, bytesRead))} on ${where}: ${result}.`,
   ]
   return { lines, isDamaged, isComplete: leftOut.length === 0 }
+}
+
+function omissionLines(nodes: readonly NodeScrub[]): string[] {
+  const omissions = nodes
+    .flatMap(({ last }) => last.comparisons ?? [])
+    .flatMap((one) => one.omissions.map((reason) => ({ reason, name: partitionKey(one) })))
+  return Array.from(
+    groupBy(omissions, ({ reason }) => reason),
+    ([reason, all]) =>
+      `Not compared in ${count(new Set(all.map(({ name }) => name)).size, 'partition')}, such as ${all[0]!.name}: ${reason}.`,
+  )
 }
 
 const counts = (byNoun: Readonly<Record<string, number>>): string =>
@@ -83,6 +96,11 @@ function damageLines(node: NodeScrub, name: string): string[] {
     ranges.push(
       `${partitionKey(one)} on ${name}: ${offsets(one.start, one.end, ['was', 'were'])} gone at the start; lost`,
     )
+  for (const one of node.last.comparisons ?? [])
+    for (const { start, end, others } of one.differences)
+      ranges.push(
+        `${partitionKey(one)} on ${name}: ${offsets(start, end, ['differs', 'differ'])} from broker ${listed(others)}; no majority decides, so nothing was changed`,
+      )
   const files = scrub.flaws
     .filter(({ isRepaired, roundMs }) => !isRepaired || roundMs >= (node.first.scrub.running?.startedMs ?? 0))
     .map(({ file, reason, isRepaired }) => `${file} on ${name}: ${reason}; ${isRepaired ? 'repaired' : 'not repaired'}`)

@@ -21,6 +21,7 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
   const damage = nodes.flatMap((node) => [
     ...damagedLogs(node, survey),
     ...lostEnds(node),
+    ...differingReplicas(node),
     ...repairedLogs(node),
     ...damagedFiles(node),
     ...stuckReplicas(node),
@@ -94,6 +95,22 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
       partition,
     }
   })
+
+const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence): Finding[] =>
+  comparisons
+    .filter(({ differences }) => differences.length > 0)
+    .map(({ topic, partition, differences }) => ({
+      kind: 'log-damaged',
+      severity: 'error',
+      summary: `Broker ${nodeId} has other records in partition ${topic}-${partition} than another replica.`,
+      evidence: firstOf(
+        differences.map(({ start, end, others }) => sentence(`${offsetRange(start, end)} on broker ${listed(others)}`)),
+      ),
+      advice: `No majority decides. Start all replicas and run "odradek scrub", or choose one yourself. ${MANUAL}`,
+      nodeId,
+      topic,
+      partition,
+    }))
 
 const lostEnds = ({ nodeId, lost = [] }: DamageEvidence): Finding[] =>
   lost.map(({ topic, partition, start, end }) => ({

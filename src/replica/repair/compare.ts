@@ -1,0 +1,196 @@
+// Compares the committed records of a replica with those of the other replicas, in a round of the scrubber (ADR 31).
+
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
+import { DiskError } from '../../base/disk.ts'
+import type { Stretch } from '../../log/damage/scan-segment.ts'
+import { countWhile } from '../../log/indexes/index-file.ts'
+import type { Log } from '../../log/log.ts'
+import {
+  digestOf,
+  eachFingerprint,
+  type Fingerprint,
+  fingerprintOf,
+  type StoredFingerprint,
+} from '../../log/scrub/digest.ts'
+import type { Pace } from '../../log/scrub/pace.ts'
+import type { Segment } from '../../log/segment.ts'
+import type { Partition } from '../partition.ts'
+import type { PeerReader } from './peer-reader.ts'
+
+/** One digest covers about this much of a segment. */
+const RANGE_BYTES = 4 * 1024 * 1024
+const MAX_DIFFERENCES = 100
+const COMPACTED = 'compacted ranges'
+const UNSETTLED = 'ranges that were damaged or changing'
+
+/** Has the batches repaired that a majority contradicts, and notes in `log.damage` what stays open. */
+export async function compareReplicas(partition: Partition, peers: PeerReader, pace: Pace): Promise<void> {
+  const { log } = partition
+  const comparison = new ReplicaComparison(partition, peers)
+  const { differences, omissions } = comparison
+  if (partition.replicas.length > 1) await comparison.run(pace)
+  log.damage.comparison =
+    differences.length + omissions.size > 0 ? { differences, omissions: [...omissions] } : undefined
+}
+
+class ReplicaComparison {
+  readonly differences: { start: number; end: number; others: number[] }[] = []
+  readonly omissions = new Set<string>()
+  readonly #partition: Partition
+  readonly #log: Log
+  readonly #peers: PeerReader
+  readonly #asked: Set<number>
+  #examined: Segment | undefined
+
+  constructor(partition: Partition, peers: PeerReader) {
+    this.#partition = partition
+    this.#log = partition.log
+    this.#peers = peers
+    this.#asked = new Set(peers.of(partition))
+  }
+
+  async run(pace: Pace): Promise<void> {
+    const [partition, log] = [this.#partition, this.#log]
+    const [start, end] = [Math.max(log.localLogStartOffset, log.compactedTo ?? 0), log.highWatermark]
+    if (start > log.localLogStartOffset) this.omissions.add(COMPACTED)
+    if (start >= end) return
+    for (const id of this.#peers.othersOf(partition))
+      if (!this.#asked.has(id)) this.omissions.add(`broker ${id} is absent`)
+    const segments = log.segments.slice()
+    for (const [index, segment] of segments.entries()) {
+      const range = {
+        start: Math.max(start, segment.baseOffset),
+        end: Math.min(end, segments[index + 1]?.baseOffset ?? end),
+      }
+      try {
+        if (range.start < range.end && partition.isInSync) await this.#compareSegment(segment, range, pace)
+      } catch (error) {
+        if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
+        this.omissions.add(UNSETTLED)
+      }
+    }
+  }
+
+  async #compareSegment(segment: Segment, { start, end }: Offsets, pace: Pace): Promise<void> {
+    const { leaderEpoch, truncations } = this.#partition
+    const odd: Stretch[] = []
+    for (let from = start, position = RANGE_BYTES; from < end; position += RANGE_BYTES) {
+      await pace.advance(0)
+      const to = Math.min(end, (segment.offsetIndex.firstAtPosition(position)?.offset ?? end) + 1)
+      if (to <= from) continue
+      const range = { start: from, end: to }
+      const { voters, isEqual } = await this.#compareDigests(range)
+      if (!isEqual) await this.#compareBatches(segment, range, voters, odd)
+      from = to
+    }
+    const isCurrent = this.#partition.leaderEpoch === leaderEpoch && this.#partition.truncations === truncations
+    if (odd.length > 0 && isCurrent) this.#log.repair.disown(segment, odd)
+    else if (odd.length > 0) this.omissions.add(UNSETTLED)
+  }
+
+  /** Returns the replicas that have answered, each with the offset up to which it vouches for its records. */
+  async #compareDigests(range: Offsets): Promise<{ voters: Map<number, number>; isEqual: boolean }> {
+    const voters = new Map<number, number>()
+    const whole = await digestOf(this.#log, range)
+    let isEqual = true
+    for (const id of this.#asked) {
+      const theirs = await this.#peers.digest(id, this.#partition, range)
+      if (typeof theirs !== 'object') this.#omit(id, theirs)
+      if (typeof theirs !== 'object' || theirs.start >= theirs.end) continue
+      const own = theirs.start === whole.start && theirs.end === whole.end ? whole : await digestOf(this.#log, theirs)
+      voters.set(id, theirs.end)
+      if (own.sum === theirs.sum) continue
+      if (own.isCompacted || theirs.isCompacted) this.omissions.add(COMPACTED)
+      else isEqual = false
+    }
+    return { voters, isEqual }
+  }
+
+  #omit(id: number, code: number | undefined): void {
+    if (code === undefined) this.omissions.add(`broker ${id} is absent`)
+    else if (code === ErrorCode.UNSUPPORTED_VERSION)
+      this.omissions.add(`broker ${id} runs Apache Kafka or an earlier release`)
+    else if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.omissions.add(`broker ${id} is not in sync`)
+    else {
+      this.omissions.add(UNSETTLED)
+      return
+    }
+    this.#asked.delete(id)
+  }
+
+  /** Digests come from headers that may be damaged, so only verified batches decide. Adds the outvoted ones to `odd`. */
+  async #compareBatches(
+    segment: Segment,
+    range: Offsets,
+    voters: ReadonlyMap<number, number>,
+    odd: Stretch[],
+  ): Promise<void> {
+    const log = this.#log
+    if (this.#examined !== segment) await log.repair.examine(segment)
+    this.#examined = segment
+    const own: StoredFingerprint[] = []
+    const copies: Copy[] = []
+    for (const [id, end] of voters) copies.push(await this.#copyOf(id, { start: range.start, end }))
+    await log.repair.readIntact(range, (one) => eachFingerprint(log, one, range, (print) => own.push(print)))
+    for (const print of segment.isRemoved ? [] : own) {
+      const { isOutvoted, others } = verdictOn(print, copies, this.#partition.replicas.length)
+      if (isOutvoted) extend(odd, print)
+      else if (others.length > 0) this.#noteDifference(print, others)
+    }
+  }
+
+  async #copyOf(id: number, { start, end }: Offsets): Promise<Copy> {
+    const prints: Fingerprint[] = []
+    for (let offset = start; offset < end; ) {
+      const { batches = [], resumesAt = -1 } = (await this.#peers.read(id, this.#partition, offset)) ?? {}
+      for (const batch of batches) if (batch.baseOffset < end) prints.push(fingerprintOf(batch, this.#log))
+      const next = batches.at(-1)?.nextOffset ?? resumesAt
+      if (batches.length === 0) this.omissions.add(UNSETTLED)
+      offset = next > offset ? next : end
+    }
+    return { id, prints }
+  }
+
+  #noteDifference({ start, end }: Offsets, others: number[]): void {
+    const last = this.differences.at(-1)
+    if (last?.end === start) last.end = end
+    else if (this.differences.length < MAX_DIFFERENCES) this.differences.push({ start, end, others })
+  }
+}
+
+interface Copy {
+  readonly id: number
+  readonly prints: readonly Fingerprint[]
+}
+
+/** Any records outvote a filler, and a majority of all replicas other records. `others` differ without a majority. */
+function verdictOn(
+  own: Fingerprint,
+  copies: readonly Copy[],
+  replicaCount: number,
+): { isOutvoted: boolean; others: number[] } {
+  const votes = copies.flatMap(({ id, prints }) => {
+    let at = countWhile(prints.length, (index) => prints[index]!.end <= own.start)
+    while (at < prints.length && prints[at]!.kind !== 'records' && prints[at]!.start < own.end) at++
+    const print = prints[at]
+    return print?.kind === 'records' && print.start < own.end ? { id, print } : []
+  })
+  if (own.kind !== 'records') return { isOutvoted: own.kind === 'filler' && votes.length > 0, others: [] }
+  const countOf = (one: Fingerprint) => votes.filter(({ print }) => isSame(print, one)).length
+  if (2 * (1 + countOf(own)) > replicaCount) return { isOutvoted: false, others: [] }
+  const against = votes.filter(({ print }) => !isSame(print, own))
+  return {
+    isOutvoted: against.some(({ print }) => 2 * countOf(print) > replicaCount),
+    others: against.map(({ id }) => id),
+  }
+}
+
+const isSame = (one: Fingerprint, other: Fingerprint): boolean => one.start === other.start && one.crc === other.crc
+
+function extend(odd: Stretch[], { from, to, start, end, kind }: StoredFingerprint): void {
+  const last = odd.at(-1)
+  const disowned = kind === 'filler' ? 'filler' : 'records'
+  if (last === undefined || last.to < from) odd.push({ from, to, start, end, disowned })
+  else odd[odd.length - 1] = { ...last, to, end, disowned: last.disowned === 'records' ? 'records' : disowned }
+}

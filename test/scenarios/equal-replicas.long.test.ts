@@ -1,0 +1,155 @@
+import t from 'tap'
+import { crc32c } from '../../protocol/checksum.ts'
+import { BatchField, batches } from '../../protocol/records/batch.ts'
+import { segmentFile } from '../../src/log/file-names.ts'
+import { resolveConfig } from '../../src/node/config/config.ts'
+import { acceptStorageLoss } from '../../src/node/storage/accept-storage-loss.ts'
+import { type ScenarioCluster, scenario } from './cluster.ts'
+
+const ALL = [1, 2, 3]
+const FIRST = segmentFile('/data/t-0', 0, '.log')
+const topicOn = (replicas: number[]) => ({ t: { replicas: [replicas], configs: { 'internal.segment.bytes': '400' } } })
+
+async function write(c: ScenarioCluster, prefix: string, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) {
+    const { errorCode } = await c.outcome(c.produce(c.partition().leader, [`${prefix}${index}`]))
+    if (errorCode !== 0) throw new Error(`error ${errorCode}`)
+  }
+}
+
+async function scrub(c: ScenarioCluster, ids = ALL): Promise<void> {
+  await c.run(1000)
+  await c.outcome(Promise.all(ids.map((id) => c.components(id).scrubber.runNow())))
+  await c.run(3000)
+}
+
+/** Gives each batch of the first segment another value and the checksum for it, as another topic would have. */
+function makeForeign(c: ScenarioCluster, id: number): void {
+  const bytes = c.node(id).disk.peek(FIRST)
+  for (const { start, end } of batches(bytes)) {
+    bytes[end - 3] = 0x78
+    bytes.writeUInt32BE(crc32c(bytes.subarray(start + BatchField.ATTRIBUTES, end)) >>> 0, start + BatchField.CRC)
+  }
+  c.node(id).disk.tamper(FIRST, bytes)
+  c.components(id).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+}
+
+const setAside = (c: ScenarioCluster, id: number) =>
+  c
+    .components(id)
+    .logs.environment.setAside.list()
+    .map(({ start, end, reason }) => `${start}-${end} ${reason}`)
+
+for (const odd of [1, 3]) {
+  t.test(`a foreign segment on broker ${odd} is set aside, and replaced by that of the majority`, async (t) => {
+    const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+    await write(c, 'a', 12)
+    const right = c.bytes(1)
+    makeForeign(c, odd)
+    await scrub(c)
+    t.same(
+      ALL.map((id) => c.bytes(id)),
+      [right, right, right],
+    )
+    t.same(
+      ALL.flatMap((id) => setAside(c, id)),
+      ['0-5 diverged'],
+    )
+  })
+}
+
+t.test('two replicas that differ change nothing, and report it', async (t) => {
+  const c = await scenario(t, { topics: topicOn([1, 2]), isChecked: false })
+  await write(c, 'a', 12)
+  makeForeign(c, 2)
+  const before = [c.bytes(1), c.bytes(2)]
+  await scrub(c)
+  t.same([c.bytes(1), c.bytes(2)], before)
+  t.same(c.replica(1).log.damage.comparison, { differences: [{ start: 0, end: 5, others: [2] }], omissions: [] })
+})
+
+t.test('equal replicas send no records, and an absent one is named', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL) })
+  await write(c, 'a', 12)
+  await c.stop(3)
+  const reads = [1, 2].map((id) => t.capture(c.replica(id).log, 'readToSend'))
+  await scrub(c, [1, 2])
+  t.same(
+    reads.flatMap((calls) => calls()),
+    [],
+  )
+  t.same(c.replica(1).log.damage.comparison, { differences: [], omissions: ['broker 3 is absent'] })
+})
+
+t.test(
+  'a replica whose leader epoch a restored quorum has used again sets its records aside before it joins',
+  async (t) => {
+    const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+    const killAll = () => {
+      for (const id of ALL) c.node(id).kill('written')
+    }
+    const startTwo = async () => {
+      for (const id of [1, 2]) c.node(id).boot()
+      await c.run(15_000)
+      await c.until(
+        () => c.hasController && c.partition().leader > 0 && c.partition().isr.length === 2,
+        'a leader',
+        400_000,
+      )
+      await c.metadataApplied()
+    }
+    await write(c, 'old', 3)
+    await c.stop(3)
+    killAll()
+    const backups = [1, 2].map((id) => c.node(id).disk.copy())
+    await startTwo()
+    await c.boot(3)
+    await c.allInSync()
+    await write(c, 'a', 6)
+    const epoch = c.replica(3).log.latestEpoch
+    killAll()
+    for (const [index, backup] of backups.entries()) {
+      c.node(index + 1).disk.lose('/data')
+      c.node(index + 1).disk.mount('/data', backup.unmount('/data'))
+    }
+    await startTwo()
+    await write(c, 'b', 12)
+    t.equal(c.replica(1).log.latestEpoch, epoch, 'the epoch is used again')
+    c.node(3).disk.lose('/data/__cluster_metadata-0')
+    await c.boot(3)
+    await c.allInSync()
+    t.equal(c.bytes(3), c.bytes(1))
+    t.same(setAside(c, 3), ['3-9 diverged'])
+  },
+)
+
+t.test(
+  'accept-loss refuses while a replica has not answered, and that replica later gives the records back',
+  async (t) => {
+    const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+    await write(c, 'a', 12)
+    const right = c.bytes(1)
+    await c.stop(3)
+    for (const id of [1, 2]) {
+      const bytes = c.node(id).disk.peek(FIRST)
+      bytes[137]! ^= 1
+      c.node(id).disk.tamper(FIRST, bytes)
+      c.components(id).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    }
+    await scrub(c, [1, 2])
+    const node = c.node(1)
+    node.kill('written')
+    const options = { config: resolveConfig({ flags: node.flags }).values, execute: true, print() {} }
+    await t.rejects(c.outcome(acceptStorageLoss(node.commandSystem(), options)), /broker 3 has not answered for t-0/)
+    await c.outcome(acceptStorageLoss(node.commandSystem(), { ...options, force: true }))
+    t.not(c.bytes(1), right)
+    await c.boot(1)
+    await c.boot(3)
+    await c.allInSync()
+    await scrub(c)
+    t.same(
+      ALL.map((id) => c.bytes(id)),
+      [right, right, right],
+    )
+  },
+)
