@@ -83,5 +83,9 @@ function deleteAndLog(
     const startOffsets = items.map((entry) => `${entry.partition}:${startOf(entry)}`).join()
     logger.info('deleted records', { topic, startOffsets, ...senderOf(context) })
   }
-  return results
+  const tiered = entries.flatMap(({ topic, partition }) => {
+    const replica = replicas.partition(topic, partition)
+    return replica?.isLeader && replica.log.isTiered ? replica.log.tiering.noteStart() : []
+  })
+  return tiered.length === 0 ? results : Promise.all([results, ...tiered]).then(() => results)
 }

@@ -105,6 +105,7 @@ export function topicAccess(services: Authorizing, context: RequestContext): Acc
     mayDelete: right('DELETE', 'DELETE'),
     mayDescribe: right('DESCRIBE', 'DELETE'),
     mayDescribeConfigs: rightTo(services, context, 'DESCRIBE_CONFIGS', 'TOPIC'),
+    mayRestore: () => mayOnCluster(services, context, 'CLUSTER_ACTION'),
   }
 }
 

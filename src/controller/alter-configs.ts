@@ -9,6 +9,7 @@ import { groupBy } from '../base/group-by.ts'
 import { CORDONED_LOG_DIRS } from '../metadata/broker-values.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { type MetadataImage, RESOURCE, resourceKey } from '../metadata/image.ts'
+import { STORE_NOTE } from '../metadata/tiered-topics.ts'
 import type { ConfigRules, Decision, DecisionContext } from './ports.ts'
 import { Refusal } from './refusal.ts'
 import { configRecords, isElrEnabled, MIN_ISR } from './topic-configs.ts'
@@ -65,7 +66,7 @@ export function alterConfigs(
     for (const [name, value] of wanted) {
       if (resourceType === RESOURCE.BROKER || value !== (overrides.get(name) ?? null)) changes.set(name, value)
     }
-    for (const name of overrides.keys()) if (!wanted.has(name)) changes.set(name, null)
+    for (const name of overrides.keys()) if (!wanted.has(name) && !name.startsWith(STORE_NOTE)) changes.set(name, null)
     return changes
   })
 }

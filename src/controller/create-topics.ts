@@ -12,6 +12,7 @@ import {
 import { partitionRecord } from '../metadata/image-records.ts'
 import type { PersistentMap } from '../metadata/persistent-map.ts'
 import { record } from '../metadata/record.ts'
+import { RESTORED_AS } from '../metadata/tiered-topics.ts'
 import { collidingTopic, METADATA_TOPIC, problemOfTopicName, topicInOtherCase } from '../metadata/topic-names.ts'
 import { automaticPartitions, manualPartitions } from './new-partitions.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
@@ -21,6 +22,8 @@ import { configRecords } from './topic-configs.ts'
 type Response = typeof CreateTopicsResponse.Input
 type Result = Response['topics'][number]
 type NewTopic = CreateTopicsRequest['topics'][number]
+
+const RESERVED_IDS = 'A'.repeat(20)
 
 /**
  * Creates topics. Each topic is created atomically, and the failure of one does not affect the others. With
@@ -92,6 +95,8 @@ function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionCon
   const problem = problemOfName(image, topic.name, context)
   if (problem) return problem
   if (overrides instanceof Refusal) return overrides
+  const identity = takeIdentity(image, overrides, context)
+  if (identity instanceof Refusal) return identity
   const wrong =
     overrides.size > 0
       ? (context.rules.check(RESOURCE.TOPIC, overrides) ?? context.rules.checkTiering(image, topic.name, overrides))
@@ -100,16 +105,25 @@ function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionCon
   const partitions =
     topic.assignments.length > 0 ? manualPartitions(image, topic) : automaticPartitions(image, topic, context)
   if (partitions instanceof Refusal) return partitions
-  const topicId = randomUuid(context.random)
+  const { topicId, leaderEpoch } = identity ?? { topicId: randomUuid(context.random), leaderEpoch: 0 }
   const level = image.features.metadataVersion
   return {
     records: [
       record('TopicRecord', 0, { name: topic.name, topicId }),
       ...configRecords(image, RESOURCE.TOPIC, topic.name, overrides),
-      ...partitions.map((partition) => partitionRecord(topicId, partition, level)),
+      ...partitions.map((partition) => partitionRecord(topicId, { ...partition, leaderEpoch }, level)),
     ],
     response: succeeded(image, topic.name, topicId, partitions, overrides, context),
   }
+}
+
+/** Removes the former identity of a restored topic from its configs. From other clients, it is an unknown config. */
+function takeIdentity(image: MetadataImage, overrides: Map<string, string>, { access }: DecisionContext) {
+  const [, topicId, epoch] = /^([\w-]{21}[AQgw]):(\d{1,9})$/.exec(overrides.get(RESTORED_AS) ?? '') ?? []
+  if (topicId === undefined || topicId.startsWith(RESERVED_IDS) || !access.mayRestore?.()) return undefined
+  overrides.delete(RESTORED_AS)
+  if (!image.topics.byId.has(topicId)) return { topicId, leaderEpoch: Number(epoch) }
+  return new Refusal(ErrorCode.INVALID_REQUEST, `another topic has the id ${topicId}`)
 }
 
 function problemOfName(

@@ -53,6 +53,8 @@ export interface Access {
   mayDelete(topic: string): boolean
   mayDescribe(topic: string): boolean
   mayDescribeConfigs(topic: string): boolean
+  /** Only a broker may choose the id of a topic. */
+  mayRestore?(): boolean
 }
 
 export const FULL_ACCESS: Access = {

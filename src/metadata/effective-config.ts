@@ -12,6 +12,7 @@ import { problemOfBrokerValues, tlsKeyOfListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
+import { STORE_NOTE } from './tiered-topics.ts'
 
 /** Source of a value, as numbered by DescribeConfigs (KIP-226). */
 export const CONFIG_SOURCE = {
@@ -241,7 +242,7 @@ export class EffectiveConfig {
    */
   #unknown(names: Iterable<string>, source: ConfigSourceId): ConfigEntry[] {
     return [...names]
-      .filter((name) => !Object.hasOwn(this.#allKeys(), name))
+      .filter((name) => !Object.hasOwn(this.#allKeys(), name) && !name.startsWith(STORE_NOTE))
       .map((name) => {
         const synonyms = [{ name, value: null, source }]
         return { name, value: null, source, readOnly: true, sensitive: true, type: 0, documentation: '', synonyms }

@@ -4,3 +4,12 @@ export const tieredTopics = ({ topics, configs }: MetadataImage): TopicImage[] =
   [...topics.byName.values()].filter(
     ({ name }) => configs.of(RESOURCE.TOPIC, name).get('remote.storage.enable')?.trim().toLowerCase() === 'true',
   )
+
+/**
+ * Tiered storage keeps a few notes in the cluster's metadata (ADR 28). They are default configs of all brokers, of which
+ * every controller stores unknown ones. No client sees them.
+ */
+export const STORE_NOTE = 'odradek.store.note.'
+
+/** In CreateTopics, a restore gives a topic its former id and a leader epoch as the value `ID:EPOCH` of this config. */
+export const RESTORED_AS = 'odradek.restored.as'

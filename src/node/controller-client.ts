@@ -2,8 +2,9 @@ import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { addressBytes } from '../base/ip-address.ts'
 import type { ClientConnection } from '../base/request.ts'
+import { CONFIG_OPERATION } from '../controller/alter-configs.ts'
 import type { TopicOnDemand } from '../controller/controller.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
 import { PeerPool } from '../net/peer-pool.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ReplicationPorts } from '../replica/ports.ts'
@@ -114,6 +115,24 @@ export class ControllerClient {
     if (await this.#watch.until(({ producerIds }) => producerIds.next > first, PRODUCER_IDS_MS))
       return this.#resources.quorum.loader.image
     throw new ProtocolError(ErrorCode.REQUEST_TIMED_OUT, 'this node lags behind the metadata log')
+  }
+
+  /** Sets default configs of all brokers, or removes them with null. Resolves when this node's image has the change. */
+  async setDefaultConfigs(changes: Readonly<Record<string, string | null>>): Promise<void> {
+    const configs = Object.entries(changes).map(([name, value]) => ({
+      name,
+      value,
+      configOperation: value === null ? CONFIG_OPERATION.DELETE : CONFIG_OPERATION.SET,
+    }))
+    const request = { resources: [{ resourceType: RESOURCE.BROKER, resourceName: '', configs }], validateOnly: false }
+    const channel = this.channel('to-controller')
+    const { responses } = await channel.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, request, { timeoutMs: PRODUCER_IDS_MS })
+    const { errorCode, errorMessage } = responses[0]!
+    if (errorCode !== ErrorCode.NONE) throw new ProtocolError(errorCode as ErrorCode, errorMessage ?? undefined)
+    const isApplied = (image: MetadataImage) =>
+      configs.every(({ name, value }) => (image.configs.of(RESOURCE.BROKER, '').get(name) ?? null) === value)
+    if (!(await this.#watch.until(isApplied, PRODUCER_IDS_MS)))
+      throw new ProtocolError(ErrorCode.REQUEST_TIMED_OUT, 'this node lags behind the metadata log')
   }
 
   readonly alterPartition: ReplicationPorts['controller']['alterPartition'] = (request) =>

@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts'
 import { type ObjectStore, ObjectStoreError, STORE_CLOSED } from '../base/object-store.ts'
 import type { System } from '../base/ports.ts'
 import { chooseStore } from '../tiered/store/choose-store.ts'
+import { LocalLayout } from '../tiered/store/local-layout.ts'
 import type { SegmentStore } from '../tiered/store/segment-store.ts'
 import { ConfigError, type ResolvedConfig } from './config/config.ts'
 
@@ -30,7 +31,8 @@ export async function openNodeStore(
     if (values['odradek.tiered.storage'] !== null) throw new ConfigError(`Tiered storage: ${error.message}.`)
     logger.warn(`tiered storage can neither upload nor read: ${error.message}`)
     const fail = () => Promise.reject(error)
-    return { name: 'no store', upload: fail, read: fail, index: fail, list: fail, delete: fail, close() {} }
+    const list = () => ({ [Symbol.asyncIterator]: () => ({ next: fail }) })
+    return new LocalLayout({ name: 'no store', put: fail, get: fail, read: fail, list, delete: fail, close() {} })
   }
 }
 

@@ -90,6 +90,8 @@ export class Partition {
   mayExceedLeader = false
   /** True while a replica that was opened with damage has not tried to repair it. It does not fetch until then. */
   awaitsRepair: boolean
+  /** True while a new leader compares its log with tiered storage, which may have more records. It serves no one then. */
+  awaitsStore = false
   #log: Log
   /**
    * The id of the log directory that the metadata names for this replica. It is undefined if the partition is not
@@ -257,6 +259,7 @@ export class Partition {
     if (image.partitionEpoch < this.#partitionEpoch) return false
     const newEpoch = image.leaderEpoch > this.#leaderEpoch
     const wasLeader = this.isLeader
+    const wasInSync = this.#leader !== NO_LEADER && this.#isr.includes(this.#context.brokerId)
     // A newer leader epoch or partition epoch makes any pending ISR change obsolete.
     if (newEpoch || image.partitionEpoch > this.#partitionEpoch) this.#leaderState?.dropProposal()
     if (image.leaderEpoch > this.#leaderEpoch + 1) this.#leaderState?.forgetCopies()
@@ -274,6 +277,10 @@ export class Partition {
     this.#directory = image.directories[image.replicas.indexOf(this.#context.brokerId)]
     if (image.leader === this.#context.brokerId) this.#becomeLeader(newEpoch, wasLeader)
     else this.#becomeFollower()
+    if (this.isLeader && (newEpoch || !wasLeader) && this.#leaderEpoch > 0 && this.log.isTiered) {
+      const isDoubtful = !wasInSync || this.mayExceedLeader || this.awaitsStore || this.log.sizeBytes === 0
+      this.awaitsStore = isDoubtful && this.log.tiering.compareEnd()
+    }
     return newEpoch
   }
 
@@ -291,6 +298,7 @@ export class Partition {
 
   #becomeFollower(): void {
     this.#state = 'follower'
+    this.awaitsStore = false
     this.#leaderState = undefined
   }
 
@@ -309,7 +317,7 @@ export class Partition {
     if (this.#state === 'deleted') return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const code = this.checkEpoch(currentLeaderEpoch)
     if (code !== ErrorCode.NONE) return code
-    return leaderOnly && !this.isLeader ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
+    return (leaderOnly && !this.isLeader) || this.awaitsStore ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
   }
 
   /** Called when the log is written up to `end`. Returns whether the high watermark moved. */
@@ -342,6 +350,15 @@ export class Partition {
     this.future?.truncated(offset)
     this.log.truncateFullyAndStartAt(offset, keepAs, history)
     this.#writtenEnd = this.log.logEndOffset
+  }
+
+  /** Moves a leader's log behind the records in tiered storage. They are committed, and its own are set aside. */
+  continueAfter(history: RemoteHistory): void {
+    const { offset, logStartOffset } = history
+    this.restartAt(offset, 'outdated', logStartOffset < offset ? history : undefined)
+    this.#epochStartOffset = offset
+    this.log.assignEpoch(this.#leaderEpoch, offset)
+    this.log.highWatermark = offset
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { MetadataTopic } from './metadata/metadata-topic.ts'
+import type { Ownership } from './owner/ownership.ts'
 import type { TieringPorts } from './ports.ts'
 import type { Waits } from './waits.ts'
 
@@ -23,6 +24,7 @@ export type Counters = Readonly<Record<'copy' | 'fetch' | 'delete' | 'followerSt
 /** What the parts of tiered storage share. */
 export interface TieringContext extends TieringPorts {
   readonly metadata: MetadataTopic
+  readonly ownership: Ownership
   readonly waits: Waits
   countersOf(topic: string): Counters
 }

@@ -5,6 +5,7 @@ import { isFailure } from './failures.ts'
 import { deleteLateObjects, deleteSegments } from './lead/deletion.ts'
 import type { Catalog } from './metadata/catalog.ts'
 import type { MetadataPartition } from './metadata/metadata-partition.ts'
+import { clusterIdsOf } from './owner/notes.ts'
 import { isOwnId } from './segment-ids.ts'
 import type { StoredPartition } from './store/segment-store.ts'
 import { SWEEP_ROUNDS } from './tiered-replica.ts'
@@ -75,7 +76,7 @@ export class DeletedTopics {
     const all = catalog.entries().map(({ segment }) => segment)
     if (this.#seen.get(topicId)) return deleteSegments(this.#context, all)
     // An unknown topic may be newer than this broker's image, or its records may be mirrored from another cluster.
-    const own = all.filter(({ segmentId }) => isOwnId(segmentId, cluster.id))
+    const own = all.filter(({ segmentId }) => isOwnId(segmentId, clusterIdsOf(cluster)))
     if (own.length === 0 || (await cluster.currentImage()).topics.byId.has(topicId)) return
     if (this.#hasWaitedFor(catalog)) await deleteSegments(this.#context, own)
   }

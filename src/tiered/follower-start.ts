@@ -1,6 +1,5 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { decodeLeaderEpochCheckpoint } from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { ObjectStoreError } from '../base/object-store.ts'
 import type { Log } from '../log/log.ts'
@@ -9,15 +8,31 @@ import type { TieringContext } from './context.ts'
 import { check, unavailable } from './failures.ts'
 import type { Catalog, RemoteSegment } from './metadata/catalog.ts'
 import { piecesFrom } from './metadata/lineage.ts'
+import { loadSnapshot } from './scrub/verify.ts'
 import { damaged } from './verified-batches.ts'
 
-const TIMESTAMP = { EARLIEST: -2n, EARLIEST_LOCAL: -4n }
+const TIMESTAMP_OF_START = { log: -2n, local: -4n }
 /** How many segments are tried if the store has lost or damaged their indexes. */
 const MAX_ATTEMPTS = 3
 
 export interface Leadership {
   readonly leader: number
   readonly leaderEpoch: number
+}
+
+export async function startOfLeader(
+  { cluster, brokerId: replicaId }: TieringContext,
+  { topic, partition }: Log,
+  { leader, leaderEpoch }: Leadership,
+  which: keyof typeof TIMESTAMP_OF_START,
+): Promise<number> {
+  const partitions = [
+    { partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp: TIMESTAMP_OF_START[which] },
+  ]
+  const request = { replicaId, isolationLevel: 0, topics: [{ name: topic, partitions }] }
+  const answer = (await cluster.send(leader, API_KEY.LIST_OFFSETS, request)).topics[0]!.partitions[0]!
+  check(answer.errorCode, `${topic}-${partition}`)
+  return answer.offset
 }
 
 /** Finds an uploaded segment of the leader's log, behind which the leader has all records on its disk. */
@@ -35,9 +50,9 @@ export class FollowerStart {
   async find(): Promise<RemoteHistory> {
     const { metadata, config } = this.#context
     const log = this.#log
-    const localStart = await this.#listOffset(TIMESTAMP.EARLIEST_LOCAL)
+    const localStart = await startOfLeader(this.#context, log, this.#led, 'local')
     const catalog = await metadata.current(log)
-    const logStartOffset = await this.#listOffset(TIMESTAMP.EARLIEST)
+    const logStartOffset = await startOfLeader(this.#context, log, this.#led, 'log')
     if (logStartOffset >= localStart)
       return { logStartOffset, offset: logStartOffset, epochs: [], producerSnapshot: undefined }
     const candidates = catalog.finished.filter(({ endOffset }) => endOffset + 1 >= localStart)
@@ -57,16 +72,6 @@ export class FollowerStart {
     throw failures[0] ?? unavailable(`no segment in tiered storage reaches the leader's local start at ${localStart}`)
   }
 
-  async #listOffset(timestamp: bigint): Promise<number> {
-    const { topic, partition } = this.#log
-    const { cluster, brokerId: replicaId } = this.#context
-    const partitions = [{ partitionIndex: partition, currentLeaderEpoch: this.#led.leaderEpoch, timestamp }]
-    const request = { replicaId, isolationLevel: 0, topics: [{ name: topic, partitions }] }
-    const answer = (await cluster.send(this.#led.leader, API_KEY.LIST_OFFSETS, request)).topics[0]!.partitions[0]!
-    check(answer.errorCode, `${topic}-${partition}`)
-    return answer.offset
-  }
-
   async #isOfLeader({ topic, partition, leaderEpochs, endOffset }: RemoteSegment): Promise<boolean> {
     const { cluster, brokerId: replicaId } = this.#context
     const leaderEpoch = leaderEpochs.at(-1)?.epoch ?? -1
@@ -81,10 +86,9 @@ export class FollowerStart {
     const { store } = this.#context
     const [checkpoint, producerSnapshot] = await Promise.all([
       store.index(segment, 'leaderEpoch'),
-      store.index(segment, 'producerSnapshot'),
+      loadSnapshot(this.#context, segment),
     ])
     try {
-      decodeProducerSnapshot(producerSnapshot!)
       const epochs = decodeLeaderEpochCheckpoint(checkpoint!.toString())
       const ascend = epochs.every(
         ({ epoch, startOffset }, i) =>

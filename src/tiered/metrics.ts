@@ -31,7 +31,12 @@ const GAUGES = [
 export function tieringMetrics(
   status: readonly TieredStatus[],
   counters: ReadonlyMap<string, Counters>,
-  { reads, cachedBytes, blocked }: RemoteReader['load'] & { readonly blocked: number },
+  {
+    reads,
+    cachedBytes,
+    blocked,
+    isBarred,
+  }: RemoteReader['load'] & { readonly blocked: number; readonly isBarred: boolean },
 ): Metric[] {
   const byTopic = [...groupBy(status, ({ topic }) => topic)]
   return [
@@ -44,6 +49,19 @@ export function tieringMetrics(
       const samples = byTopic.map(([topic, partitions]) => ({ labels: { topic }, value: sumOf(partitions) }))
       return gauge(`${TOPICS}_${name}`, help, samples)
     }),
+    gauge(
+      'odradek_remote_unstored_age_seconds',
+      'Age of the oldest record that tiered storage lacks, in the partitions that this broker leads.',
+      byTopic.map(([topic, partitions]) => ({
+        labels: { topic },
+        value: partitions.reduce((most, { unstoredMs }) => Math.max(most, unstoredMs / 1000), 0),
+      })),
+    ),
+    gauge(
+      'odradek_remote_store_barred',
+      '1 while the store cannot be listed, or belongs to another copy of the cluster.',
+      Number(isBarred),
+    ),
     gauge(
       'odradek_remote_unconfirmed_replicas',
       'Replicas that keep segments because they cannot read the uploaded copies.',

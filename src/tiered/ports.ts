@@ -45,6 +45,8 @@ interface Cluster extends PartitionReads {
   topicConfig(image: MetadataImage, topic: string): TopicConfig
   /** Also resolves if the topic exists. */
   createTopic(topic: NewTopic): Promise<void>
+  /** Sets or removes default configs of all brokers. Resolves when `image` has the change. */
+  note(changes: Readonly<Record<string, string | null>>): Promise<void>
   send<Key extends ApiKey>(
     brokerId: number,
     key: Key,
@@ -66,6 +68,8 @@ export interface TieringPorts {
   readonly environment: Pick<LogEnvironment, 'clock' | 'disk' | 'slabs' | 'largeSearches'>
   readonly store: SegmentStore
   readonly cluster: Cluster
-  readonly replicas: Pick<ReplicaManager, 'partitions' | 'changed'>
+  readonly replicas: Pick<ReplicaManager, 'partitions' | 'partition' | 'changed' | 'append'>
+  /** The first data directory. It is a copy of another directory while that has the same `meta.properties`. */
+  readonly home: { readonly dir: string; isCopyOf(dir: string): boolean }
   onFatal(cause: unknown): void
 }

@@ -17,9 +17,9 @@ export function newSegmentId(random: Random, clusterId: string, txnIndex: Buffer
 }
 
 /** Returns false for the segments of other clusters, and for those that a broker of Apache Kafka has uploaded. */
-export function isOwnId(segmentId: string, clusterId: string): boolean {
+export function isOwnId(segmentId: string, clusterIds: readonly string[]): boolean {
   const id = Buffer.from(segmentId, 'base64url')
-  return id.readInt32BE(MARK_AT) === markOf(id, clusterId)
+  return clusterIds.some((clusterId) => id.readInt32BE(MARK_AT) === markOf(id, clusterId))
 }
 
 export const fitsTxnIndex = (segmentId: string, txnIndex: Buffer): boolean =>

@@ -1,20 +1,30 @@
+import type { Offsets } from '../../protocol/observations.ts'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import type { TaskQueue } from '../base/task-queue.ts'
 import type { Log } from '../log/log.ts'
+import type { Segment } from '../log/segment.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { TieringContext } from './context.ts'
+import { isFailure } from './failures.ts'
 import { inQueue, Job } from './job.ts'
 import { Copier } from './lead/copier.ts'
 import { deleteLateObjects, deleteSegments } from './lead/deletion.ts'
 import { obsoleteSegments, retainedStart } from './lead/expiry.ts'
+import { abortLostTransactions, resume, storedBeyond } from './lead/resume.ts'
 import { StoreCheck } from './lead/store-check.ts'
 import type { Catalog } from './metadata/catalog.ts'
-import { offload } from './offload.ts'
+import { gapsIn, uploadedEnd } from './metadata/lineage.ts'
+import { Offload } from './offload.ts'
+import { writeLogStart } from './owner/log-starts.ts'
 import type { ByteRate } from './waits.ts'
 
 /** The store is searched for the late objects of former leaders in one of this many rounds. */
 export const SWEEP_ROUNDS = 20
+
+/** How long a new leader refuses requests while it cannot learn whether the store has more records than its log. */
+const HOLD_MS = { usual: 5000, afterLoss: 60_000 }
+const HOLD_RETRY_MS = 50
 
 export interface Limits {
   readonly uploads: TaskQueue
@@ -38,22 +48,37 @@ export interface TieredStatus {
   readonly deleteLagBytes: number
   readonly deleteLagSegments: number
   readonly lastError: string | undefined
+  readonly unstoredMs: number
+  readonly beyond: Offsets | undefined
 }
 
 const sizeOf = (all: readonly { readonly sizeBytes: number }[]): number =>
   all.reduce((sum, one) => sum + one.sizeBytes, 0)
 
+/** A producer may send no timestamp, or one in the future. */
+function firstTimeOf(segment: Segment): number {
+  try {
+    const timestamp = segment.firstTimestamp()
+    return timestamp < 0 ? segment.modifiedMs : Math.min(timestamp, segment.modifiedMs)
+  } catch (error) {
+    if (!isFailure(error)) throw error
+    return segment.modifiedMs
+  }
+}
+
 /** The work for one replica of a tiered topic. A follower only applies local retention. */
 export class TieredReplica {
-  readonly storeCheck = new StoreCheck()
+  readonly storeCheck: StoreCheck
   readonly #context: TieringContext
   readonly #partition: Partition
   readonly #limits: Limits
   readonly #copier: Copier
+  readonly #offloader: Offload
   /** Separate jobs, so that retention goes on while the store hangs. */
-  readonly #jobs: Readonly<Record<'expire' | 'copy' | 'offload' | 'delete', Job>>
+  readonly #jobs: Readonly<Record<'expire' | 'check' | 'copy' | 'offload' | 'delete', Job>>
   readonly #dueSinceMs = new WeakMap<object, number>()
   #rounds = 0
+  #notedStart = 0
   #unlisted: string | undefined
 
   constructor(context: TieringContext, partition: Partition, limits: Limits) {
@@ -62,7 +87,10 @@ export class TieredReplica {
     this.#partition = partition
     this.#limits = limits
     this.#copier = new Copier(context, partition)
+    this.#offloader = new Offload(context, partition)
+    this.storeCheck = new StoreCheck(context)
     this.#jobs = {
+      check: job('cannot compare a log with tiered storage'),
       expire: job('cannot learn which segments are in tiered storage'),
       copy: job('cannot upload a segment; it stays on the local disk'),
       offload: job('cannot read an uploaded segment, so it stays on the local disk; all brokers need the same store'),
@@ -76,6 +104,7 @@ export class TieredReplica {
     if (jobs.expire.problem !== undefined) return
     const offloading = () => jobs.offload.run(() => this.#offload())
     if (!this.#partition.isLeader) return offloading()
+    if (this.#partition.awaitsStore) return
     await Promise.all([
       offloading(),
       jobs.copy.run(() => this.#copy()).then(offloading),
@@ -83,33 +112,84 @@ export class TieredReplica {
     ])
   }
 
+  /** Lets a new leader serve once its log is known to reach the end of the store's, or that cannot be learned in time. */
+  async admit(): Promise<void> {
+    const { metadata, waits, clock } = this.#context
+    const partition = this.#partition
+    const { log, leaderEpoch } = partition
+    const isEmpty = log.logStartOffset === log.logEndOffset
+    const hasLost = isEmpty || partition.mayExceedLeader
+    const isHeld = () => partition.awaitsStore && partition.leaderEpoch === leaderEpoch && !waits.isClosed
+    const startedMs = clock.monotonicMs()
+    let [isListed, isDone] = [false, false]
+    const compare = async () => {
+      await metadata.current(log)
+      isListed = true
+      const asksStore = hasLost && metadata.id !== undefined
+      // The metadata may have been on the lost disk too.
+      if (asksStore && storedBeyond(metadata.known(log), partition) === undefined) await this.storeCheck.run(log)
+      await resume(this.#context, partition, asksStore && isEmpty)
+      isDone = true
+    }
+    const mayWait = () =>
+      storedBeyond(metadata.known(log), partition) !== undefined ||
+      clock.monotonicMs() - startedMs < (hasLost && !isListed ? HOLD_MS.afterLoss : HOLD_MS.usual)
+    for (let pauseMs = HOLD_RETRY_MS; isHeld() && mayWait(); pauseMs = Math.min(2 * pauseMs, 1000)) {
+      await waits.atMost(HOLD_MS.usual, this.#jobs.check.run(compare))
+      if (isDone) break
+      await waits.atMost(pauseMs)
+    }
+    if (!isHeld()) return
+    partition.awaitsStore = false
+    abortLostTransactions(this.#context, partition)
+  }
+
+  /** Lists what the metadata has lost, and uploads again what the store has lost. */
+  async mend(): Promise<void> {
+    // A round that is under way may have passed these steps.
+    await this.runRound()
+    this.storeCheck.reset()
+    await this.runRound()
+  }
+
+  /** Notes the log start offset in the store. */
+  async noteStart(): Promise<void> {
+    const { store, ownership } = this.#context
+    const { log } = this.#partition
+    const { logStartOffset } = log
+    if (logStartOffset <= this.#notedStart) return
+    await ownership.ensure()
+    await writeLogStart(store.objects, log, logStartOffset)
+    this.#notedStart = Math.max(this.#notedStart, logStartOffset)
+  }
+
   async #expire(): Promise<void> {
     const { metadata, environment, replicas } = this.#context
     const partition = this.#partition
     const catalog = await metadata.current(partition.log).finally(() => this.#noteDue())
     const { log } = partition
-    if (!partition.isLeader || log.isClosed) return
+    if (!partition.isLeader || log.isClosed || partition.awaitsStore) return
     if (log.advanceLogStart(retainedStart(catalog, log, environment.clock))) replicas.changed(partition)
     this.#checkListed(catalog, log)
   }
 
   async #offload(): Promise<void> {
-    while (await inQueue(this.#limits.offloads, () => offload(this.#context, this.#partition)))
-      this.#jobs.offload.succeeded()
+    while (await inQueue(this.#limits.offloads, () => this.#offloader.run())) this.#jobs.offload.succeeded()
   }
 
   get cannotOffload(): boolean {
     return (this.#jobs.expire.problem ?? this.#jobs.offload.problem) !== undefined
   }
 
-  /** Uploads go on without the earlier metadata, so nothing else would show its loss before a reader comes. */
-  #checkListed(catalog: Catalog, { topic, partition, logStartOffset, localLogStartOffset }: Log): void {
+  /** Uploads go on without the earlier metadata, so nothing else would notice its loss before a reader comes. */
+  #checkListed(catalog: Catalog, { topic, partition, epochs, logStartOffset, localLogStartOffset }: Log): void {
     const wasListed = this.#unlisted === undefined
-    const isListed = logStartOffset === localLogStartOffset || !catalog.holding(logStartOffset).next().done
-    this.#unlisted = isListed
-      ? undefined
-      : `${REMOTE_METADATA_TOPIC} lists no segment for the oldest records, which cannot be read`
-    if (wasListed && !isListed) this.#context.logger.error(this.#unlisted!, { topic, partition, logStartOffset })
+    const [gap] = gapsIn(catalog, epochs.entries, logStartOffset, localLogStartOffset)
+    this.#unlisted =
+      gap &&
+      `${REMOTE_METADATA_TOPIC} lists no segment for the offsets ${gap.start} to ${gap.end - 1}, which cannot be read`
+    if (gap !== undefined && (wasListed || this.#rounds % SWEEP_ROUNDS === 0)) this.storeCheck.reset()
+    if (gap !== undefined && wasListed) this.#context.logger.error(this.#unlisted!, { topic, partition })
   }
 
   #noteDue(): void {
@@ -123,9 +203,15 @@ export class TieredReplica {
     const { log, replicas } = this.#partition
     if (!log.isTiered) return
     await this.#context.metadata.prepareFor(log, replicas.length)
-    await inQueue(uploads, () => this.storeCheck.run(this.#context, log))
+    await inQueue(uploads, () => this.storeCheck.run(log))
+    await resume(this.#context, this.#partition, false)
+    abortLostTransactions(this.#context, this.#partition)
     // Each segment queues anew, so that the backlog of one partition does not hold up the others.
-    while (await inQueue(uploads, () => this.#copier.copyNext(uploadRate))) this.#jobs.copy.succeeded()
+    while (this.#copier.due().length > 0) {
+      await this.noteStart()
+      await inQueue(uploads, () => this.#copier.copyNext(uploadRate))
+      this.#jobs.copy.succeeded()
+    }
   }
 
   async #delete(): Promise<void> {
@@ -133,8 +219,9 @@ export class TieredReplica {
     const { log } = this.#partition
     const catalog = context.metadata.known(log)
     if (log.isTiered) {
-      const obsolete = obsoleteSegments(catalog, this.#partition)
+      const obsolete = obsoleteSegments(catalog, this.#partition, context.environment.clock)
       await log.logStartSaved
+      if (context.metadata.id !== undefined) await this.noteStart()
       await deleteSegments(context, obsolete, () => this.#partition.isLeader)
     } else if (log.logStartOffset === log.localLogStartOffset) await this.#deleteAll()
     if (this.#rounds++ % SWEEP_ROUNDS === 0) await deleteLateObjects(context, catalog)
@@ -144,6 +231,7 @@ export class TieredReplica {
   async #deleteAll(): Promise<void> {
     const { metadata, cluster } = this.#context
     const { log, topic, topicId } = this.#partition
+    this.#notedStart = 0
     const segments = metadata
       .known(log)
       .entries()
@@ -163,7 +251,15 @@ export class TieredReplica {
       .flatMap(({ segment, state }) =>
         state === SEGMENT_STATE.DELETE_STARTED || segment.endOffset < log.logStartOffset ? segment : [],
       )
+    const storedEnd = uploadedEnd(catalog, log)
+    const unstored =
+      storedEnd < log.logEndOffset ? log.segments.findLast((one) => one.baseOffset <= storedEnd) : undefined
+    const { foreignEnd } = this.storeCheck
     return {
+      unstoredMs: unstored
+        ? Math.max(1, Math.floor(this.#context.environment.clock.wallMs() - firstTimeOf(unstored)))
+        : 0,
+      beyond: foreignEnd > log.logEndOffset ? { start: log.logEndOffset, end: foreignEnd } : undefined,
       topic,
       partition: index,
       remoteBytes: sizeOf(catalog.finished),
@@ -174,7 +270,12 @@ export class TieredReplica {
       waitingSinceMs: due[0] && this.#dueSinceMs.get(due[0]),
       deleteLagBytes: sizeOf(obsolete),
       deleteLagSegments: obsolete.length,
-      lastError: this.#jobs.expire.problem ?? this.#jobs.copy.problem ?? this.#jobs.offload.problem ?? this.#unlisted,
+      lastError:
+        this.#jobs.expire.problem ??
+        (this.#partition.awaitsStore ? this.#jobs.check.problem : undefined) ??
+        this.#jobs.copy.problem ??
+        this.#jobs.offload.problem ??
+        this.#unlisted,
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { TieredPartition } from '../../protocol/observations.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
+import type { StoreEvidence, StoreTask } from '../../protocol/store-observations.ts'
 import type { Metric } from '../base/metrics.ts'
 import { PeriodicTasks } from '../base/periodic-tasks.ts'
 import { TaskQueue } from '../base/task-queue.ts'
@@ -10,14 +11,17 @@ import type { MetadataDelta } from '../metadata/delta.ts'
 import type { Partition } from '../replica/partition.ts'
 import { Counter, type Counters, type TieringContext } from './context.ts'
 import { DeletedTopics } from './deleted-topics.ts'
-import { forClient } from './failures.ts'
+import { forClient, isFailure } from './failures.ts'
 import { FollowerStart, type Leadership } from './follower-start.ts'
 import { Job } from './job.ts'
 import { uploadedEnd } from './metadata/lineage.ts'
 import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { tieringMetrics } from './metrics.ts'
+import { Ownership } from './owner/ownership.ts'
 import type { TieringPorts } from './ports.ts'
 import { RemoteReader } from './read/remote-reader.ts'
+import { type RestoredTopic, type RestoreOptions, restore } from './restore/restore.ts'
+import { StoreScrub } from './scrub/store-scrub.ts'
 import { type Limits, TieredReplica, type TieredStatus } from './tiered-replica.ts'
 import { ByteRate, Waits } from './waits.ts'
 
@@ -25,6 +29,8 @@ const UPLOADS_AT_A_TIME = 4
 const DELETIONS_AT_A_TIME = 4
 const OFFLOADS_AT_A_TIME = 8
 const IDLE_CHECK_MS = 10_000
+/** The longest wait of a start, a stop or a request for the store, where it can do without. */
+const BRIEF_MS = 2000
 
 /** Tiered storage on one broker (KIP-405, ADR 28): Apache Kafka's RemoteLogManager. */
 export class Tiering implements RemoteLogs {
@@ -34,17 +40,28 @@ export class Tiering implements RemoteLogs {
   readonly #tasks: PeriodicTasks
   readonly #deletedTopics: DeletedTopics
   readonly #clearing: Job
+  readonly #claiming: Job
+  readonly #admissions = new Set<Promise<void>>()
   readonly #replicas = new WeakMap<Partition, TieredReplica>()
   readonly #counters = new Map<string, Counters>()
+  #scrub: StoreScrub | undefined
 
   constructor(ports: TieringPorts) {
     const { timers, clock, config } = ports
     const countersOf = (topic: string) => this.#countersOf(topic)
-    this.#context = { ...ports, metadata: new MetadataTopic(ports), waits: new Waits(timers), countersOf }
+    const metadata = new MetadataTopic(ports)
+    this.#context = {
+      ...ports,
+      metadata,
+      ownership: new Ownership(ports, metadata),
+      waits: new Waits(timers),
+      countersOf,
+    }
     this.#reader = new RemoteReader(this.#context)
     this.#tasks = new PeriodicTasks(timers)
     this.#deletedTopics = new DeletedTopics(this.#context)
     this.#clearing = new Job(this.#context, 'cannot remove deleted topics from tiered storage')
+    this.#claiming = new Job(this.#context, 'cannot renew the claim on tiered storage')
     this.#limits = {
       uploads: new TaskQueue(UPLOADS_AT_A_TIME),
       offloads: new TaskQueue(OFFLOADS_AT_A_TIME),
@@ -59,6 +76,28 @@ export class Tiering implements RemoteLogs {
     this.#tasks.every(IDLE_CHECK_MS, () => this.#reader.dropIdle())
   }
 
+  /** Resolves when the leaders on this broker serve, or after a moment. */
+  async admitted(): Promise<void> {
+    await this.#briefly(Promise.all(this.#admissions))
+  }
+
+  /** Called when the last broker of the cluster stops. */
+  release(): Promise<void> {
+    return this.#briefly(this.#context.ownership.release())
+  }
+
+  restore(options: RestoreOptions): Promise<RestoredTopic[] | undefined> {
+    return restore(this.#context, options)
+  }
+
+  async #briefly(work: Promise<unknown>): Promise<void> {
+    await this.#context.waits.atMost(BRIEF_MS, work).catch((error: unknown) => this.#ignoreFailure(error))
+  }
+
+  #ignoreFailure(error: unknown): void {
+    if (!isFailure(error)) this.#context.onFatal(error)
+  }
+
   close(): void {
     const { waits, store, cluster } = this.#context
     this.#tasks.stop()
@@ -71,7 +110,7 @@ export class Tiering implements RemoteLogs {
   apply({ topics }: MetadataDelta): void {
     if (topics.deleted.size === 0) return
     for (const topic of topics.deleted.values()) this.#deletedTopics.add(topic)
-    this.#tasks.after(0, () => void this.#clearDeletedTopics())
+    this.#tasks.after(0, () => void Promise.all([this.#claim(), this.#clearDeletedTopics()]))
   }
 
   /** Expires, uploads and deletes what is due, and joins such work that is under way. It never rejects. */
@@ -86,9 +125,64 @@ export class Tiering implements RemoteLogs {
     for (const topic of this.#counters.keys())
       if (!cluster.image().topics.byName.has(topic)) this.#counters.delete(topic)
     await Promise.all([
+      this.#claim(),
       this.#clearDeletedTopics(),
       ...concerned.map((partition) => this.#replicaOf(partition).runRound()),
     ])
+  }
+
+  #claim(): Promise<void> {
+    return this.#claiming.run(async () => void (await this.#context.ownership.isOwner()))
+  }
+
+  /** Does the work of a round for one partition, and returns what has failed. */
+  runRoundOf(partition: Partition): Promise<string | undefined> {
+    const replica = this.#replicaOf(partition)
+    return replica.runRound().then(() => replica.status().lastError)
+  }
+
+  /** Begins a task of an operator, if there is one, and tells how the store is. */
+  async ask(task: StoreTask | undefined): Promise<StoreEvidence> {
+    const { ownership, store, onFatal } = this.#context
+    let failure: string | undefined
+    if (task?.kind === 'take-over') {
+      failure = await this.#takeOver()
+    } else if (task !== undefined && !this.#scrub?.round.isRunning && this.#scrub?.round.id !== task.id) {
+      this.#scrub = new StoreScrub(this.#context, task, (partition) => this.#replicaOf(partition).mend())
+      this.#scrub.run().catch(onFatal)
+    }
+    return { name: store.name, problem: ownership.problem, scrub: this.#scrub?.round, failure }
+  }
+
+  async #takeOver(): Promise<string | undefined> {
+    const { ownership } = this.#context
+    try {
+      await ownership.takeOver()
+      await ownership.ensure()
+      void this.runRound()
+      return undefined
+    } catch (error) {
+      if (!isFailure(error)) throw error
+      return error.message
+    }
+  }
+
+  compareEnd(log: Log): boolean {
+    const { replicas, waits } = this.#context
+    const admission = waits
+      .atMost(0)
+      .then(() => {
+        const partition = replicas.partition(log.topic, log.partition)
+        return partition && this.#replicaOf(partition).admit()
+      })
+      .catch((error: unknown) => this.#ignoreFailure(error))
+      .finally(() => this.#admissions.delete(admission))
+    this.#admissions.add(admission)
+    return true
+  }
+
+  noteStart(log: Log): Promise<void> {
+    return this.#briefly(this.#replicaOf(this.#context.replicas.partition(log.topic, log.partition)!).noteStart())
   }
 
   #clearDeletedTopics(): Promise<void> {
@@ -132,7 +226,11 @@ export class Tiering implements RemoteLogs {
     const blocked = [...this.#context.replicas.partitions()].filter(
       (one) => this.#replicas.get(one)?.cannotOffload,
     ).length
-    return tieringMetrics(status, this.#counters, { ...this.#reader.load, blocked })
+    return tieringMetrics(status, this.#counters, {
+      ...this.#reader.load,
+      blocked,
+      isBarred: this.#context.ownership.problem !== undefined,
+    })
   }
 
   uploadedEnd(log: Log): number {

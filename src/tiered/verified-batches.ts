@@ -12,7 +12,7 @@ import { baseName, type SegmentToUpload } from './store/segment-store.ts'
 const MAX_BATCH_BYTES = 256 * 1024 * 1024
 
 /** Returns bytes of a segment in a slab, which the caller releases. */
-type Source = (position: number, length: number) => Promise<Buffer>
+export type Source = (position: number, length: number) => Promise<Buffer>
 
 export interface VerifiedBatches {
   /** Has exactly the batches. The caller releases it. */

@@ -68,7 +68,7 @@ export class TieredTopic {
   }
 
   keys(suffix = '.log'): string[] {
-    return [...this.bucket.objects.keys()].filter((key) => key.endsWith(suffix)).sort()
+    return [...this.bucket.objects.keys()].filter((key) => key.endsWith(suffix) && !key.startsWith('odradek/')).sort()
   }
 
   rounds(count = 3): Promise<void> {
@@ -134,6 +134,18 @@ export class TieredTopic {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas }] }]
     await this.cluster.ask(this.leader, API_KEY.ALTER_PARTITION_REASSIGNMENTS, { timeoutMs: 10_000, topics })
     await this.cluster.allInSync()
+  }
+
+  async truncate(offset: number): Promise<void> {
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
+    await this.cluster.ask(this.leader, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 1000 })
+  }
+
+  /** Runs a task of `odradek scrub` or `odradek storage give-up` on the leader. */
+  async scrub(kind: 'scrub' | 'accept-loss', reads = false) {
+    const { scrub } = await this.tiering.ask({ kind, reads, id: String(this.cluster.world.random.below(1e9)) })
+    await this.cluster.until(() => !scrub!.isRunning, 'the scrub ends')
+    return scrub!
   }
 
   async delete(topic = 't'): Promise<void> {

@@ -139,18 +139,17 @@ t.test('odradek storage accept-loss lets the uploads go on, and keeps the record
   t.same(await topic.read(), [...numbered(0, 9), ...numbered(12, 16)])
 })
 
-t.test(
-  'the only replica does not take the uploads of a log that it has lost for those of its new records',
-  async (t) => {
-    const topic = await tiered(t)
-    await topic.write(numbered(0, 10, 'l'))
-    await topic.offloaded()
-    await topic.restart('power failure', () => topic.cluster.node(1).disk.removeTree(DIR))
-    await topic.fill()
-    t.same(await topic.read(), numbered(0, 10))
-    t.equal(topic.keys().length, 6, 'the earlier objects stay until retention passes them')
-  },
-)
+t.test('the only replica continues behind its uploads when it has lost its log', async (t) => {
+  const topic = await tiered(t)
+  await topic.write(numbered(0, 10, 'l'))
+  await topic.offloaded()
+  await topic.truncate(4)
+  await topic.restart('power failure', () => topic.cluster.node(1).disk.removeTree(DIR))
+  await topic.rounds()
+  await topic.fill()
+  t.equal(await topic.offset(-2), 4, 'deleted records stay deleted')
+  t.same(await topic.read(4), [...numbered(4, 9, 'l'), ...numbered(0, 10)])
+})
 
 for (const left of ['clean', 'clean, without its index cache', 'killed']) {
   t.test(

@@ -37,8 +37,8 @@ t.test('a read that takes longer than remote.fetch.max.wait.ms serves a later Fe
   const topic = await tiered(t)
   await topic.fill()
   const requests: string[] = []
-  topic.bucket.faults = (operation) => {
-    requests.push(operation)
+  topic.bucket.faults = (operation, key) => {
+    if (key.startsWith('t-')) requests.push(operation)
     return { delayMs: 1200 }
   }
   let empty = 0

@@ -42,7 +42,7 @@ for (const [isOn, localStart] of [
   })
 }
 
-t.test('after an unclean election no replica serves the uploaded records that the new leader lacks', async (t) => {
+t.test('after an unclean election the leader continues behind the uploaded records that it lacks', async (t) => {
   const topic = await tiered(t, { brokers: 3, replicas: [1, 2] })
   const { cluster } = topic
   await topic.fill(7)
@@ -60,11 +60,12 @@ t.test('after an unclean election no replica serves the uploaded records that th
     timeoutMs: 10_000,
   })
   await topic.rounds()
-  await topic.write(numbered(7, 19))
+  await topic.write(numbered(15, 25))
   await topic.offloaded()
   await cluster.boot(1)
   await cluster.allInSync()
-  for (const id of [1, 2]) t.same(await topic.read(0, id), numbered(0, 19), `broker ${id}`)
+  const all = [...numbered(0, 7), ...numbered(7, 15, 'l'), ...numbered(15, 25)]
+  for (const id of [1, 2]) t.same(await topic.read(0, id), all, `broker ${id}`)
 })
 
 t.test('the objects of a topic are removed although its only replica is down at the deletion', async (t) => {
@@ -73,7 +74,7 @@ t.test('the objects of a topic are removed although its only replica is down at 
   await topic.cluster.stop(1)
   await topic.cluster.waitForController()
   await topic.delete()
-  await t.resolves(topic.cluster.until(() => topic.bucket.objects.size === 0, 'the objects are deleted'))
+  await t.resolves(topic.cluster.until(() => topic.keys('').length === 0, 'the objects are deleted'))
 })
 
 t.test("a follower that does not see the leader's objects keeps its segments", async (t) => {

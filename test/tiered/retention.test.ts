@@ -47,7 +47,7 @@ t.test('retention by size, DeleteRecords and retention by age move the log start
   await topic.cluster.until(() => topic.log.sizeBytes === 0, 'all records expire', 3000)
   t.equal(await topic.offset(-2), 19)
   topic.bucket.faults = () => undefined
-  await topic.cluster.until(() => topic.bucket.objects.size === 0, 'the objects are deleted')
+  await topic.cluster.until(() => topic.keys('').length === 0, 'the objects are deleted')
 })
 
 t.test(
@@ -60,7 +60,7 @@ t.test(
     topic.bucket.objects.delete(lost!)
     topic.bucket.objects.get(damaged!)![70]! ^= 1
     topic.bucket.faults = (operation, key) =>
-      operation === 'put' && key.includes('03-') ? { failure: 'full' } : undefined
+      operation === 'put' && /^t-.*\/0+3-/.test(key) ? { failure: 'full' } : undefined
     await t.rejects(
       topic.cluster.outcome(topic.tiering.read(topic.log, { offset: 3, upTo: 9, maxBytes: 1, minOneBatch: true })),
     )
@@ -122,7 +122,7 @@ t.test('tiering is made read-only, switched off and switched on again by the rul
   t.equal(topic.keys().length, 3)
   t.same(await topic.read(), numbered(0, 16))
   await topic.configure({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' })
-  await topic.cluster.until(() => topic.bucket.objects.size === 0, 'the objects are deleted')
+  await topic.cluster.until(() => topic.keys('').length === 0, 'the objects are deleted')
   t.same(await topic.read(8), ['OFFSET_OUT_OF_RANGE'])
   await topic.configure({
     'remote.storage.enable': 'true',
@@ -173,7 +173,7 @@ t.test('the objects of a deleted topic are removed, also after a restart, but ne
 })
 
 t.test(
-  'without its metadata a reader gets an error and no object is deleted; expiring metadata stops uploads',
+  'the list of segments is guarded and rebuilt from the manifests, and an expiring one stops uploads',
   async (t) => {
     const topic = await tiered(t)
     await topic.fill()
@@ -198,8 +198,7 @@ t.test(
     list.advanceLogStart(list.highWatermark)
     await topic.restart('stop')
     await topic.rounds(SWEEP_ROUNDS + 1)
-    t.same(await topic.read(), ['KAFKA_STORAGE_ERROR'])
-    t.match(topic.tiering.status(), [{ lastError: /lists no segment for the oldest/ }])
+    t.same(await topic.read(), numbered(0, 10))
     await topic.configure({ 'retention.ms': '-1' })
     await topic.write(numbered(10, 13))
     await topic.rounds()

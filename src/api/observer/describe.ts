@@ -4,6 +4,7 @@ import {
   parseObservationKey,
   unrepairedIn,
 } from '../../../protocol/observations.ts'
+import { parseStoreTask } from '../../../protocol/store-observations.ts'
 import { CONFIG_SOURCE, type ConfigEntry } from '../../metadata/effective-config.ts'
 import { METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { senderOf } from '../audit.ts'
@@ -44,6 +45,8 @@ export function describeDamage(
   context: RequestContext,
 ): Promise<ConfigEntry[]> | undefined {
   const asked = askedBy(keys)
+  if (asked?.question === 'tiering' && asked.about !== '')
+    return askStore(services, asked.about, context)?.then((answer) => entriesOf(keys![0]!, answer))
   if (asked?.question !== 'damage' && asked?.question !== 'scrub') return undefined
   const { question, about: voters } = asked
   if (question === 'scrub') demand(services, context, 'ALTER', 'CLUSTER')
@@ -57,6 +60,26 @@ export function describeDamage(
   return answers.then((all) => {
     const visible = all.map((one) => ('failure' in one ? one : visibleDamage(services, one, mayDescribe)))
     return entriesOf(keys![0]!, visible)
+  })
+}
+
+function askStore(services: Services, about: string, context: RequestContext) {
+  const task = parseStoreTask(about)
+  if (task !== undefined) {
+    demand(services, context, 'ALTER', 'CLUSTER')
+    if (task.kind !== 'scrub')
+      services.logger.info(`a client has asked tiered storage for ${task.kind}`, senderOf(context))
+  }
+  const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
+  return services.observer?.askStore(task).then((answer) => {
+    if (answer?.scrub === undefined) return answer
+    const { scrub } = answer
+    const partitions = scrub.partitions.filter(({ topic }) => mayDescribe(topic))
+    const losses = scrub.losses.filter(({ topic }) => mayDescribe(topic))
+    return {
+      ...answer,
+      scrub: { ...scrub, partitions, losses, moreLosses: scrub.moreLosses + scrub.losses.length - losses.length },
+    }
   })
 }
 

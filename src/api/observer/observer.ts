@@ -9,6 +9,7 @@ import {
   type Observations,
   type Refusal,
 } from '../../../protocol/observations.ts'
+import type { StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
@@ -42,6 +43,7 @@ export interface ObserverOptions {
   isCleanerOn(): boolean
   budgets(): readonly BudgetUse[]
   tiering(): Observations['tiering']
+  store?(task: StoreTask | undefined): Promise<StoreEvidence> | undefined
   /** Returns the directories with records that were set aside. */
   setAsideDirs(): readonly string[]
   readonly trends: TrendOptions
@@ -179,6 +181,10 @@ export class Observer {
 
   groupEvent(event: GroupEvent): void {
     this.#groups.addEvent(event, this.#options.clock.wallMs())
+  }
+
+  async askStore(task: StoreTask | undefined): Promise<StoreEvidence | null> {
+    return (await this.#options.store?.(task)) ?? null
   }
 
   answer(

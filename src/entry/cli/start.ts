@@ -34,6 +34,8 @@ export interface StartArguments {
   seed: string[] | undefined
   load: string | undefined
   tieredStorage: string | undefined
+  restore: string | undefined
+  acceptLoss: boolean | undefined
   schemaRegistry: string | undefined
   schema: string[] | undefined
   nodeId: number | undefined
@@ -98,6 +100,15 @@ export const START_OPTIONS = {
     type: 'string',
     requiresArg: true,
     describe: 's3://bucket/prefix or a directory, for the older segments of topics with remote.storage.enable=true',
+  },
+  restore: {
+    type: 'string',
+    describe: 'bring the topics of tiered storage back into an empty cluster; takes an id if clusters share the store',
+  },
+  'accept-loss': {
+    type: 'boolean',
+    implies: 'restore',
+    describe: 'let --restore give up the segments that the store has lost',
   },
   'schema-registry': {
     type: 'string',
@@ -218,7 +229,9 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     ...given(args.logFormat, 'logFormat'),
   }
   const dump = await maybeOpenDump(args.load, plain)
-  return secured(await withRegistry({ ...plain, dump }, args), args)
+  const restore =
+    args.restore === undefined ? undefined : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true }
+  return secured(await withRegistry({ ...plain, dump, restore }, args), args)
 }
 
 /**
@@ -286,7 +299,9 @@ function httpSettings({ metrics, controls }: StartArguments): Record<string, str
   }
 }
 
-function check({ port, brokers, processes, nodeId, dataDir }: StartArguments): void {
+function check({ port, brokers, processes, nodeId, dataDir, restore }: StartArguments): void {
+  if (restore !== undefined && (brokers > 1 || processes !== undefined))
+    throw new CommandError('--restore cannot be combined with --brokers or --processes: start each node by itself.')
   if (dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
   checkRange('port', port, 0, 65_535)
   checkRange('brokers', brokers, 1, MAX_BROKERS)

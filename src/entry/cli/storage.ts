@@ -15,6 +15,7 @@ import {
 } from '../../node/storage/format-storage.ts'
 import { recoverStorage } from '../../node/storage/recover-storage.ts'
 import { CommandError } from './common/command-error.ts'
+import { withTieredCommands } from './tiered.ts'
 
 interface DirArguments {
   config: string | undefined
@@ -50,7 +51,7 @@ export const storageCommand: CommandModule = {
   command: 'storage',
   describe: 'format log directories before the first start, show their ids, and repair them',
   builder: (yargs) =>
-    yargs
+    withTieredCommands(yargs)
       .command('random-uuid', 'print a new cluster id', {}, () => {
         process.stdout.write(`${newUuid(createSystem())}\n`)
       })

@@ -27,7 +27,7 @@ import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
-export interface ProcessOptions extends StartOptions, Pick<InitialData, 'dump'> {
+export interface ProcessOptions extends StartOptions, Pick<InitialData, 'dump' | 'restore'> {
   /**
    * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
    * and stops the node by closing its stdin.
@@ -53,12 +53,12 @@ const HAND_OVER_WITHIN_MS = 35_000
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
-  const setup = { ...setUp(completed), dump: options.dump }
+  const setup = { ...setUp(completed), dump: options.dump, restore: options.restore }
   refuseRemoteSeeds(setup)
   refuseUnfinishedLoad(setup.dataDirs[0]!, setup.dump)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined }
+  const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined, restore: undefined }
   const { node, openConsole } = await runNode(ofNode, logger, end, completed.extraPorts)
   if (ofNode !== setup) await loadWhileServing(node, setup, logger, end)
   noteListener(node, logger, options.clientDir)

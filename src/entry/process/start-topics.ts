@@ -21,12 +21,14 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
  * fails, the process stops.
  */
 export async function loadWhileServing(node: Node, setup: SetupWithDump, logger: Logger, end: ProcessShutdown) {
-  if (setup.dump === undefined) return
+  const { dump, restore } = setup
+  if ((dump ?? restore) === undefined) return
   const system = createSystem()
   const view = startView(system, () => (node.components ? [node.components] : []))
   try {
-    if (!node.components?.broker) throw new ConfigError('--load needs a broker, but process.roles lacks broker.')
-    await writeInitialData(view, system, { topics: [], dump: setup.dump, dataDir: setup.dataDirs[0] }, logger)
+    if (!node.components?.broker)
+      throw new ConfigError(`${dump ? '--load' : '--restore'} needs a broker, but process.roles lacks broker.`)
+    await writeInitialData(view, system, { topics: [], dump, restore, dataDir: setup.dataDirs[0] }, logger)
   } catch (error) {
     end.begin()
     throw error

@@ -141,7 +141,7 @@ export class TxnIndex {
 
 const checksumOf = (bytes: Buffer): number | undefined => (bytes.length > 0 ? crc32c(bytes) : undefined)
 
-function encodeTxnIndex(entries: readonly AbortedTxn[]): Buffer {
+export function encodeTxnIndex(entries: readonly AbortedTxn[]): Buffer {
   const bytes = Buffer.allocUnsafe(entries.length * TXN_ENTRY_BYTES)
   for (const [i, entry] of entries.entries()) encode(entry, bytes, i * TXN_ENTRY_BYTES)
   return bytes

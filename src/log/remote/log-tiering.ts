@@ -11,7 +11,7 @@ import type { Retention } from '../retention.ts'
 import type { RemoteLogs } from './remote-logs.ts'
 import type { RemoteHistory } from './remote-part.ts'
 
-/** Connects one log to tiered storage (KIP-405). The first five methods ask `RemoteLogs`, which describes them. */
+/** Connects one log to tiered storage (KIP-405). The first seven methods ask `RemoteLogs`, which describes them. */
 export class LogTiering {
   readonly #owner: Log
   readonly #remote: () => RemoteLogs
@@ -45,6 +45,14 @@ export class LogTiering {
 
   historyFor(leadership: { readonly leader: number; readonly leaderEpoch: number }): Promise<RemoteHistory> {
     return this.#remote().historyFor(this.#owner, leadership)
+  }
+
+  compareEnd(): boolean {
+    return this.#remote().compareEnd(this.#owner)
+  }
+
+  noteStart(): Promise<void> {
+    return this.#remote().noteStart(this.#owner)
   }
 
   /** Returns the offset below which segments are due to leave the disk. Only a flush saves their leader epochs. */

@@ -16,6 +16,10 @@ export interface RemoteLogs {
   offsetForTimestamp(log: Log, timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined>
   /** Finds the place at which a follower continues after OFFSET_MOVED_TO_TIERED_STORAGE. */
   historyFor(log: Log, leader: { readonly leader: number; readonly leaderEpoch: number }): Promise<RemoteHistory>
+  /** Begins to compare a new leader's log with the store, and then clears `awaitsStore`. Returns false without a store. */
+  compareEnd(log: Log): boolean
+  /** Notes the log start offset in the store, if that succeeds in a moment. It never rejects. */
+  noteStart(log: Log): Promise<void>
 }
 
 const NO_STORE = 'the records are in tiered storage, which is off on this broker: start it with --tiered-storage'
@@ -29,6 +33,8 @@ export const NO_REMOTE_LOGS: RemoteLogs = {
   read: refuse,
   offsetForTimestamp: refuse,
   historyFor: refuse,
+  compareEnd: () => false,
+  async noteStart() {},
 }
 
 /** Describes the logs whose older records a broker without a store cannot read. */

@@ -191,6 +191,7 @@ export class BrokerPart {
     await this.settled()
     // A load can take long. Meanwhile followers must fetch, and kafkajs must get its ApiVersions.
     if (setup.clientHold?.isHolding) server.serve()
+    if (this.tiering !== undefined && this.#isLastLive()) await this.tiering.admitted()
     await beforeServing()
     server.serve()
     this.health.start()
@@ -322,6 +323,7 @@ export class BrokerPart {
     const { live, quorum } = this.#resources
     const isLastLive = !handOver || this.#isLastLive()
     const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
+    if (isLastLive && this.tiering !== undefined) await this.tiering.release()
     if (atOnce) {
       // Close the replica fetchers before anything else. The leaders that they fetch from are stopping at the same
       // time, so a running fetcher would log errors.
@@ -486,6 +488,7 @@ export class BrokerPart {
       tiering: () =>
         this.tiering?.status() ??
         statusWithoutStore(this.#resources.logs.all(), this.#resources.logs.environment.clock.wallMs()),
+      store: (task) => this.tiering?.ask(task),
       setAsideDirs: () => this.#resources.logs.environment.setAside.list().map(({ dir }) => dir),
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {

@@ -1,3 +1,5 @@
+import { readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { AssertionFailure } from '../../base/assert.ts'
@@ -5,7 +7,7 @@ import { parseConfig } from '../../base/config.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { unavailable } from '../../tiered/failures.ts'
 import { type TopicSettings, topicSettings } from '../../tiered/metadata/topic-settings.ts'
-import { REQUEST_MS } from '../../tiered/ports.ts'
+import { REQUEST_MS, type TieringPorts } from '../../tiered/ports.ts'
 import { Tiering } from '../../tiered/tiering.ts'
 import { ConfigError } from '../config/config.ts'
 import type { ControllerClient } from '../controller-client.ts'
@@ -36,6 +38,7 @@ export async function openTiering(
     environment: logs.environment,
     store: await openNodeStore(setup.config, system, logger, setup.temporary ? [] : setup.dataDirs),
     replicas: broker.replicas,
+    home: homeAt(setup.dataDirs[0]!),
     onFatal,
     cluster: {
       ...partitionReads({ send: (...request) => brokers.send(...request).catch(unanswered) }, REQUEST_MS),
@@ -49,6 +52,9 @@ export async function openTiering(
           throw unavailable(`cannot create ${topic.name}: ${errorMessage ?? errorName(errorCode)}`)
         await broker.publisher.settled()
       },
+      async note(changes) {
+        await controller.setDefaultConfigs(changes).catch(unanswered)
+      },
       send: (brokerId, key, body) =>
         brokers[key === API_KEY.PRODUCE ? 'sendAlone' : 'send'](brokerId, key, body, REQUEST_MS).catch(unanswered),
       close: () => brokers.close(),
@@ -56,6 +62,24 @@ export async function openTiering(
   })
   logs.remote = tiering
   return tiering
+}
+
+function homeAt(dir: string): TieringPorts['home'] {
+  const identity = (path: string) => {
+    const file = join(path, 'meta.properties')
+    const { dev, ino } = statSync(file, { bigint: true })
+    return { content: readFileSync(file, 'utf8'), place: `${dev}:${ino}` }
+  }
+  const isCopyOf = (other: string): boolean => {
+    try {
+      const [ours, theirs] = other === dir ? [] : [identity(dir), identity(other)]
+      return ours?.content === theirs?.content && ours?.place !== theirs?.place
+    } catch {
+      // The directory was moved, or is on another machine.
+      return false
+    }
+  }
+  return { dir, isCopyOf }
 }
 
 function unanswered(error: Error): never {

@@ -5,6 +5,7 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import { EffectiveConfig } from '../../metadata/effective-config.ts'
 import { groupKeys } from '../../metadata/group-config.ts'
 import { type MetadataImage, RESOURCE, resourceKey, resourceOf } from '../../metadata/image.ts'
+import { STORE_NOTE } from '../../metadata/tiered-topics.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { type BrokerConfig, brokerConfig, type ResolvedConfig } from './config.ts'
 import { withDefaultsFor } from './defaults.ts'
@@ -83,7 +84,9 @@ export class LiveConfig {
   #warn(resource: string, settings: ReadonlyMap<string, string>): void {
     const before = this.#warned.get(resource)
     this.#warned.set(resource, settings)
-    const changed = new Map([...settings].filter(([name, value]) => before?.get(name) !== value))
+    const changed = new Map(
+      [...settings].filter(([name, value]) => before?.get(name) !== value && !name.startsWith(STORE_NOTE)),
+    )
     for (const warning of settingWarnings(brokerConfig, changed)) this.#logger.warn(warning)
     for (const [name, value] of changed)
       if (refersToProvider(value, this.values['config.providers']))

@@ -142,6 +142,8 @@ class ReadPass {
   #remaining: number
   /** Cut-off batches use up room although they are not sent. Later partitions would read the disk for it in vain. */
   #leftOutBytes = 0
+  /** What tiered storage loads for a later Fetch. One Fetch begins no more downloads than it has room for. */
+  #downloadingBytes = 0
   /**
    * Whether the next read must return its first batch whole, even if the batch exceeds the size limits. It is true
    * until some partition has returned records.
@@ -317,7 +319,9 @@ class ReadPass {
     committed: boolean,
     result: FetchPartitionResult,
   ): FetchPartitionResult | Promise<FetchPartitionResult> {
-    const maxBytes = Math.max(0, Math.min(asked.partitionMaxBytes, this.#remaining - this.#leftOutBytes, this.#room()))
+    const isRemote = asked.fetchOffset < partition.log.localLogStartOffset
+    const leftBytes = this.#remaining - this.#leftOutBytes - (isRemote ? this.#downloadingBytes : 0)
+    const maxBytes = Math.max(0, Math.min(asked.partitionMaxBytes, leftBytes, this.#room()))
     const minOneBatch = this.#minOneBatch
     if (maxBytes === 0 && !minOneBatch) return result
     const failed = (error: unknown): FetchPartitionResult => {
@@ -341,7 +345,7 @@ class ReadPass {
     }
     try {
       const enoughBytes = this.#request.minBytes - this.#outcome.bytes
-      const remoteWaitMs = asked.fetchOffset < partition.log.localLogStartOffset ? this.#remoteWaitMs() : undefined
+      const remoteWaitMs = isRemote ? this.#remoteWaitMs() : undefined
       const options = {
         offset: asked.fetchOffset,
         maxBytes,
@@ -366,7 +370,8 @@ class ReadPass {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         }
-        this.#leftOutBytes += slice.leftOutBytes ?? 0
+        if (isRemote) this.#downloadingBytes += slice.leftOutBytes ?? 0
+        else this.#leftOutBytes += slice.leftOutBytes ?? 0
         // Remember the size of this read, so that a fetch waiting for min_bytes need not read the disk again. Skip this
         // if max_bytes or low memory cut the read short, since more bytes may be available.
         if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {

@@ -34,16 +34,16 @@ export class Copier {
       laterBytes -= segment.sizeBytes
       if (end === undefined || end > lastStableOffset) break
       if (end <= from) continue
-      if (isDelayed(log, { segment, end }, laterBytes, environment.clock)) break
+      if (!segment.isSurplus && isDelayed(log, { segment, end }, laterBytes, environment.clock)) break
       due.push({ segment, end })
     }
     return due
   }
 
-  /** Returns false if no segment is due. */
-  async copyNext(rate: ByteRate): Promise<boolean> {
+  async copyNext(rate: ByteRate): Promise<void> {
+    await this.#context.ownership.ensure()
     const [next] = this.due()
-    if (next === undefined) return false
+    if (next === undefined) return
     const { topic, leaderEpoch } = this.#partition
     if (this.#upload?.segment !== next.segment || !this.#upload.isCurrent)
       this.#upload = new Upload(this.#context, this.#partition, next)
@@ -56,7 +56,6 @@ export class Copier {
     counter.bytes += next.segment.sizeBytes
     this.#upload = undefined
     this.#seen = { aborts, end: next.end, leaderEpoch }
-    return true
   }
 }
 

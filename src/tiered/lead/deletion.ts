@@ -7,12 +7,14 @@ const SEGMENTS_AT_A_TIME = 16
 
 /** Deletes segments of one partition. Their objects go between two records, so that another broker can finish the work. */
 export async function deleteSegments(
-  { metadata, store, countersOf }: TieringContext,
+  { metadata, store, ownership, countersOf }: TieringContext,
   segments: readonly RemoteSegment[],
   isWanted: () => boolean = () => true,
 ): Promise<void> {
   const stateOf = (segment: RemoteSegment) => metadata.known(segment).stateOf(segment) ?? DELETE_FINISHED
   for (let at = 0; at < segments.length && isWanted(); at += SEGMENTS_AT_A_TIME) {
+    await ownership.ensure()
+    if (!isWanted()) return
     const some = segments.slice(at, at + SEGMENTS_AT_A_TIME)
     await metadata.write(
       some.filter((segment) => stateOf(segment) < DELETE_STARTED),
@@ -31,8 +33,9 @@ export async function deleteSegments(
  * Removes what a former leader has stored after its upload was given up. An object that the catalog has never listed
  * stays: it is another cluster's, or the only copy of records whose metadata is lost.
  */
-export async function deleteLateObjects({ store }: TieringContext, catalog: Catalog): Promise<void> {
+export async function deleteLateObjects({ store, ownership }: TieringContext, catalog: Catalog): Promise<void> {
   if (catalog.discarded.length === 0) return
+  await ownership.ensure()
   const discarded = new Set(catalog.discarded.map(({ segmentId }) => segmentId))
   for (const segment of await store.list(catalog.partition))
     if (discarded.has(segment.segmentId) && catalog.stateOf(segment) === undefined) await store.delete(segment)

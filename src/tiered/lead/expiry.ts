@@ -5,7 +5,7 @@ import type { Log } from '../../log/log.ts'
 import { isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
-import { belongsTo, piecesFrom, uploadedEnd } from '../metadata/lineage.ts'
+import { belongsTo, isReplaced, piecesFrom, uploadedEnd } from '../metadata/lineage.ts'
 
 /** Returns the log start offset that `retention.ms` and `retention.bytes` ask for, up to the first local segment. */
 export function retainedStart(catalog: Catalog, log: Log, clock: Clock): number {
@@ -41,17 +41,21 @@ export function retainedStart(catalog: Catalog, log: Log, clock: Clock): number 
 }
 
 /** Returns the segments that no possible leader needs, even if this broker has been replaced without knowing it. */
-export function obsoleteSegments(catalog: Catalog, partition: Partition): RemoteSegment[] {
+export function obsoleteSegments(catalog: Catalog, partition: Partition, clock: Clock): RemoteSegment[] {
   const { log, isr, leaderState, leaderEpoch } = partition
   if (leaderState === undefined) return []
   const start = Math.min(log.logStartOffset, ...isr.flatMap((id) => leaderState.remote(id)?.logStartOffset ?? []))
   const uploaded = uploadedEnd(catalog, log)
+  const maxAgeMs = isDeleted(log.config) ? log.config['retention.ms'] : -1
   return catalog
     .entries()
     .filter(({ segment, state }) => {
       if (state === SEGMENT_STATE.DELETE_STARTED) return true
       if (segment.leaderEpochs.some(({ epoch }) => epoch > leaderEpoch)) return false
       if (segment.endOffset < start) return true
+      // After an unclean election, the log start may never pass the records that the log has replaced.
+      const isExpired = maxAgeMs >= 0 && ageMs(clock, segment.maxTimestampMs) > maxAgeMs
+      if (isExpired && state === SEGMENT_STATE.COPY_FINISHED) return isReplaced(segment, log)
       // Its writer may finish it at this moment, and replicas then rely on it. So other segments must have its records.
       return state === SEGMENT_STATE.COPY_STARTED && segment.endOffset < uploaded && belongsTo(segment, log)
     })

@@ -14,6 +14,7 @@ import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { unavailable } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
+import { epochsIn } from '../metadata/lineage.ts'
 import { fitsTxnIndex, newSegmentId } from '../segment-ids.ts'
 import { damaged, readVerified } from '../verified-batches.ts'
 import type { ByteRate } from '../waits.ts'
@@ -132,9 +133,7 @@ export class Upload {
   }
 
   #epochsFrom(offset: number) {
-    return this.#log.epochs.entries
-      .filter(({ startOffset }, i, all) => startOffset < this.#end && (all[i + 1]?.startOffset ?? this.#end) > offset)
-      .map(({ epoch, startOffset }) => ({ epoch, startOffset: Math.max(startOffset, offset) }))
+    return epochsIn(this.#log.epochs.entries, offset, this.#end)
   }
 
   #named(txnIndex: Buffer): RemoteSegment {

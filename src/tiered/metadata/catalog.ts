@@ -1,13 +1,11 @@
 import { SEGMENT_STATE, type SegmentRecord } from '../../../protocol/tiered/index.ts'
 import { countWhile } from '../../log/indexes/index-file.ts'
-import type { SegmentName, SegmentToUpload, StoredPartition } from '../store/segment-store.ts'
+import type { DescribedSegment, SegmentName, StoredPartition } from '../store/segment-store.ts'
 
 const { COPY_STARTED, COPY_FINISHED, DELETE_STARTED, DELETE_FINISHED } = SEGMENT_STATE
 const MAX_DISCARDED = 100
 
-export interface RemoteSegment extends SegmentToUpload {
-  /** False also if the writer did not tell, as Apache Kafka before 4.0. */
-  readonly txnIndexEmpty: boolean
+export interface RemoteSegment extends DescribedSegment {
   readonly customMetadata: Buffer | null
 }
 
@@ -75,6 +73,11 @@ export class Catalog {
     }
   }
 
+  /** Lists a complete segment without a record, to judge it before that is written. */
+  assume(segment: RemoteSegment): void {
+    for (const state of [COPY_STARTED, COPY_FINISHED]) this.replay(recordOf(segment, state, segment))
+  }
+
   #withdraw(entry: Entry): void {
     const { segment } = entry
     if (entry.state === COPY_FINISHED) {
@@ -114,7 +117,8 @@ export function recordOf(
 ): SegmentRecord {
   const { topic: name, topicId, partition, segmentId, customMetadata } = segment
   const remoteLogSegmentId = { topicIdPartition: { name, id: topicId, partition }, id: segmentId }
-  const update = { ...event, remoteLogSegmentId, customMetadata, remoteLogSegmentState: state }
+  const { brokerId, eventTimestampMs } = event
+  const update = { brokerId, eventTimestampMs, remoteLogSegmentId, customMetadata, remoteLogSegmentState: state }
   if (state !== COPY_STARTED) return update
   const { startOffset, endOffset, maxTimestampMs, txnIndexEmpty, sizeBytes: segmentSizeInBytes } = segment
   const segmentLeaderEpochs = segment.leaderEpochs.map((one) => ({ leaderEpoch: one.epoch, offset: one.startOffset }))

@@ -5,7 +5,7 @@ import { countWhile } from '../../log/indexes/index-file.ts'
 import type { Log } from '../../log/log.ts'
 import type { Catalog, RemoteSegment } from './catalog.ts'
 
-type Epochs = readonly Readonly<EpochEntry>[]
+export type Epochs = readonly Readonly<EpochEntry>[]
 
 /** A segment, of which the records below `end` belong to the log. */
 export interface Piece {
@@ -35,6 +35,13 @@ function sharedEnd({ leaderEpochs: own, endOffset }: RemoteSegment, epochs: Epoc
 export const belongsTo = (segment: RemoteSegment, { epochs, logStartOffset, logEndOffset }: Log): boolean =>
   segment.endOffset < logEndOffset &&
   sharedEnd(segment, epochs.entries, Math.max(segment.startOffset, logStartOffset)) > segment.endOffset
+
+/** Returns whether the log has other records than the segment from their first common offset on, and of a later epoch. */
+export function isReplaced(segment: RemoteSegment, { epochs, logStartOffset, logEndOffset }: Log): boolean {
+  const from = Math.max(segment.startOffset, logStartOffset)
+  const epoch = epochAt(epochs.entries, Math.min(from, logEndOffset - 1))
+  return epoch !== undefined && epoch > lastEpochOf(segment)
+}
 
 /** Prefers a copy that is not known to be lost or damaged. */
 export function pieceAt(catalog: Catalog, epochs: Epochs, offset: number): Piece | undefined {
@@ -91,3 +98,42 @@ export function restoreEpochs(catalog: Catalog, { epochs, logStartOffset, localL
     epochs.correct(newest.epoch, Math.max(newest.startOffset, logStartOffset), known)
   }
 }
+
+export const lastEpochOf = ({ leaderEpochs }: RemoteSegment): number => leaderEpochs.at(-1)?.epoch ?? -1
+
+/** The log that the latest leader has uploaded. */
+export interface StoredLog {
+  readonly last: RemoteSegment
+  readonly epochs: Epochs
+}
+
+export function storedLog({ finished }: Catalog): StoredLog | undefined {
+  const [last, ...others] = finished.toSorted(
+    (one, other) => lastEpochOf(other) - lastEpochOf(one) || other.endOffset - one.endOffset,
+  )
+  if (last === undefined || last.leaderEpochs.length === 0) return undefined
+  let epochs = last.leaderEpochs
+  for (const { leaderEpochs } of others) {
+    const first = epochs[0]!
+    const earlier = leaderEpochs.filter((one) => one.startOffset < first.startOffset && one.epoch <= first.epoch)
+    epochs = [...earlier, ...epochs.slice(earlier.at(-1)?.epoch === first.epoch ? 1 : 0)]
+  }
+  return { last, epochs }
+}
+
+/** Returns the ranges in [from, to) for which no segment of a log with these epochs is listed. */
+export function gapsIn(catalog: Catalog, epochs: Epochs, from: number, to: number): { start: number; end: number }[] {
+  const gaps = []
+  let offset = from
+  for (const { start, end } of [...piecesFrom(catalog, epochs, from), { start: to, end: to }]) {
+    if (offset < Math.min(start, to)) gaps.push({ start: offset, end: Math.min(start, to) })
+    offset = end
+  }
+  return gaps
+}
+
+/** Returns the epochs of the offsets [start, end), as a segment lists them. */
+export const epochsIn = (epochs: Epochs, start: number, end: number): Epochs =>
+  epochs
+    .filter(({ startOffset }, i) => startOffset < end && (epochs[i + 1]?.startOffset ?? end) > start)
+    .map(({ epoch, startOffset }) => ({ epoch, startOffset: Math.max(startOffset, start) }))

@@ -1,5 +1,6 @@
-import { metadataPartitionOf } from '../../../protocol/tiered/index.ts'
+import { metadataPartitionOf, SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import type { Log } from '../../log/log.ts'
+import { RESTORED_AS } from '../../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { unavailable } from '../failures.ts'
 import type { TieringPorts } from '../ports.ts'
@@ -8,6 +9,8 @@ import { Catalog, type RemoteSegment, recordOf } from './catalog.ts'
 import { restoreEpochs } from './lineage.ts'
 import { MetadataPartition } from './metadata-partition.ts'
 import { problemOfRetention, topicToCreate, USUAL_REPLICAS } from './topic-settings.ts'
+
+const SEGMENTS_AT_A_TIME = 200
 
 /** Reads and writes `__remote_log_metadata`: Apache Kafka's RemoteLogMetadataManager. */
 export class MetadataTopic {
@@ -18,6 +21,11 @@ export class MetadataTopic {
 
   constructor(ports: TieringPorts) {
     this.#ports = ports
+  }
+
+  /** It is random, and the same in a copy of the cluster. So it names the cluster in the store. */
+  get id(): string | undefined {
+    return this.#topic?.id
   }
 
   get #topic() {
@@ -49,16 +57,24 @@ export class MetadataTopic {
     return catalog
   }
 
+  /** @param id is given by a restore */
+  async create(id?: string): Promise<void> {
+    const { cluster, topicSettings, config } = this.#ports
+    if (this.#topic !== undefined) return
+    const brokerCount = Math.max(config['odradek.internal.topics.min.replicas'], cluster.image().cluster.brokers.size)
+    const topic = topicToCreate(topicSettings, brokerCount)
+    const configs = id === undefined ? topic.configs : [...topic.configs, { name: RESTORED_AS, value: `${id}:0` }]
+    this.#creating ??= cluster.createTopic({ ...topic, configs }).finally(() => {
+      this.#creating = undefined
+    })
+    await this.#creating
+    if (this.#topic === undefined) throw unavailable(`${REMOTE_METADATA_TOPIC} does not exist yet`)
+  }
+
   /** Creates the topic only now, when the brokers of a new cluster have probably all registered. */
   async prepareFor(log: Log, replicaCount: number): Promise<void> {
-    const { cluster, topicSettings, logger, config } = this.#ports
-    if (this.#topic === undefined) {
-      const brokerCount = Math.max(config['odradek.internal.topics.min.replicas'], cluster.image().cluster.brokers.size)
-      this.#creating ??= cluster.createTopic(topicToCreate(topicSettings, brokerCount)).finally(() => {
-        this.#creating = undefined
-      })
-      await this.#creating
-    }
+    const { cluster, logger } = this.#ports
+    await this.create()
     const replicas = this.#topic?.partitions.get(0)?.replicas.length
     if (replicas === undefined) throw unavailable(`${REMOTE_METADATA_TOPIC} does not exist yet`)
     const problem = problemOfRetention(cluster.topicConfig(cluster.image(), REMOTE_METADATA_TOPIC), log.config)
@@ -71,13 +87,23 @@ export class MetadataTopic {
     )
   }
 
+  /** Lists complete segments. Both states go in one batch, since a leader deletes an upload that stays unfinished. */
+  async add(segments: readonly RemoteSegment[]): Promise<void> {
+    for (let at = 0; at < segments.length; at += SEGMENTS_AT_A_TIME)
+      await this.write(
+        segments.slice(at, at + SEGMENTS_AT_A_TIME),
+        SEGMENT_STATE.COPY_STARTED,
+        SEGMENT_STATE.COPY_FINISHED,
+      )
+  }
+
   /** Gives segments of one partition a state. The catalog then tells whether another leader was faster. */
-  async write(segments: readonly RemoteSegment[], state: number): Promise<void> {
+  async write(segments: readonly RemoteSegment[], ...states: number[]): Promise<void> {
     if (segments.length === 0) return
     const { brokerId, environment } = this.#ports
     const event = { brokerId, eventTimestampMs: Math.floor(environment.clock.wallMs()) }
     const partition = this.partitionOf(segments[0]!)
     if (partition === undefined) throw unavailable(`${REMOTE_METADATA_TOPIC} does not exist`)
-    await partition.append(segments.map((segment) => recordOf(segment, state, event)))
+    await partition.append(segments.flatMap((segment) => states.map((state) => recordOf(segment, state, event))))
   }
 }

@@ -4,7 +4,9 @@ import type { Clock } from '../../base/time.ts'
 /** A failure is repeated from memory for this long, since clients retry at once. */
 const FAILURE_MS = 1000
 /** A block that was read ahead gives way to other read-ahead after this time. */
-const AHEAD_MS = 5000
+const AHEAD_MS = 15_000
+/** The rest is left to the loads that readers wait for, so that those displace no block before its use. */
+const AHEAD_SHARE = 2 / 3
 const IDLE_MS = 30_000
 /** Bounds the number of small blocks. */
 const MIN_BLOCK_BYTES = 4096
@@ -58,9 +60,22 @@ export class BlockCache {
   loadAhead(key: string, bytes: number, load: () => Promise<Buffer>): boolean {
     const known = this.#blocks.get(key)
     if (known !== undefined) return !known.isFailed
-    if (!this.#makeRoom(bytes, AHEAD_MS)) return false
+    if (!this.hasRoomAhead(bytes)) return false
+    this.#makeRoom(bytes, AHEAD_MS)
     this.#load(key, bytes, load)
     return true
+  }
+
+  hasRoomAhead(bytes: number): boolean {
+    const sinceMs = this.#clock.monotonicMs() - AHEAD_MS
+    let needed = bytes
+    for (const block of this.#blocks.values())
+      if (!block.isSpent && (block.usedMs > sinceMs || !(block.loaded || block.isFailed))) needed += block.bytes
+    return needed <= AHEAD_SHARE * this.#maxBytes
+  }
+
+  has(key: string): boolean {
+    return this.#blocks.has(key)
   }
 
   spend(key: string): void {
@@ -89,15 +104,14 @@ export class BlockCache {
     return this.#clock.monotonicMs() - usedMs
   }
 
-  #makeRoom(bytes: number, minIdleMs: number): boolean {
+  #makeRoom(bytes: number, minIdleMs: number): void {
     const fits = () => this.bytes + bytes <= this.#maxBytes
     for (const mayGo of [(block: Block) => block.isSpent, (block: Block) => this.#idleMs(block) >= minIdleMs]) {
       for (const [key, block] of this.#blocks) {
-        if (fits()) return true
+        if (fits()) return
         if (mayGo(block)) this.drop(key)
       }
     }
-    return fits()
   }
 
   #load(key: string, bytes: number, load: () => Promise<Buffer>): Block {

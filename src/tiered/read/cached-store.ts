@@ -5,6 +5,7 @@ import type { OffsetPosition } from '../../log/indexes/offset-index.ts'
 import { TXN_ENTRY_BYTES } from '../../log/indexes/txn-index.ts'
 import { isLoss } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
+import { clusterIdsOf } from '../owner/notes.ts'
 import type { TieringPorts } from '../ports.ts'
 import { fitsTxnIndex, isOwnId } from '../segment-ids.ts'
 import { damaged, readVerified, type VerifiedBatches } from '../verified-batches.ts'
@@ -12,6 +13,8 @@ import { BlockCache } from './block-cache.ts'
 
 const MIB = 1024 * 1024
 export const BLOCK_BYTES = 2 * MIB
+const MIN_BLOCK_BYTES = 64 * 1024
+const MAX_SEGMENTS = 1024
 const RECORD_CACHE_BYTES = 48 * MIB
 const INDEX_CACHE_BYTES = 16 * MIB
 /** No read-ahead begins while this many reads of the store are running. */
@@ -20,11 +23,22 @@ const MAX_LOADS = 24
 const REREAD_MS = 1000
 const NOTHING = Buffer.alloc(0)
 
-/** Reads the records and indexes of segments through caches of a fixed size. */
+/** The bytes [start, end) of a segment. */
+interface Block {
+  readonly key: string
+  readonly start: number
+  readonly end: number
+}
+
+/**
+ * Reads the records and indexes of segments through caches of a fixed size. A block is as large as its reader needs,
+ * and overlaps no other, so that many readers fit and no byte is downloaded twice.
+ */
 export class CachedStore {
   readonly #ports: TieringPorts
   readonly #records: BlockCache
   readonly #indexes: BlockCache
+  readonly #blocks = new RecentMap<string, Block[]>(MAX_SEGMENTS)
   readonly #rereadMs = new RecentMap<string, number>(100)
 
   constructor(ports: TieringPorts) {
@@ -44,24 +58,24 @@ export class CachedStore {
 
   async batches(segment: RemoteSegment, from: OffsetPosition, maxBytes: number): Promise<VerifiedBatches> {
     try {
-      const read = await readVerified(
-        (position, length) => this.bytes(segment, position, length),
-        segment,
-        from,
-        maxBytes,
-      )
-      for (let at = blockStart(from.position); at < read.next.position; at += BLOCK_BYTES)
-        if (at + blockBytes(segment, at) <= read.next.position) this.#records.spend(keyOf(segment, at))
-      return read
+      return await readVerified((position, length) => this.bytes(segment, position, length), segment, from, maxBytes)
     } catch (error) {
       if (error instanceof ObjectStoreError && error.code === 'damaged') this.#distrust(segment)
       throw error
     }
   }
 
-  /** Reads just the wanted bytes, for a reader whose blocks would leave the cache before its next read. */
-  uncachedBatches(segment: RemoteSegment, from: OffsetPosition, maxBytes: number): Promise<VerifiedBatches> {
-    return readVerified((position, length) => this.#load(segment, position, length), segment, from, maxBytes)
+  /** A reader has passed the bytes below `position`, so their blocks leave the cache first. */
+  spend(segmentId: string, position: number): void {
+    for (const { key, end } of this.#blocksOf(segmentId)) if (end <= position) this.#records.spend(key)
+  }
+
+  has(segmentId: string, position: number): boolean {
+    return this.#blocksOf(segmentId).some(({ start, end }) => start <= position && position < end)
+  }
+
+  hasRoomAhead(bytes: number): boolean {
+    return this.#records.hasRoomAhead(bytes)
   }
 
   #distrust({ segmentId }: RemoteSegment): void {
@@ -75,28 +89,44 @@ export class CachedStore {
   async bytes(segment: RemoteSegment, position: number, length: number): Promise<Buffer> {
     let into: Buffer | undefined
     for (let done = 0; done < length; ) {
-      const at = blockStart(position + done)
-      const block = await this.#records.get(keyOf(segment, at), blockBytes(segment, at), () => this.#load(segment, at))
+      const found = this.#blockAt(segment, position + done, Math.max(length - done, MIN_BLOCK_BYTES))
+      const block = await this.#records.get(found.key, found.end - found.start, () => this.#load(segment, found))
       into ??= this.#ports.environment.slabs.take(length)
-      done += block.copy(into, done, position + done - at)
+      done += block.copy(into, done, position + done - found.start)
       release(block)
     }
     return into ?? NOTHING
   }
 
-  /** Begins to load the bytes [from, to). Returns false if the cache takes no more. */
-  readAhead(segment: RemoteSegment, from: number, to: number): boolean {
-    for (let at = blockStart(from); from < to && at < to; at += BLOCK_BYTES) {
+  /** Begins to load blocks of `blockBytes` that begin in [from, to). Returns false if the cache takes no more. */
+  readAhead(segment: RemoteSegment, from: number, to: number, blockBytes: number): boolean {
+    for (let at = from; at < to; ) {
       if (this.#records.loading >= MAX_LOADS) return false
-      if (!this.#records.loadAhead(keyOf(segment, at), blockBytes(segment, at), () => this.#load(segment, at)))
-        return false
+      const block = this.#blockAt(segment, at, Math.max(blockBytes, MIN_BLOCK_BYTES))
+      if (!this.#records.loadAhead(block.key, block.end - block.start, () => this.#load(segment, block))) return false
+      at = block.end
     }
     return true
   }
 
-  async #load(segment: RemoteSegment, position: number, length = blockBytes(segment, position)): Promise<Buffer> {
-    const into = this.#ports.environment.slabs.take(length)
-    await this.#ports.store.read(segment, position, into)
+  #blocksOf(segmentId: string): Block[] {
+    return (this.#blocks.get(segmentId) ?? []).filter(({ key }) => this.#records.has(key))
+  }
+
+  /** Returns the cached block with this position, or else one that begins there. */
+  #blockAt(segment: RemoteSegment, position: number, wantedBytes: number): Block {
+    let end = Math.min(position + Math.min(wantedBytes, BLOCK_BYTES), segment.sizeBytes)
+    for (const block of this.#blocksOf(segment.segmentId)) {
+      if (block.start > position) end = Math.min(end, block.start)
+      else if (block.end > position) return block
+    }
+    return { key: keyOf(segment, `${position}-${end}`), start: position, end }
+  }
+
+  async #load(segment: RemoteSegment, block: Block): Promise<Buffer> {
+    this.#blocks.set(segment.segmentId, [...this.#blocksOf(segment.segmentId), block])
+    const into = this.#ports.environment.slabs.take(block.end - block.start)
+    await this.#ports.store.read(segment, block.start, into)
     return into
   }
 
@@ -126,11 +156,9 @@ export class CachedStore {
 export async function loadTxnIndex({ store, cluster }: TieringPorts, segment: RemoteSegment): Promise<Buffer> {
   const index = (await store.index(segment, 'transaction')) ?? NOTHING
   const { segmentId } = segment
-  if (isOwnId(segmentId, cluster.id) ? fitsTxnIndex(segmentId, index) : index.length % TXN_ENTRY_BYTES === 0)
+  if (isOwnId(segmentId, clusterIdsOf(cluster)) ? fitsTxnIndex(segmentId, index) : index.length % TXN_ENTRY_BYTES === 0)
     return index
   throw damaged(segment, `has no intact transaction index in ${store.name}`)
 }
 
-const keyOf = ({ segmentId }: RemoteSegment, part: number | string): string => `${segmentId}:${part}`
-const blockStart = (position: number): number => position - (position % BLOCK_BYTES)
-const blockBytes = ({ sizeBytes }: RemoteSegment, start: number): number => Math.min(BLOCK_BYTES, sizeBytes - start)
+const keyOf = ({ segmentId }: RemoteSegment, part: string): string => `${segmentId}:${part}`

@@ -50,6 +50,10 @@ export class ReadSlots<T extends object> {
     }
   }
 
+  has(key: string): boolean {
+    return this.#slots.has(key)
+  }
+
   runningMs(key: string): number {
     const nowMs = this.#clock.monotonicMs()
     return nowMs - (this.#slots.get(key)?.startedMs ?? nowMs)

@@ -25,24 +25,25 @@ const AHEAD_BYTES = 32 * 1024 * 1024
 const AHEAD_SEGMENTS = 32
 /** A reader takes its share of the read-ahead for this long after its last read. */
 const ACTIVE_MS = 2000
-const MAX_MARKS = 256
-/** More readers would displace each other's blocks. Their large reads then bypass the cache. */
-const MAX_CACHED_READERS = 16
-const LARGE_READ_BYTES = 256 * 1024
+const MAX_MARKS = 1024
 
 /** Where a read has ended, and so where the next read of the same consumer begins. */
 interface Mark {
   readonly segmentId: string
   readonly position: number
-  /** What this consumer has read in sequence. */
+  /** What this consumer has read in sequence, and without a pause. */
   readonly readBytes: number
   readonly atMs: number
+  /** The size of the batch at this place, once a Fetch has had no room for it. */
+  batchBytes?: number
 }
 
 interface Fetched {
   readonly bytes: Buffer
   readonly batches: readonly BatchView[]
   readonly aborted: AbortedTransaction[]
+  /** Where the bytes begin, unless they are local. */
+  readonly mark?: Mark
 }
 
 const NOTHING: Fetched = { bytes: Buffer.alloc(0), batches: [], aborted: [] }
@@ -85,14 +86,18 @@ export class RemoteReader {
     const counter = countersOf(log.topic).fetch
     const deadlineMs = clock.monotonicMs() + (remoteWaitMs ?? MAX_WAIT_MS)
     try {
+      if (remoteWaitMs === 0 && !this.#isWorthwhile(log, options)) return sliceOf(NOTHING, options)
       const key = `${placeOf(log, offset)}:${isolated}`
       const fetched = await this.#reads.run(key, deadlineMs, () => counter.count(this.#fetch(log, options)))
       if (fetched === undefined && (remoteWaitMs === undefined || this.#reads.runningMs(key) > MAX_WAIT_MS))
         throw unavailable(`${store.name} is too slow`)
       ensureRetained(log, offset)
-      const slice = sliceOf(fetched ?? NOTHING, options)
+      if (fetched === undefined)
+        return { ...sliceOf(NOTHING, options), leftOutBytes: this.#reads.has(key) ? options.maxBytes : 0 }
+      this.#advance(log, fetched, options)
+      const slice = sliceOf(fetched, options)
       counter.bytes += slice.bytes
-      if (fetched !== undefined && this.failures.get(log)?.offset === offset) this.failures.delete(log)
+      if (this.failures.get(log)?.offset === offset) this.failures.delete(log)
       return slice
     } catch (error) {
       if (isFailure(error)) ensureRetained(log, offset)
@@ -100,6 +105,30 @@ export class RemoteReader {
       if (isFailure(error)) this.failures.set(log, { offset, reason: error.message, atMs })
       throw this.#reported(log, error)
     }
+  }
+
+  /** A read that its Fetch does not wait for must not displace what other partitions have yet to deliver. */
+  #isWorthwhile(log: Log, { offset, maxBytes, minOneBatch }: ReadOptions): boolean {
+    const mark = this.#marks.get(placeOf(log, offset))
+    if (maxBytes === 0 || (!minOneBatch && (mark?.batchBytes ?? 0) > maxBytes)) return false
+    if (mark !== undefined && this.#store.has(mark.segmentId, mark.position)) return true
+    return this.#store.hasRoomAhead(Math.min(maxBytes, BLOCK_BYTES))
+  }
+
+  /** Moves the mark behind the batches that the reader gets. The others stay in the cache for its next read. */
+  #advance(log: Log, { batches, mark }: Fetched, options: ReadOptions): void {
+    if (mark === undefined) return
+    const last = lastToSend(batches, options)
+    if (last === undefined) {
+      mark.batchBytes = batches[0]!.sizeInBytes
+      return
+    }
+    const { segmentId } = mark
+    const position = mark.position + last.end
+    const atMs = this.#context.clock.monotonicMs()
+    this.#store.spend(segmentId, position)
+    this.#marks.delete(placeOf(log, options.offset))
+    this.#marks.set(placeOf(log, last.nextOffset), { segmentId, position, readBytes: mark.readBytes + last.end, atMs })
   }
 
   async offsetForTimestamp(log: Log, timestamp: Int64, timeoutMs = 0): Promise<FoundRecord | undefined> {
@@ -142,33 +171,27 @@ export class RemoteReader {
     const { segment, end } = piece
     const { segmentId } = segment
     const store = this.#store
-    const mark = this.#marks.get(placeOf(log, offset))
+    const known = this.#marks.get(placeOf(log, offset))
     const from =
-      mark?.segmentId === segmentId ? { offset, position: mark.position } : await seekOffset(store, segment, offset)
-    if (from.position >= segment.sizeBytes) return undefined
-    const activeSinceMs = clock.monotonicMs() - ACTIVE_MS
-    const readers = this.#marks.values().filter(({ atMs }) => atMs > activeSinceMs).length
-    const isCached = readers <= MAX_CACHED_READERS || maxBytes < LARGE_READ_BYTES
+      known?.segmentId === segmentId ? { offset, position: known.position } : await seekOffset(store, segment, offset)
+    const { position } = from
+    if (position >= segment.sizeBytes) return undefined
+    const atMs = clock.monotonicMs()
+    const isActive = (one: Mark) => one.atMs > atMs - ACTIVE_MS
+    const mark = { segmentId, position, readBytes: known && isActive(known) ? known.readBytes : 0, atMs }
+    this.#marks.set(placeOf(log, offset), mark)
     // The read-ahead grows with what a consumer has read, so that a look at a few records costs little.
-    const aheadBytes = Math.min(8 * (mark?.readBytes ?? 0), AHEAD_BYTES / Math.max(1, readers))
-    if (isCached) this.#readAhead(log, piece, { position: from.position, length: aheadBytes }, isolated)
-    const read = await (isCached
-      ? store.batches(segment, from, maxBytes)
-      : store.uncachedBatches(segment, from, maxBytes))
+    const length = Math.min(8 * mark.readBytes, AHEAD_BYTES / this.#marks.values().filter(isActive).length)
+    if (length > Math.min(maxBytes, segment.sizeBytes - position))
+      this.#readAhead(log, piece, { position, length }, isolated)
+    const read = await store.batches(segment, from, maxBytes)
     const batches = read.batches.filter(({ lastOffset }) => lastOffset < end)
     const last = batches.at(-1)
     if (last === undefined) return undefined
     this.#rate.charge(last.end)
-    this.#marks.delete(placeOf(log, offset))
-    this.#marks.set(placeOf(log, last.nextOffset), {
-      segmentId,
-      position: from.position + last.end,
-      readBytes: (mark?.readBytes ?? 0) + last.end,
-      atMs: clock.monotonicMs(),
-    })
     const needsAborts = isolated && batches.some(({ isTransactional }) => isTransactional)
     const aborted = needsAborts ? await abortedIn({ metadata, store }, log, { from: offset, to: last.nextOffset }) : []
-    return { bytes: read.bytes, batches, aborted }
+    return { bytes: read.bytes, batches, aborted, mark }
   }
 
   #readAhead(log: Log, first: Piece, { position, length }: ReadStep, isolated = false): void {
@@ -179,7 +202,11 @@ export class RemoteReader {
       const from = count === 0 ? position : 0
       const to = Math.min(from + leftBytes, piece.segment.sizeBytes)
       if (isolated) this.#store.readTxnIndexAhead(piece.segment)
-      if (!this.#store.readAhead(piece.segment, from, to) || piece.end >= log.localLogStartOffset) return
+      if (
+        !this.#store.readAhead(piece.segment, from, to, Math.ceil(length / 2)) ||
+        piece.end >= log.localLogStartOffset
+      )
+        return
       leftBytes -= to - from
       piece = pieceAt(catalog, log.epochs.entries, piece.end)
     }
@@ -193,15 +220,18 @@ async function fetchLocal(log: Log, options: ReadOptions): Promise<Fetched> {
   return { bytes, batches: [...batchesIn(bytes)], aborted }
 }
 
+const lastToSend = (batches: readonly BatchView[], { maxBytes, minOneBatch, upTo }: ReadOptions) =>
+  batches.findLast((batch, i) => batch.lastOffset < upTo && (batch.end <= maxBytes || (i === 0 && minOneBatch)))
+
 /** Applies the limits of the request that collects a read, which need not be the one that began it. */
-function sliceOf(fetched: Fetched, { maxBytes, minOneBatch, upTo, isolated }: ReadOptions): FetchSlice {
-  const fits = (batch: BatchView, i: number) =>
-    batch.lastOffset < upTo && (batch.end <= maxBytes || (i === 0 && minOneBatch))
+function sliceOf(fetched: Fetched, options: ReadOptions): FetchSlice {
+  const { maxBytes, minOneBatch, isolated } = options
   const isTooLarge = !minOneBatch && (fetched.batches[0]?.end ?? 0) > maxBytes
-  const bytes = isTooLarge ? maxBytes : (fetched.batches.findLast(fits)?.end ?? 0)
+  const bytes = isTooLarge ? maxBytes : (lastToSend(fetched.batches, options)?.end ?? 0)
   const records = bytes === 0 ? [] : [fetched.bytes.subarray(0, bytes)]
   records.forEach(lend)
   release(fetched.bytes)
-  const slice = { records, bytes, firstBatchIncomplete: isTooLarge, segmentBaseOffset: -1, position: -1 }
+  const leftOutBytes = isTooLarge ? maxBytes : 0
+  const slice = { records, bytes, leftOutBytes, firstBatchIncomplete: isTooLarge, segmentBaseOffset: -1, position: -1 }
   return isolated ? { ...slice, abortedTransactions: fetched.aborted } : slice
 }

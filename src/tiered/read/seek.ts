@@ -7,7 +7,7 @@ import { OFFSET_ENTRY_BYTES, type OffsetPosition } from '../../log/indexes/offse
 import { TIME_ENTRY_BYTES } from '../../log/indexes/time-index.ts'
 import { headerAt } from '../../log/read/disk-reader.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
-import type { CachedStore } from './cached-store.ts'
+import { BLOCK_BYTES, type CachedStore } from './cached-store.ts'
 
 const SCAN_BYTES = 64 * 1024
 
@@ -19,11 +19,12 @@ export async function scanTo(
   matches: (batch: BatchView) => boolean,
 ): Promise<OffsetPosition> {
   let at = from
-  while (at.position < segment.sizeBytes) {
-    const { bytes, batches, next } = await store.batches(segment, at, SCAN_BYTES)
+  for (let step = SCAN_BYTES; at.position < segment.sizeBytes; step = Math.min(2 * step, BLOCK_BYTES)) {
+    const { bytes, batches, next } = await store.batches(segment, at, step)
     const found = batches.find(matches)
     at = found === undefined ? next : { offset: found.baseOffset, position: at.position + found.start }
     release(bytes)
+    store.spend(segment.segmentId, at.position)
     if (found !== undefined) break
   }
   return at

@@ -1,10 +1,18 @@
 import { RecentMap } from '../../base/budgets/recent-map.ts'
 import type { ObjectContent, ObjectStore } from '../../base/object-store.ts'
-import { decodeManifest, encodeManifest, type IndexRanges } from './aiven-manifest.ts'
+import {
+  decodeDescription,
+  decodeManifest,
+  encodeManifest,
+  type IndexRanges,
+  MAX_MANIFEST_BYTES,
+} from './aiven-manifest.ts'
 import {
   baseName,
+  type DescribedSegment,
   INDEX_KINDS,
   type IndexKind,
+  type ListedSegment,
   listSegments,
   ofStatedSize,
   readFully,
@@ -16,7 +24,6 @@ import {
 } from './segment-store.ts'
 
 export const DEFAULT_CHUNK_BYTES = 4 * 1024 * 1024
-const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 const CACHED_MANIFESTS = 1000
 const SUFFIXES = ['.rsm-manifest', '.indexes', '.log'] as const
 
@@ -27,27 +34,28 @@ const keyOf = (segment: SegmentName, suffix: (typeof SUFFIXES)[number]) =>
 /** The layout of Aiven's plugin for Apache Kafka: the log, all indexes in one object, and a manifest. */
 export class AivenLayout implements SegmentStore {
   readonly name: string
-  readonly #store: ObjectStore
+  readonly objects: ObjectStore
+  readonly needed = SUFFIXES
   readonly #chunkBytes: number
   readonly #manifests = new RecentMap<string, Promise<IndexRanges>>(CACHED_MANIFESTS)
 
   /** @param chunkBytes the unit in which the plugin will read the segments that are uploaded here */
   constructor(store: ObjectStore, chunkBytes = DEFAULT_CHUNK_BYTES) {
     this.name = store.name
-    this.#store = store
+    this.objects = store
     this.#chunkBytes = chunkBytes
   }
 
   async upload(segment: SegmentToUpload, log: ObjectContent, indexes: SegmentIndexes): Promise<void> {
     const joined = INDEX_KINDS.map((kind) => indexes[kind])
-    await this.#store.put(keyOf(segment, '.log'), ofStatedSize(segment, log))
-    await this.#store.put(keyOf(segment, '.indexes'), joined)
-    await this.#store.put(keyOf(segment, '.rsm-manifest'), [encodeManifest(segment, indexes, this.#chunkBytes)])
+    await this.objects.put(keyOf(segment, '.log'), ofStatedSize(segment, log))
+    await this.objects.put(keyOf(segment, '.indexes'), joined)
+    await this.objects.put(keyOf(segment, '.rsm-manifest'), [encodeManifest(segment, indexes, this.#chunkBytes)])
   }
 
   async read(segment: SegmentName, position: number, into: Uint8Array): Promise<void> {
     // The manifest's error comes first: a compressed log looks damaged.
-    const reads = [this.#manifest(segment), readFully(this.#store, keyOf(segment, '.log'), position, into)]
+    const reads = [this.#manifest(segment), readFully(this.objects, keyOf(segment, '.log'), position, into)]
     for (const outcome of await Promise.allSettled(reads)) if (outcome.status === 'rejected') throw outcome.reason
   }
 
@@ -55,28 +63,36 @@ export class AivenLayout implements SegmentStore {
     const range = (await this.#manifest(segment))[kind]
     if (!range) return undefined
     const bytes = Buffer.allocUnsafeSlow(range.size)
-    await readFully(this.#store, keyOf(segment, '.indexes'), range.position, bytes)
+    await readFully(this.objects, keyOf(segment, '.indexes'), range.position, bytes)
     return bytes
   }
 
-  list(partition: StoredPartition): Promise<SegmentName[]> {
-    return listSegments(this.#store, folderOf(partition), SUFFIXES, partition)
+  list(partition: StoredPartition): Promise<ListedSegment[]> {
+    return listSegments(this.objects, folderOf(partition), SUFFIXES, partition)
+  }
+
+  async describe(segment: SegmentName): Promise<DescribedSegment> {
+    const key = keyOf(segment, '.rsm-manifest')
+    const bytes = await this.objects.get(key, MAX_MANIFEST_BYTES)
+    const where = `${key} in ${this.name}`
+    decodeManifest(bytes, where)
+    return decodeDescription(bytes, segment, where)
   }
 
   async delete(segment: SegmentName): Promise<void> {
     this.#manifests.delete(segment.segmentId)
-    for (const suffix of SUFFIXES) await this.#store.delete(keyOf(segment, suffix))
+    for (const suffix of SUFFIXES) await this.objects.delete(keyOf(segment, suffix))
   }
 
   close(): void {
-    this.#store.close()
+    this.objects.close()
   }
 
   #manifest(segment: SegmentName): Promise<IndexRanges> {
     let manifest = this.#manifests.get(segment.segmentId)
     if (manifest === undefined) {
       const key = keyOf(segment, '.rsm-manifest')
-      manifest = this.#store
+      manifest = this.objects
         .get(key, MAX_MANIFEST_BYTES)
         .then((bytes) => decodeManifest(bytes, `${key} in ${this.name}`))
       manifest.catch(() => this.#manifests.delete(segment.segmentId))

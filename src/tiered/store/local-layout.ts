@@ -1,9 +1,13 @@
 import { isMissingObject, type ObjectContent, type ObjectStore } from '../../base/object-store.ts'
+import { decodeDescription, encodeShortManifest, MAX_MANIFEST_BYTES } from './aiven-manifest.ts'
 import {
   baseName,
+  type DescribedSegment,
   INDEX_KINDS,
   type IndexKind,
+  type ListedSegment,
   listSegments,
+  MANIFEST,
   MAX_INDEX_BYTES,
   ofStatedSize,
   readFully,
@@ -15,6 +19,7 @@ import {
 } from './segment-store.ts'
 
 const SUFFIXES = {
+  manifest: MANIFEST,
   log: '.log',
   offset: '.index',
   timestamp: '.timeindex',
@@ -26,46 +31,57 @@ const SUFFIXES = {
 const folderOf = ({ topic, partition, topicId }: StoredPartition) => `${topic}-${partition}-${topicId}/`
 const keyOf = (segment: SegmentName, suffix: string) => folderOf(segment) + baseName(segment) + suffix
 
-/** The layout of Apache Kafka's LocalTieredStorage: one object for each file of a segment. */
+/** The layout of Apache Kafka's LocalTieredStorage: one object for each file of a segment. The manifest is added. */
 export class LocalLayout implements SegmentStore {
   readonly name: string
-  readonly #store: ObjectStore
+  readonly objects: ObjectStore
+  readonly needed = [SUFFIXES.log, SUFFIXES.producerSnapshot, SUFFIXES.leaderEpoch]
 
   constructor(store: ObjectStore) {
     this.name = store.name
-    this.#store = store
+    this.objects = store
   }
 
   async upload(segment: SegmentToUpload, log: ObjectContent, indexes: SegmentIndexes): Promise<void> {
-    await this.#store.put(keyOf(segment, SUFFIXES.log), ofStatedSize(segment, log))
+    await this.objects.put(keyOf(segment, SUFFIXES.log), ofStatedSize(segment, log))
     for (const kind of INDEX_KINDS) {
       if (kind !== 'transaction' || indexes[kind].length > 0)
-        await this.#store.put(keyOf(segment, SUFFIXES[kind]), [indexes[kind]])
+        await this.objects.put(keyOf(segment, SUFFIXES[kind]), [indexes[kind]])
     }
+    await this.addManifest({ ...segment, txnIndexEmpty: indexes.transaction.length === 0 })
+  }
+
+  addManifest(segment: DescribedSegment): Promise<void> {
+    return this.objects.put(keyOf(segment, MANIFEST), [encodeShortManifest(segment)])
+  }
+
+  async describe(segment: SegmentName): Promise<DescribedSegment> {
+    const key = keyOf(segment, MANIFEST)
+    return decodeDescription(await this.objects.get(key, MAX_MANIFEST_BYTES), segment, `${key} in ${this.name}`)
   }
 
   read(segment: SegmentName, position: number, into: Uint8Array): Promise<void> {
-    return readFully(this.#store, keyOf(segment, SUFFIXES.log), position, into)
+    return readFully(this.objects, keyOf(segment, SUFFIXES.log), position, into)
   }
 
   async index(segment: SegmentName, kind: IndexKind): Promise<Buffer | undefined> {
     try {
-      return await this.#store.get(keyOf(segment, SUFFIXES[kind]), MAX_INDEX_BYTES)
+      return await this.objects.get(keyOf(segment, SUFFIXES[kind]), MAX_INDEX_BYTES)
     } catch (error) {
       if (kind === 'transaction' && isMissingObject(error)) return undefined
       throw error
     }
   }
 
-  list(partition: StoredPartition): Promise<SegmentName[]> {
-    return listSegments(this.#store, folderOf(partition), Object.values(SUFFIXES), partition)
+  list(partition: StoredPartition): Promise<ListedSegment[]> {
+    return listSegments(this.objects, folderOf(partition), Object.values(SUFFIXES), partition)
   }
 
   async delete(segment: SegmentName): Promise<void> {
-    for (const suffix of Object.values(SUFFIXES)) await this.#store.delete(keyOf(segment, suffix))
+    for (const suffix of Object.values(SUFFIXES)) await this.objects.delete(keyOf(segment, suffix))
   }
 
   close(): void {
-    this.#store.close()
+    this.objects.close()
   }
 }

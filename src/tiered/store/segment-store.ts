@@ -22,6 +22,21 @@ export interface SegmentToUpload extends SegmentName {
   readonly leaderEpochs: readonly { readonly epoch: number; readonly startOffset: number }[]
 }
 
+/** All that a manifest says about its segment. */
+export interface DescribedSegment extends SegmentToUpload {
+  /** False also if the writer did not tell, as Apache Kafka before 4.0. */
+  readonly txnIndexEmpty: boolean
+}
+
+export interface ListedSegment extends SegmentName {
+  /** The sizes of its objects, by their suffixes. */
+  readonly sizes: Map<string, number>
+}
+
+export const LOG = '.log'
+/** It is written last, and deleted first. */
+export const MANIFEST = '.rsm-manifest'
+
 export const INDEX_KINDS = ['offset', 'timestamp', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const
 export type IndexKind = (typeof INDEX_KINDS)[number]
 
@@ -37,6 +52,10 @@ export const MAX_INDEX_BYTES = 128 * 1024 * 1024
  */
 export interface SegmentStore {
   readonly name: string
+  /** For what the cluster keeps beside the segments. */
+  readonly objects: ObjectStore
+  /** The suffixes of the objects that every segment needs. */
+  readonly needed: readonly string[]
   /**
    * `log` must yield `sizeBytes` bytes. An error that it throws cancels the upload, and is thrown as it is. After any
    * failure, `delete` removes what was stored.
@@ -47,7 +66,11 @@ export interface SegmentStore {
   /** Returns undefined only for a transaction index that the store does not have. */
   index(segment: SegmentName, kind: IndexKind): Promise<Buffer | undefined>
   /** Returns the segments of which the store has at least one object. Objects with other names are left out. */
-  list(partition: StoredPartition): Promise<SegmentName[]>
+  list(partition: StoredPartition): Promise<ListedSegment[]>
+  /** Reads the manifest. */
+  describe(segment: SegmentName): Promise<DescribedSegment>
+  /** Exists if other writers of this layout store no manifest. */
+  addManifest?(segment: DescribedSegment): Promise<void>
   /** Removes those objects of the segment that exist. */
   delete(segment: SegmentName): Promise<void>
   close(): void
@@ -61,14 +84,28 @@ export async function listSegments(
   folder: string,
   suffixes: readonly string[],
   { topic, topicId, partition }: StoredPartition,
-): Promise<SegmentName[]> {
-  const found = new Map<string, SegmentName>()
-  for await (const { key } of store.list(folder)) {
+): Promise<ListedSegment[]> {
+  const found = new Map<string, ListedSegment>()
+  for await (const { key, bytes } of store.list(folder)) {
     const [, offset, segmentId = '', suffix = ''] = /^(\d{20})-([\w-]{22})(\..+)$/.exec(key.slice(folder.length)) ?? []
-    if (suffixes.includes(suffix))
-      found.set(segmentId, { topic, topicId, partition, startOffset: Number(offset), segmentId })
+    if (!suffixes.includes(suffix)) continue
+    if (!found.has(segmentId))
+      found.set(segmentId, { topic, topicId, partition, startOffset: Number(offset), segmentId, sizes: new Map() })
+    found.get(segmentId)!.sizes.set(suffix, bytes)
   }
   return [...found.values()].sort((a, b) => a.startOffset - b.startOffset)
+}
+
+/** Compares a segment with what the store lists of it. */
+export function problemOfListed(
+  { needed }: SegmentStore,
+  { sizeBytes }: SegmentToUpload,
+  listed: ListedSegment | undefined,
+): string | undefined {
+  if (listed === undefined) return 'is missing'
+  const lacking = needed.find((suffix) => !listed.sizes.has(suffix))
+  if (lacking !== undefined) return `lacks its ${lacking} object`
+  return listed.sizes.get(LOG) === sizeBytes ? undefined : `has ${listed.sizes.get(LOG)} bytes instead of ${sizeBytes}`
 }
 
 export async function readFully(store: ObjectStore, key: string, position: number, into: Uint8Array): Promise<void> {

@@ -65,7 +65,10 @@ const indexesByTopic = (partitions: readonly TopicPartition[]): { topic: string;
 export type OfReplicas = ReadonlyMap<number, ReadonlyMap<string, number>>
 
 /** Calls `ask` for each broker in the most recent Metadata response, and collects the answers by node id. */
-async function ofBrokers(client: Client, ask: (nodeId: number) => Promise<[string, number][]>): Promise<OfReplicas> {
+async function ofBrokers<T>(
+  client: Client,
+  ask: (nodeId: number) => Promise<(readonly [string, T])[]>,
+): Promise<ReadonlyMap<number, ReadonlyMap<string, T>>> {
   const answers = await Promise.allSettled(
     [...client.brokers.keys()].map(async (nodeId) => [nodeId, new Map(await ask(nodeId))] as const),
   )
@@ -91,11 +94,11 @@ export function replicaSizes(client: Client, partitions: readonly TopicPartition
   })
 }
 
-/** Returns the bytes that tiered partitions have in the store, under their leaders. */
-export const remoteSizes = (client: Client): Promise<OfReplicas> =>
+/** Returns what the store has of the tiered partitions, under their leaders. */
+export const storedParts = (client: Client) =>
   ofBrokers(client, async (nodeId) =>
-    (await tieredPartitions(client, nodeId)).flatMap((one): [string, number][] =>
-      one.remoteBytes === undefined ? [] : [[partitionKey(one), one.remoteBytes]],
+    (await tieredPartitions(client, nodeId)).flatMap(({ remoteBytes: bytes, unstoredMs = 0, ...one }) =>
+      bytes === undefined ? [] : [[partitionKey(one), { bytes, unstoredMs }] as const],
     ),
   )
 

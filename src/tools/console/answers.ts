@@ -124,6 +124,11 @@ const offsets = doc(count, 'Offsets between log start and high watermark; compac
 
 const remoteBytes = doc(count, 'Size in tiered storage. Null without it, or if a leader does not report it.')
 
+const unstoredMs = doc(
+  count,
+  'Age of the oldest record that tiered storage lacks; 0 if it has all. Null as remoteBytes is.',
+)
+
 export const TopicSummary = object({
   name: text,
   isInternal: boolean,
@@ -133,6 +138,7 @@ export const TopicSummary = object({
   records: offsets,
   bytes: doc(count, 'Size on the leaders.'),
   remoteBytes,
+  unstoredMs,
   written: doc(count, 'Sum of the high watermarks.'),
 })
 export type TopicSummary = TypeOf<typeof TopicSummary>
@@ -158,6 +164,7 @@ export const Topic = object({
       logStart: count,
       highWatermark: count,
       remoteBytes,
+      unstoredMs,
       replicas: list(object({ nodeId: integer, isInSync: boolean, logEnd: count, bytes: count })),
     }),
   ),

@@ -42,6 +42,8 @@ export const FINDING_KINDS = [
   'producer-per-record',
   'compaction-behind',
   'remote-read-failed',
+  'store-barred',
+  'store-ahead',
   'uploads-behind',
   'min-insync-replicas',
   'not-checked',

@@ -13,6 +13,8 @@ import { Waits } from './waits.ts'
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas'> {
   readonly dump?: Dump | undefined
+  /** Brings the topics of tiered storage back, before the dump is loaded. */
+  readonly restore?: { readonly owner: string | undefined; readonly acceptsLoss: boolean } | undefined
   /**
    * The broker's data directory. After the output of `odradek dump` has been imported, a marker file in this directory
    * keeps a restarted broker from repeating the import. If no directory is given, the import always runs.
@@ -20,7 +22,7 @@ export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas'> {
   readonly dataDir?: string | undefined
 }
 
-export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump'>
+export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump' | 'restore'>
 
 /**
  * Fills a cluster with its initial data. It imports the files written by `odradek dump`, registers the configured
@@ -30,8 +32,11 @@ export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump'>
  * @throws ConfigError
  */
 export async function writeInitialData(view: ClusterView, system: System, data: InitialData, logger: Logger) {
-  const { topics, schemas, dump, dataDir } = data
-  if (dump !== undefined) await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, logger })
+  const { topics, schemas, dump, restore, dataDir } = data
+  const isRestored = restore !== undefined
+  if (isRestored) await (await import('./load-dump/restore.ts')).restoreTopics(view, system, data, logger)
+  if (dump !== undefined)
+    await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, isRestored, logger })
   if (schemas !== undefined) await prepareRegistry(view, schemas)
   await writeSeeds(view, topics, system.clock.wallMs(), logger)
 }
@@ -52,7 +57,7 @@ export function withInitialData(setup: SetupWithDump, system: System, logger: Lo
   return {
     ...setup,
     schemas: ofNode,
-    loadsDump: setup.dump !== undefined,
+    loadsDump: (setup.dump ?? setup.restore) !== undefined,
     beforeServing: (node) =>
       writeInitialData(
         startView(system, () => [node]),

@@ -10,6 +10,7 @@ import { findOpenTransactions } from '../transactions/open-transactions.ts'
 import { Workload } from '../workload.ts'
 import type { World } from '../world.ts'
 import { INCIDENTS, partitionIn, type Scene } from './incidents.ts'
+import { runLosses } from './losses.ts'
 import { planTiered } from './plan.ts'
 import { StoreChecker } from './store-checker.ts'
 import { STORE_FAULTS } from './store-faults.ts'
@@ -22,6 +23,7 @@ const WARM_UP_MS = 1500
  */
 export async function runTiered(world: World, minutes: number): Promise<History> {
   const { random, time } = world
+  if (random.below(2) === 0) return runLosses(world)
   const plan = planTiered(random)
   addNodes(world, plan)
   const commits = new CommitChecker(world, { hasHappened: false, excuses: () => false })

@@ -134,7 +134,7 @@ export class StoreChecker implements Checker {
     )
     const stems = new Set(kept.map(({ stem }) => stem))
     return [...this.#world.bucket.objects.keys()].filter(
-      (key) => !this.#foreign.has(key) && !stems.has(key.replace(/\.\w+$/, '')),
+      (key) => !key.startsWith('odradek/') && !this.#foreign.has(key) && !stems.has(key.replace(/\.[\w-]+$/, '')),
     )
   }
 }

@@ -27,7 +27,7 @@ function open(Layout: typeof AivenLayout | typeof LocalLayout) {
 }
 
 for (const [Layout, base, suffixes] of [
-  [LocalLayout, LOCAL, 'log index timeindex snapshot leader_epoch_checkpoint txnindex'],
+  [LocalLayout, LOCAL, 'log index timeindex snapshot leader_epoch_checkpoint txnindex rsm-manifest'],
   [AivenLayout, AIVEN, 'log indexes rsm-manifest'],
 ] as const) {
   t.test(`${Layout.name} reads what it has uploaded, and deletes only that`, async (t) => {
@@ -39,7 +39,8 @@ for (const [Layout, base, suffixes] of [
     await store.read(NAME, 7, into)
     t.equal(String(into), '789')
     await t.rejects(store.read(NAME, 8, into), { code: 'damaged' })
-    t.same(await store.list(NAME), [NAME])
+    t.has(await store.list(NAME), [NAME])
+    t.same(await store.describe(NAME), { ...SEGMENT, txnIndexEmpty: false })
     objects.set(`${base}.log.copy`, into)
     await store.delete(NAME)
     t.same([await store.list(NAME), objects.size], [[], 1])
@@ -60,6 +61,13 @@ t.test("a manifest has the fields of Aiven's plugin, and one that cannot be foll
   await store.upload(SEGMENT, LOG, NO_ABORTS)
   const key = `${AIVEN}.rsm-manifest`
   const manifest = JSON.parse(String(objects.get(key)))
+  manifest.remoteLogSegmentMetadata.endOffset++
+  objects.set(key, Buffer.from(JSON.stringify(manifest)))
+  await t.rejects(store.describe(NAME), { code: 'damaged' })
+  manifest.remoteLogSegmentMetadata.endOffset--
+  delete manifest.remoteLogSegmentMetadata.crc32c
+  objects.set(key, Buffer.from(JSON.stringify(manifest)))
+  t.has(await store.describe(NAME), SEGMENT, 'other writers add no checksum')
   t.strictSame(manifest, {
     version: '1',
     chunkIndex: {

@@ -14,7 +14,8 @@ t.test(
     const s3 = await FakeS3.start()
     t.teardown(() => s3.stop())
     let refused = 0
-    s3.intercept = ({ method }, response) => method === 'PUT' && ++refused && sendError(response, 403, 'AccessDenied')
+    s3.intercept = ({ method, key }, response) =>
+      method === 'PUT' && key.endsWith('.log') && ++refused && sendError(response, 403, 'AccessDenied')
     const cold = { seed: ['old'], config: { 'remote.storage.enable': true, 'local.retention.ms': 1 } }
     const config = { ...QUICK_TIERING, ...s3.config }
     const { broker } = await start(t, { cold, plain: {} }, { config, console: true })
@@ -35,7 +36,7 @@ t.test(
     await until(async () => (await kindsOf(broker)).length === 0)
     const [, { length: remoteBytes }] = [...s3.objects].find(([key]) => key.endsWith('.log'))!
     const shown = async (path: string) => (await fetch(`${broker.consoleUrl}/api/${path}`)).json()
-    t.has(await shown('topics/cold'), { partitions: [{ remoteBytes }] })
+    t.has(await shown('topics/cold'), { partitions: [{ remoteBytes, unstoredMs: 0 }] })
     t.hasStrict(((await shown('topics')) as object[]).slice(-2), [{ remoteBytes }, { remoteBytes: null }])
 
     const consume = () => runCommand(['consume', 'cold', '--from-beginning', '--exit', '-b', broker.bootstrapServers])

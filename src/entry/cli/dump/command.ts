@@ -18,6 +18,7 @@ interface DumpArguments extends BootstrapArguments, RegistryArguments {
   until: string | undefined
   rate: string | undefined
   sync: boolean
+  skipTiered: boolean
 }
 
 const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
@@ -49,6 +50,11 @@ export const dumpCommand: CommandModule = {
       },
       since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
       until: { type: 'string', describe: 'end after the last record before this time' },
+      'skip-tiered': {
+        type: 'boolean',
+        default: false,
+        describe: 'leave out the records of tiered topics, which start --restore takes from their store',
+      },
       rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
       sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
       ...registryOptions,
@@ -69,7 +75,7 @@ async function dump(args: DumpArguments): Promise<void> {
     throw new CommandError(`--until ${until} must be later than --since ${since}.`)
   const hasRegistry = args.schemaRegistry !== undefined || process.env.ODRADEK_SCHEMA_REGISTRY_URL
   const options = {
-    selection: { topics, groups, sinceMs, untilMs },
+    selection: { topics, groups, sinceMs, untilMs, skipsTiered: args.skipTiered },
     bytesPerSecond: rate === undefined ? Number.POSITIVE_INFINITY : parseRate(rate),
     sync: args.sync,
     registry: hasRegistry ? registryClient(args) : undefined,

@@ -1,6 +1,6 @@
 import { byteSize } from '../../../base/byte-size.ts'
 
-const UNKNOWN = '–'
+export const UNKNOWN = '–'
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 
 export const count = (value: number | null): string => (value === null ? UNKNOWN : WHOLE.format(value))

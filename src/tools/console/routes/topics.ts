@@ -6,7 +6,7 @@ import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { guardInternalTopics, isInternal } from '../../client/internal-topics.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
-import { logEnds, remoteSizes, replicaSizes } from '../../client/replicas.ts'
+import { logEnds, replicaSizes, storedParts } from '../../client/replicas.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import { ALL_RECORDS, addPartitions, createTopics, deleteRecords, deleteTopics } from '../../client/topics.ts'
 import { Config, Done, Topic, TopicSummary, TopicUse } from '../answers.ts'
@@ -31,11 +31,12 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
   const topics = await withoutDeadBrokers(call.client, await call.client.topics(null))
   topics.sort((one, other) => byName(one.name, other.name))
   const { starts, ends } = await rangesOf(call, topics)
-  const [sizes, remote] = await Promise.all([replicaSizes(call.client, null), remoteSizes(call.client)])
+  const [sizes, remote] = await Promise.all([replicaSizes(call.client, null), storedParts(call.client)])
   const { healthOf } = await judgeHealth(call, topics)
   return topics.map((topic) => {
     const { name, partitions } = topic
     const keys = partitions.map(({ partitionIndex: partition }) => partitionKey({ topic: name, partition }))
+    const stored = partitions.map(({ leaderId }, at) => remote.get(leaderId)?.get(keys[at]!))
     const healths = partitions.map((partition) => healthOf(name, partition))
     const [start, end] = [starts, ends].map((offsets) => sum(keys.map((key) => offsets.get(key))))
     return {
@@ -47,7 +48,8 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
       written: end ?? null,
       records: start == null || end == null ? null : end - start,
       bytes: sum(partitions.map(({ leaderId }, at) => sizes.get(leaderId)?.get(keys[at]!))),
-      remoteBytes: sum(partitions.map(({ leaderId }, at) => remote.get(leaderId)?.get(keys[at]!))),
+      remoteBytes: sum(stored.map((one) => one?.bytes)),
+      unstoredMs: stored.includes(undefined) ? null : Math.max(0, ...stored.map((one) => one!.unstoredMs)),
     }
   })
 }
@@ -60,7 +62,7 @@ async function details(call: Call): Promise<Topic> {
   const [replicaEnds, sizes, remote] = await Promise.all([
     logEnds(call.client, topic),
     replicaSizes(call.client, led),
-    remoteSizes(call.client),
+    storedParts(call.client),
   ])
   const { healthOf, minIsrOf } = await judgeHealth(call, [topic])
   const partitions = topic.partitions.map((each) => {
@@ -72,7 +74,8 @@ async function details(call: Call): Promise<Topic> {
       leader: leaderId === NO_LEADER ? null : leaderId,
       logStart: starts.get(key) ?? null,
       highWatermark: ends.get(key) ?? null,
-      remoteBytes: remote.get(leaderId)?.get(key) ?? null,
+      remoteBytes: remote.get(leaderId)?.get(key)?.bytes ?? null,
+      unstoredMs: remote.get(leaderId)?.get(key)?.unstoredMs ?? null,
       replicas: replicaNodes.map((nodeId) => ({
         nodeId,
         isInSync: isrNodes.includes(nodeId),

@@ -14,6 +14,7 @@ export function fitGroups(
   copies: readonly PartitionCopy[],
   hasUntil: boolean,
   warn: (text: string) => void,
+  skipped: ReadonlySet<string> = new Set(),
 ): DumpedGroup[] {
   const byKey = new Map(copies.map((copy) => [partitionKey(copy), copy]))
   return groups.map((group) => {
@@ -23,7 +24,7 @@ export function fitGroups(
       // An earlier topic of the same name may have had more partitions.
       if (copy === undefined) return []
       const { start, end } = copy
-      if (position.offset >= start && position.offset <= end) return position
+      if ((position.offset >= start || skipped.has(position.topic)) && position.offset <= end) return position
       const isLowered = position.offset > end && !hasUntil
       const outcome = isLowered ? 'continue at that end' : 'follow their auto.offset.reset'
       if (!warned.has(outcome))

@@ -33,6 +33,8 @@ export interface Selection extends Period {
   readonly topics: readonly string[]
   /** The groups whose committed offsets are copied. An empty list means all groups. */
   readonly groups: readonly string[]
+  /** Whether tiered topics are dumped without their records. */
+  readonly skipsTiered?: boolean
 }
 
 export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
@@ -42,6 +44,8 @@ export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
   /** Undefined if this user may not describe the topic's configs. */
   readonly isCompacted: boolean | undefined
   readonly deleteRetentionMs: number
+  /** True if its records are left to a restore. */
+  readonly isSkipped: boolean
 }
 
 export interface Plan {
@@ -65,7 +69,12 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
   const names = topics.map(({ name }) => name)
   const groups = groupsIn(new Set(names), allGroups, selection.groups)
   const configs = await topicConfigs(client, names)
-  const ranges = await planRanges(client, ledPartitions(topics), selection)
+  const isTiered = (topic: string) =>
+    configs.get(topic)?.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true')
+  const skipped = new Set(selection.skipsTiered ? names.filter(isTiered) : [])
+  const ranges = (await planRanges(client, ledPartitions(topics), selection)).map((range) =>
+    skipped.has(range.topic) ? { ...range, offset: range.lastStable, end: range.lastStable } : range,
+  )
   const byTopic = groupBy(ranges, ({ topic }) => topic)
   const withoutConfigs = names.filter((name) => !configs.get(name)?.length)
   return {
@@ -76,6 +85,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
         name,
         topicId,
         configs: ownConfigs(all),
+        isSkipped: skipped.has(name),
         ranges: byTopic.get(name) ?? [],
         isCompacted: setting('cleanup.policy')?.includes('compact'),
         deleteRetentionMs: Number(setting('delete.retention.ms') ?? Number.POSITIVE_INFINITY),
@@ -83,6 +93,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
     }),
     groups,
     notes: [
+      ...Array.from(skipped, (name) => `the records of topic ${name} are left out: load this dump with --restore`),
       ...withoutConfigs.map((name) => `the configs of topic ${name} are left out: this user may not describe them`),
       ...(selection.groups.length === 0 ? groupsOffline(offsetsTopic) : []),
     ],

@@ -107,7 +107,8 @@ class DumpRun {
     ])
     for (const note of notes) this.#warn(note)
     const topics = await this.#copyTopics(plan.topics)
-    const groups = fitGroups(plan.groups, this.#copies, this.#hasUntil, this.#warn)
+    const skipped = new Set(plan.topics.flatMap(({ name, isSkipped }) => (isSkipped ? name : [])))
+    const groups = fitGroups(plan.groups, this.#copies, this.#hasUntil, this.#warn, skipped)
     const ofRegistry =
       registry === undefined
         ? { schemas: [] }

@@ -1,9 +1,10 @@
 import type { TieredPartition } from '../../../../protocol/observations.ts'
+import type { LedTieredPartition, StoreEvidence } from '../../../../protocol/store-observations.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { tieredPartitions } from '../../client/tiering.ts'
+import { askStore, tieredPartitions } from '../../client/tiering.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, mebibytes } from '../words.ts'
+import { count, duration, listed, mebibytes, offsetRange } from '../words.ts'
 
 /** A store that restarts, or throttles for a moment, is no finding. */
 const FAILING_MS = 60_000
@@ -11,11 +12,55 @@ const FAILING_MS = 60_000
 const SLOW_MS = 15 * 60_000
 const RECENT_MS = 10 * 60_000
 
-type Led = TieredPartition & { readonly nodeId: number }
+type Led = LedTieredPartition & { readonly nodeId: number }
 
 export async function tieredStorage({ client, reporting, nowMs }: Survey): Promise<Finding[]> {
   const all = (await Promise.all(reporting.map((nodeId) => tieredPartitions(client, nodeId)))).flat()
-  return [...failedReads(all, nowMs), ...uploadsBehind(all, nowMs)]
+  const stores = await Promise.all(reporting.map(async (nodeId) => ({ nodeId, store: await askStore(client, nodeId) })))
+  return [...barredStore(stores, nowMs), ...storeAhead(all), ...failedReads(all, nowMs), ...uploadsBehind(all, nowMs)]
+}
+
+const ADVICE = {
+  foreign:
+    'Give a copy for tests a store of its own, with a copy of the objects. Take the store over only if the other cluster is gone for good.',
+  restoring: 'Wait for the restore, or start its node with --restore again.',
+  unusable: 'Correct the address of the store, or allow the credentials to list, get, put and delete its objects.',
+}
+
+function barredStore(
+  all: readonly { nodeId: number; store: StoreEvidence | null | undefined }[],
+  nowMs: number,
+): Finding[] {
+  const barred = all.flatMap(({ nodeId, store }) => (store?.problem ? { nodeId, ...store.problem } : []))
+  const lasting = barred.filter(
+    ({ kind, sinceMs, isRefused }) => kind !== 'unusable' || isRefused || nowMs - sinceMs >= FAILING_MS,
+  )
+  return [...groupBy(lasting, ({ kind }) => kind)].map(([kind, brokers]) => ({
+    kind: 'store-barred',
+    severity: 'error',
+    summary: 'Nothing is uploaded to tiered storage or deleted there, so all segments stay on the disks.',
+    evidence: [`Broker ${listed(brokers.map(({ nodeId }) => nodeId))}: ${brokers[0]!.reason}.`],
+    advice: ADVICE[kind],
+  }))
+}
+
+function storeAhead(all: readonly Led[]): Finding[] {
+  const ahead = all.flatMap(({ beyond, ...one }) => (beyond ? { ...one, ...beyond } : []))
+  return [...groupBy(ahead, ({ topic }) => topic)].map(([topic, partitions]) => {
+    const { partition, start, end } = partitions[0]!
+    return {
+      kind: 'store-ahead',
+      severity: 'error',
+      summary: `Tiered storage has newer records of topic ${topic} than the brokers, in ${count(partitions.length, 'partition')}.`,
+      evidence: [
+        `Partition ${partition} ends before the stored ${offsetRange(start, end)}, which new records would get again.`,
+      ],
+      advice:
+        'If these disks are an earlier copy of a cluster that is gone, run "odradek storage take-over" before clients write: ' +
+        'the partitions then continue behind the stored records.',
+      topic,
+    }
+  })
 }
 
 /** A client gets only an error code, which does not name the store. */
@@ -32,7 +77,8 @@ function failedReads(all: readonly Led[], nowMs: number): Finding[] {
       evidence: [
         `Broker ${nodeId} failed at offset ${offset} of partition ${partition}, ${duration(nowMs - atMs)} ago: ${reason}.`,
       ],
-      advice: 'Make the store available to the broker, or restore the object that is lost or damaged.',
+      advice:
+        'Make the store available to the broker, or restore the object that is lost or damaged. "odradek scrub" lists such objects.',
       topic,
     }
   })

@@ -4,37 +4,36 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
-import { LOAD_CLIENT_ID } from '../../../base/request.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
+import { tieredTopics } from '../../../metadata/tiered-topics.ts'
 import { AWAIT_LOAD } from '../../../node/client-hold.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
-import { VERSION } from '../../../node/version.ts'
 import { RegistryError } from '../../../registry/errors.ts'
-import { Client } from '../../client/client.ts'
+import type { Client } from '../../client/client.ts'
 import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { alterOffsets } from '../../client/group-offsets.ts'
 import { isInternal } from '../../client/internal-topics.ts'
+import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { isPassingForTopic, retrying } from '../../client/retry.ts'
-import { partitionKey } from '../../client/topic-partitions.ts'
+import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { deleteTopics } from '../../client/topics.ts'
-import { contentText } from '../../dump/manifest.ts'
+import { contentText, type DumpedGroup, type DumpedTopic } from '../../dump/manifest.ts'
 import type { Dump } from '../../dump/reader.ts'
 import { applied } from '../cluster-admin.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { FillError, fillPartition } from '../fill-partition.ts'
-import { transportTo } from '../local-connection.ts'
 import { creationOf } from '../snapshots.ts'
 import { WaitTimeout } from '../waits.ts'
+import { clientOf, RETRY_FOR_MS, releaseClients } from './load-client.ts'
 import { LoadRecord } from './load-record.ts'
 import { loadedBatches } from './loaded-batches.ts'
 import { withLocalLeaders } from './local-leaders.ts'
 import { hasOnlyDumpedRecords, usedPartitions } from './other-records.ts'
 import { retentionToLift, topicSettings } from './topic-settings.ts'
+import { Uploads } from './uploads.ts'
 
 const PARTITIONS_AT_ONCE = 8
-/** How long a step is repeated while leaders or coordinators are not ready. */
-const RETRY_FOR_MS = 60_000
 
 export interface LoadOptions {
   readonly system: System
@@ -44,6 +43,8 @@ export interface LoadOptions {
    * synced to disk, and a marker file in the directory makes the broker skip the import when it next starts.
    */
   readonly dataDir?: string | undefined
+  /** True after `--restore`, which decides about the tiered topics. The dump then supplies only their groups. */
+  readonly isRestored?: boolean
   readonly logger: Logger
 }
 
@@ -64,7 +65,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
         record.noteSchemas(true)
         logger.info(`loaded the schemas of ${dump.dir}, which the earlier load had left out`)
       }
-      return await load.releaseClients()
+      return await releaseClients(view, load.client)
     }
     if (unfinished !== undefined) {
       await load.refuseRecordsOfClients(record!.unfinishedFile)
@@ -83,7 +84,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     await load.commitGroups()
     if (record !== undefined) await load.flush()
     record?.finish()
-    await load.releaseClients()
+    await releaseClients(view, load.client)
     logger.info(`loaded ${load.contentText} from ${dump.dir}`)
     for (const warning of dump.manifest.warnings ?? []) logger.info(`odradek dump had warned: ${warning}`)
   } catch (cause) {
@@ -101,25 +102,25 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
 class Load {
   readonly #view: ClusterView
   readonly #options: LoadOptions
-  readonly #client: Client
+  readonly client: Client
+  readonly #topics: readonly DumpedTopic[]
   readonly #names: readonly string[]
 
   constructor(view: ClusterView, options: LoadOptions) {
     this.#view = view
     this.#options = options
-    this.#names = options.dump.manifest.topics.map(({ name }) => name)
-    const first = view.brokers[0]!
-    const open = async (nodeId: number) => {
-      const local = view.brokers.find((broker) => broker.nodeId === nodeId)
-      return local === undefined ? first.connectTo(nodeId, LOAD_CLIENT_ID) : transportTo(local)
-    }
-    const software = { name: 'odradek', version: VERSION }
-    this.#client = Client.over(options.system, transportTo(first, { forwards: true }), open, { software })
+    const restored = new Set(options.isRestored ? tieredTopics(view.image).map(({ name }) => name) : [])
+    // A tiered topic that the store does not list was deleted after the dump.
+    const isOfStore = ({ name, configs }: DumpedTopic) =>
+      restored.has(name) || (options.isRestored && configs['remote.storage.enable']?.toLowerCase() === 'true')
+    this.#topics = options.dump.manifest.topics.filter((topic) => !isOfStore(topic))
+    this.#names = this.#topics.map(({ name }) => name)
+    this.client = clientOf(view, options.system)
   }
 
   get contentText(): string {
     const { facts, manifest } = this.#options.dump
-    const records = [...facts.values()].reduce((sum, topic) => sum + topic.records, 0)
+    const records = this.#names.reduce((sum, name) => sum + facts.get(name)!.records, 0)
     return contentText(records, manifest.groups.length, this.#registry === undefined ? 0 : manifest.schemas.length)
   }
 
@@ -133,7 +134,7 @@ class Load {
   }
 
   #usedPartitions() {
-    return retrying(this.#client, () => usedPartitions(this.#client, this.#existing), { forMs: RETRY_FOR_MS })
+    return retrying(this.client, () => usedPartitions(this.client, this.#existing), { forMs: RETRY_FOR_MS })
   }
 
   /**
@@ -142,7 +143,7 @@ class Load {
    */
   async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
     for (const used of await this.#usedPartitions()) {
-      if (await hasOnlyDumpedRecords(this.#client, this.#options.dump, used)) continue
+      if (await hasOnlyDumpedRecords(this.client, this.#options.dump, used)) continue
       throw new ConfigError(
         `an earlier load was interrupted, and partition ${partitionKey(used)} has records that are not from the dump. ` +
           `To keep the topics as they are, remove ${unfinishedFile} and start without --load.`,
@@ -156,13 +157,13 @@ class Load {
    */
   async planTopics(): Promise<TopicToCreate[]> {
     const view = this.#view
-    const { dump, logger } = this.#options
+    const { logger } = this.#options
     const [used] = await this.#usedPartitions()
     if (used !== undefined)
       throw new ConfigError(
         `partition ${partitionKey(used)} has records already. Delete its topic, or use a new data directory.`,
       )
-    return dump.manifest.topics.map((topic) => {
+    return this.#topics.map((topic) => {
       const found = view.findTopic(topic.name)
       return topicSettings(
         topic,
@@ -184,7 +185,7 @@ class Load {
     const passes = (error: Error) => error instanceof RegistryError && error.status >= 500
     const importAll = async () => this.#registry?.importAll({ versions: schemas, settings, highestId })
     if (schemas.length + settings.length + highestId > 0)
-      await retrying(this.#client, importAll, { forMs: RETRY_FOR_MS, passes })
+      await retrying(this.client, importAll, { forMs: RETRY_FOR_MS, passes })
     if (schemas.length === 0 || this.#registry !== undefined) return true
     this.#options.logger.warn(
       'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
@@ -199,7 +200,7 @@ class Load {
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const view = this.#view
     const existing = this.#existing
-    if (existing.length > 0) checkAll(await deleteTopics(this.#client, existing))
+    if (existing.length > 0) checkAll(await deleteTopics(this.client, existing))
     await applied(view, (image) => !existing.some((name) => image.topics.byName.has(name)))
     await view.brokers[0]!.awaitReplicasOf(topics)
     await view.brokers[0]!.createTopics(topics)
@@ -208,12 +209,18 @@ class Load {
 
   async fillTopics(): Promise<void> {
     const view = this.#view
-    const { dump } = this.#options
-    const waiting = dump.manifest.topics.flatMap((topic) =>
+    const { dump, system } = this.#options
+    const uploads = new Uploads(view, system.timers, dump, PARTITIONS_AT_ONCE)
+    const waiting = this.#topics.flatMap((topic) =>
       topic.partitions.flatMap(({ startOffset, endOffset }, partition) =>
         endOffset === 0
           ? []
-          : { topic: topic.name, partition, startOffset, chunks: loadedBatches(dump, topic, partition) },
+          : {
+              topic: topic.name,
+              partition,
+              startOffset,
+              chunks: uploads.paced(topic.name, partition, loadedBatches(dump, topic, partition)),
+            },
       ),
     )
     const fillWaiting = async () => {
@@ -221,7 +228,7 @@ class Load {
         await fillPartition(view, stored)
       }
     }
-    await withLocalLeaders(view, this.#client, this.#names, async () => {
+    await withLocalLeaders(view, this.client, this.#names, async () => {
       await this.#liftRetention()
       const workers = Array.from({ length: PARTITIONS_AT_ONCE }, () => fillWaiting().finally(() => waiting.splice(0)))
       for (const outcome of await Promise.allSettled(workers)) if (outcome.status === 'rejected') throw outcome.reason
@@ -235,12 +242,13 @@ class Load {
   async #liftRetention(): Promise<void> {
     const view = this.#view
     const { system, dump, logger } = this.#options
-    for (const [name, facts] of dump.facts) {
+    for (const name of this.#names) {
+      const facts = dump.facts.get(name)!
       const { config } = (await view.leaderOf(name, 0)).partition
       const keys = retentionToLift(config, facts, system.clock.wallMs())
       if (keys.length === 0) continue
       const configs = keys.map((key) => ({ name: key, value: '-1' }))
-      checkAll(await alterConfigs(this.#client, [{ ...topicResource(name), configs }]))
+      checkAll(await alterConfigs(this.client, [{ ...topicResource(name), configs }]))
       await applied(view, (image) => keys.every((key) => image.configs.of(RESOURCE.TOPIC, name).get(key) === '-1'))
       const limits = keys.map((key) => `${key}=${config[key]}`)
       logger.warn(
@@ -251,9 +259,26 @@ class Load {
     }
   }
 
+  /** Lowers an offset in a restored topic to the end of its partition, and drops one in a topic that is gone. */
+  async #fitting(): Promise<(committed: DumpedGroup['offsets'][number]) => DumpedGroup['offsets']> {
+    const { client } = this
+    const loaded = new Set(this.#names)
+    const all = this.#options.dump.manifest.topics.map(({ name }) => name)
+    const restored = all.filter((name) => !loaded.has(name) && this.#view.findTopic(name) !== undefined)
+    const readEnds = async () => offsetsAt(client, ledPartitions(await client.topics(restored)), OFFSET_OF.LATEST)
+    const ends = restored.length === 0 ? undefined : await retrying(client, readEnds, { forMs: RETRY_FOR_MS })
+    return (committed) => {
+      const end = loaded.has(committed.topic) ? committed.offset : ends?.get(partitionKey(committed))?.offset
+      return end === undefined ? [] : [{ ...committed, offset: Math.min(committed.offset, end) }]
+    }
+  }
+
   async commitGroups(): Promise<void> {
-    const client = this.#client
-    for (const group of this.#options.dump.manifest.groups) {
+    const client = this.client
+    const fitted = await this.#fitting()
+    for (const dumped of this.#options.dump.manifest.groups) {
+      const group = { ...dumped, offsets: dumped.offsets.flatMap(fitted) }
+      if (group.offsets.length === 0) continue
       const commit = async () => alterOffsets(await client.coordinator(group.groupId), group, group.offsets)
       await retrying(client, commit, { forMs: RETRY_FOR_MS, passes: isPassingForTopic })
     }
@@ -270,19 +295,7 @@ class Load {
       await Promise.all(logs.splice(-PARTITIONS_AT_ONCE).flatMap((log) => [log.flush(), log.logStartSaved]))
   }
 
-  /** Tells the brokers that await the load, now and after their restarts, that it is complete. */
-  async releaseClients(): Promise<void> {
-    const { brokers, image } = this.#view
-    const isReleased = ({ configs }: typeof image) => configs.of(RESOURCE.BROKER, '').get(AWAIT_LOAD) === 'false'
-    const mayBeAwaited = brokers[0]!.awaitsLoad || image.cluster.brokers.size > brokers.length
-    if (!mayBeAwaited || isReleased(image)) return
-    const change = { resourceType: RESOURCE.BROKER, resourceName: '', configs: [{ name: AWAIT_LOAD, value: 'false' }] }
-    const release = async () => checkAll(await alterConfigs(this.#client, [change]))
-    await retrying(this.#client, release, { forMs: RETRY_FOR_MS })
-    await applied(this.#view, isReleased)
-  }
-
   close(): Promise<void> {
-    return this.#client.close()
+    return this.client.close()
   }
 }

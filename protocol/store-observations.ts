@@ -1,0 +1,80 @@
+// What an Odradek broker tells tools about its tiered storage, as a part of `observations.ts`. With an argument, the
+// question `tiering` is answered with a `StoreEvidence`, or with null by a broker without a store. The argument is the
+// JSON of a `StoreTask`, which needs ALTER on the cluster, or else any text. Earlier releases ignore it.
+import type { Offsets, TieredPartition } from './observations.ts'
+
+/** Earlier releases leave the added fields out. */
+export interface LedTieredPartition extends TieredPartition {
+  /** The age of the oldest record that the store lacks, or of an earlier one in its segment. */
+  readonly unstoredMs?: number
+  /** Offsets behind the log's end that the store has. */
+  readonly beyond?: Offsets | undefined
+}
+
+/** Why a cluster may not change its store. */
+export interface StoreProblem {
+  readonly kind: 'foreign' | 'restoring' | 'unusable'
+  readonly reason: string
+  readonly sinceMs: number
+  /** True if the store answers, so that waiting will not help. */
+  readonly isRefused?: boolean
+}
+
+/** What an operator asks a broker to do. */
+export type StoreTask =
+  | { readonly kind: 'take-over' }
+  | {
+      readonly kind: 'scrub' | 'accept-loss'
+      /** Tells a repeated request from a new one. */
+      readonly id: string
+      /** Whether the segments are downloaded. */
+      readonly reads: boolean
+      readonly topic?: string | undefined
+      readonly partition?: number | undefined
+    }
+
+/** Returns undefined for anything but the JSON of a task. */
+export function parseStoreTask(text: string): StoreTask | undefined {
+  try {
+    const { kind, id, reads, topic, partition } = JSON.parse(text)
+    if (kind === 'take-over') return { kind }
+    const isScrub = (kind === 'scrub' || kind === 'accept-loss') && typeof id === 'string'
+    return isScrub ? { kind, id, reads: reads === true, topic, partition } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Offsets that the store has no intact copy of. The range is empty if only the files beside the records are lost. */
+export interface RemoteLoss {
+  readonly topic: string
+  readonly partition: number
+  readonly start: number
+  readonly end: number
+  readonly reason: string
+  readonly isGivenUp: boolean
+}
+
+export interface StoreScrubRound {
+  readonly id: string
+  isRunning: boolean
+  segments: number
+  bytes: number
+  readBytes: number
+  /** Ranges that were listed or uploaded again. */
+  repaired: number
+  /** The tiered replicas of the broker. It checks those that it leads. */
+  readonly partitions: { topic: string; partition: number; isLeader: boolean; localStart: number; failure?: string }[]
+  readonly losses: readonly RemoteLoss[]
+  /** Those that the answer leaves out. */
+  moreLosses: number
+}
+
+export interface StoreEvidence {
+  readonly name: string
+  readonly problem?: StoreProblem | undefined
+  /** The running or the last scrub. */
+  readonly scrub?: StoreScrubRound | undefined
+  /** Why the take-over has failed. */
+  readonly failure?: string | undefined
+}

@@ -1,0 +1,79 @@
+import type { Argv } from 'yargs'
+import type { Client } from '../../tools/client/client.ts'
+import { askStore, scrubStore } from '../../tools/client/tiering.ts'
+import { CommandError } from './common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { progress } from './common/progress.ts'
+import { withClient } from './common/with-client.ts'
+import { hasTieredPartitions, keeperOf, lossesIn, lossLine, storeProgress } from './scrub/store-report.ts'
+
+interface LossArguments extends BootstrapArguments {
+  topic: string
+  partition: number | undefined
+  execute: boolean
+}
+
+const NO_STORE = 'No broker of this cluster has tiered storage, or they run another Kafka or an older release.'
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
+
+const lossOptions = (yargs: Argv) =>
+  yargs
+    .positional('topic', { type: 'string', describe: 'a tiered topic' })
+    .options(bootstrapServer)
+    .option('partition', { type: 'number', requiresArg: true, describe: 'only this partition' })
+    .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
+
+/** Adds the commands of `odradek storage` that ask a running cluster about its tiered storage. */
+export const withTieredCommands = (yargs: Argv): Argv =>
+  yargs
+    .command(
+      'take-over',
+      'make a running copy of a cluster the owner of its tiered storage, in place of the other copy',
+      (options) => options.options(bootstrapServer),
+      (args) => withClient((args as unknown as BootstrapArguments).bootstrapServer, takeOver),
+    )
+    .command(
+      'give-up <topic>',
+      'give up the records of a topic that tiered storage has lost or damaged',
+      lossOptions,
+      (args) => {
+        const given = args as unknown as LossArguments
+        return withClient(given.bootstrapServer, (client) => acceptLoss(client, given)).finally(() => progress(''))
+      },
+    )
+
+async function takeOver(client: Client): Promise<void> {
+  await client.topics([])
+  for (const nodeId of client.brokers.keys()) {
+    const answer = await askStore(client, nodeId, { kind: 'take-over' })
+    if (!answer) continue
+    if (answer.failure !== undefined) throw new CommandError(`${answer.name} is not taken over: ${answer.failure}.`)
+    return print(`This cluster now owns ${answer.name}.`)
+  }
+  throw new CommandError(NO_STORE)
+}
+
+async function acceptLoss(client: Client, { topic, partition, execute }: LossArguments): Promise<void> {
+  const run = async (kind: 'scrub' | 'accept-loss') => {
+    // The first run has shown the brokers which segments are damaged.
+    const task = { kind, reads: kind === 'scrub', topic, partition }
+    const scrub = await scrubStore(client, task, (rounds) => progress(storeProgress(rounds)))
+    progress('')
+    if (scrub === undefined) throw new CommandError(NO_STORE)
+    if (scrub.unchecked.length > 0) throw new CommandError(`Not checked: ${scrub.unchecked[0]}`)
+    if (hasTieredPartitions(scrub)) return scrub
+    throw new CommandError(
+      `There is no tiered ${partition === undefined ? `topic ${topic}` : `partition ${topic}-${partition}`}.`,
+    )
+  }
+  const plan = await run('scrub')
+  if (lossesIn(plan).length === 0) return print(`No records of ${topic} are lost or damaged in ${plan.name}.`)
+  const kept = lossesIn(plan).find((loss) => keeperOf(plan, loss) !== undefined)
+  if (kept !== undefined && execute) throw new CommandError(`Nothing is given up. ${lossLine(plan, kept)}.`)
+  const done = execute ? await run('accept-loss') : plan
+  for (const loss of lossesIn(done)) print(lossLine(done, loss))
+  print(
+    execute ? 'Readers now pass over these offsets.' : 'Nothing has changed: add --execute to give up these records.',
+  )
+}

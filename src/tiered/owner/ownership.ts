@@ -1,0 +1,239 @@
+import type { StoreProblem } from '../../../protocol/store-observations.ts'
+import { ObjectStoreError } from '../../base/object-store.ts'
+import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import { tieredTopics } from '../../metadata/tiered-topics.ts'
+import { isFailure, isLoss, unavailable } from '../failures.ts'
+import type { MetadataTopic } from '../metadata/metadata-topic.ts'
+import type { TieringPorts } from '../ports.ts'
+import {
+  type Claim,
+  type ClaimContent,
+  type ClaimedTopic,
+  checksumOf,
+  deleteClaim,
+  listClaims,
+  nameAfter,
+  readClaim,
+  writeClaim,
+} from './claims.ts'
+import { deleteLogStarts } from './log-starts.ts'
+import { CLAIM_NOTE, clusterIdsOf, notedClaims, notesIn, RESTORING_NOTE } from './notes.ts'
+
+const MIN_RENEWAL_MS = 1000
+/** A note stays without its claim if its broker dies between the two, or has used another store. */
+const MAX_NOTES = 32
+const TAKE_OVER = 'if this cluster replaces that one, run "odradek storage take-over"'
+
+/**
+ * Tells a cluster from its copies (ADR 28). In each round one of its brokers notes a new claim in the metadata, and then
+ * stores it. A cluster whose metadata lacks the newest claim is a copy, and must change nothing in the store.
+ */
+export class Ownership {
+  problem: StoreProblem | undefined
+  readonly #ports: TieringPorts
+  readonly #metadata: MetadataTopic
+  #checking: Promise<void> | undefined
+  #checked: { readonly owner: string; readonly atMs: number; readonly topicsCrc: number } | undefined
+  #newest: { readonly name: string | undefined; readonly sinceMs: number } | undefined
+  /** The last claim of this process. Until there is one, a copy that starts at the same time could pass too. */
+  #written: { readonly owner: string; readonly name: string; readonly content: ClaimContent } | undefined
+  /** All attempts to store a claim use one name, so that an outage adds no notes. */
+  #attempted: string | undefined
+  #topics: { readonly image: MetadataImage; readonly all: ClaimedTopic[]; readonly crc: number } | undefined
+
+  constructor(ports: TieringPorts, metadata: MetadataTopic) {
+    this.#ports = ports
+    this.#metadata = metadata
+  }
+
+  get renewalMs(): number {
+    return Math.max(MIN_RENEWAL_MS, this.#ports.config['remote.log.manager.task.interval.ms'])
+  }
+
+  /** Resolves if this cluster may change the store, and the store lists its present topics. */
+  async ensure(): Promise<void> {
+    if (!(await this.isOwner())) throw unavailable(this.problem?.reason ?? 'no topic is tiered')
+  }
+
+  /** Rejects if the store cannot tell. */
+  async isOwner(): Promise<boolean> {
+    const owner = this.#metadata.id
+    if (owner === undefined) return false
+    const sinceMs = this.#ports.clock.monotonicMs() - this.renewalMs / 2
+    const { crc } = this.#currentTopics()
+    const isKnown = () =>
+      this.#checked?.owner === owner && this.#checked.atMs > sinceMs && this.#checked.topicsCrc === crc
+    // A check that is under way may have begun before the topics changed.
+    if (this.#checking !== undefined && !isKnown()) await this.#checking
+    if (!isKnown()) await (this.#checking ?? this.#alone(() => this.#check(owner)))
+    return this.problem === undefined
+  }
+
+  /** Makes this cluster the owner, whatever the store says. A restore passes the content that it has found. */
+  async takeOver(content?: ClaimContent): Promise<void> {
+    const owner = this.#metadata.id
+    if (owner === undefined) throw unavailable('this cluster has never tiered a topic')
+    while (this.#checking !== undefined) await Promise.allSettled([this.#checking])
+    await this.#alone(async () => {
+      this.#attempted = undefined
+      await this.#renew(owner, await listClaims(this.#ports.store.objects, owner), { homes: {} }, content)
+      this.#checked = undefined
+    })
+  }
+
+  /** Tells a restore that it need not wait for the next claim. */
+  async release(): Promise<void> {
+    if (this.#written === undefined || this.problem !== undefined) return
+    const { owner, name, content } = this.#written
+    if (name === this.#newest?.name)
+      await writeClaim(this.#ports.store.objects, owner, name, { ...content, renewalMs: 0 })
+  }
+
+  #alone(work: () => Promise<void>): Promise<void> {
+    this.#checking = work().finally(() => {
+      this.#checking = undefined
+    })
+    return this.#checking
+  }
+
+  async #check(owner: string): Promise<void> {
+    const { clock, logger, store, environment } = this.#ports
+    const checked = { owner, atMs: clock.monotonicMs(), topicsCrc: this.#currentTopics().crc }
+    const note = (kind: StoreProblem['kind'], reason: string, isRefused = false) => {
+      const sinceMs = this.problem?.kind === kind ? this.problem.sinceMs : environment.clock.wallMs()
+      if (kind !== 'unusable' && this.problem?.kind !== kind)
+        logger.warn(`nothing is uploaded to tiered storage or deleted there: ${reason}`)
+      this.problem = { kind, reason, sinceMs, isRefused }
+    }
+    try {
+      const isRestoring = notesIn(this.#ports.cluster.image()).has(RESTORING_NOTE)
+      const rival = isRestoring ? undefined : await this.#findRival(owner)
+      if (isRestoring)
+        note('restoring', `the restore from ${store.name} is not complete; if it has ended, start with --restore again`)
+      else if (rival !== undefined) note('foreign', `${rival}; ${TAKE_OVER}`)
+      else this.problem = undefined
+      this.#checked = isRestoring ? undefined : checked
+    } catch (error) {
+      if (isFailure(error) && this.problem?.kind !== 'foreign')
+        note('unusable', error.message, error instanceof ObjectStoreError && error.code !== 'unavailable')
+      throw error
+    }
+  }
+
+  /** Renews the claim if that is due. Returns why the store is not this cluster's. */
+  async #findRival(owner: string): Promise<string | undefined> {
+    const { store, brokerId, home } = this.#ports
+    const rival = `${store.name} belongs to another copy of this cluster`
+    const claims = await this.#ownClaims(owner)
+    if (claims === undefined) return rival
+    const newest = claims.at(-1)
+    if (!this.#isDue(owner, newest)) return undefined
+    const before = newest && (await this.#contentOf(newest))
+    const formerHome = before?.homes[brokerId]
+    if (formerHome !== undefined && home.isCopyOf(formerHome)) return `${rival}, in ${formerHome}`
+    await this.#renew(owner, claims, before ?? { homes: {} })
+    const after = await this.#ownClaims(owner)
+    if (after === undefined) return rival
+    await this.#tidy(after, before?.topics ?? [])
+    return undefined
+  }
+
+  /** Returns undefined if the newest claim is not this cluster's. */
+  async #ownClaims(owner: string): Promise<Claim[] | undefined> {
+    const { store, cluster, clock } = this.#ports
+    for (let unknown: string | undefined; ; ) {
+      const claims = await listClaims(store.objects, owner)
+      const name = claims.at(-1)?.name
+      if (this.#newest === undefined || this.#newest.name !== name)
+        this.#newest = { name, sinceMs: clock.monotonicMs() }
+      if (name === undefined || notesIn(cluster.image()).has(CLAIM_NOTE + name)) return claims
+      if (name === unknown) return undefined
+      // This broker's image may lack the note yet, or a still newer claim may have replaced it.
+      unknown = name
+      await cluster.currentImage()
+    }
+  }
+
+  /** The broker that has written the newest claim is the first to find it due, so the others rarely write. */
+  #isDue(owner: string, newest: Claim | undefined): boolean {
+    if (this.#written?.owner !== owner || newest?.topicsCrc !== this.#currentTopics().crc) return true
+    const share = newest.name === this.#written.name ? 0.5 : 1.5
+    return this.#ports.clock.monotonicMs() - this.#newest!.sinceMs >= share * this.renewalMs
+  }
+
+  async #contentOf(claim: Claim): Promise<ClaimContent | undefined> {
+    if (claim.name === this.#written?.name) return this.#written.content
+    return readClaim(this.#ports.store.objects, claim).catch((error: unknown) => {
+      if (!isLoss(error)) throw error
+      return undefined
+    })
+  }
+
+  async #renew(owner: string, claims: readonly Claim[], { homes }: Pick<ClaimContent, 'homes'>, found?: ClaimContent) {
+    const { store, cluster, random, clock, brokerId, home } = this.#ports
+    const stored = claims.map(({ name }) => name)
+    if (this.#attempted === undefined || this.#attempted <= (stored.at(-1) ?? ''))
+      this.#attempted = nameAfter([...stored, ...notedClaims(cluster.image())], random)
+    const name = this.#attempted
+    await cluster.note({ [CLAIM_NOTE + name]: 'true' })
+    const content = {
+      ...(found ?? this.#contentNow()),
+      homes: { ...homes, [brokerId]: home.dir },
+      atMs: Math.floor(clock.wallMs()),
+      renewalMs: this.renewalMs,
+    }
+    await writeClaim(store.objects, owner, name, content)
+    this.#written = { owner, name, content }
+    this.#attempted = undefined
+  }
+
+  /** Removes the claims that a newer one has replaced, and the log starts of the topics that are gone. */
+  async #tidy(claims: readonly Claim[], formerTopics: readonly ClaimedTopic[]): Promise<void> {
+    const { store, cluster } = this.#ports
+    const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
+    for (const { id } of formerTopics) if (!ids.has(id)) await deleteLogStarts(store.objects, id)
+    const replaced = claims.filter(({ name }) => name !== claims.at(-1)!.name)
+    for (const claim of replaced) await deleteClaim(store.objects, claim)
+    const names = [...replaced.map(({ name }) => name), ...notedClaims(cluster.image()).slice(0, -MAX_NOTES)]
+    const outdated = names.filter((name) => name !== claims.at(-1)?.name)
+    if (outdated.length > 0) await cluster.note(Object.fromEntries(outdated.map((name) => [CLAIM_NOTE + name, null])))
+  }
+
+  #contentNow(): Pick<ClaimContent, 'clusterIds' | 'topics' | 'leaderEpoch' | 'retention'> {
+    const { cluster } = this.#ports
+    let leaderEpoch = 0
+    for (const { partitions } of tieredTopics(cluster.image()))
+      for (const partition of partitions.values()) leaderEpoch = Math.max(leaderEpoch, partition.leaderEpoch)
+    const topics = this.#currentTopics().all
+    const retentionOf = ({ name }: ClaimedTopic) => {
+      const config = cluster.topicConfig(cluster.image(), name)
+      return [name, [config['retention.ms'], config['retention.bytes']].map(String)]
+    }
+    return {
+      clusterIds: clusterIdsOf(cluster),
+      topics,
+      leaderEpoch,
+      retention: Object.fromEntries(topics.map(retentionOf)),
+    }
+  }
+
+  #currentTopics(): { readonly all: ClaimedTopic[]; readonly crc: number } {
+    const image = this.#ports.cluster.image()
+    if (this.#topics?.image.topics !== image.topics || this.#topics.image.configs !== image.configs) {
+      const all = claimedTopics(image)
+      this.#topics = { image, all, crc: checksumOf(all) }
+    }
+    return this.#topics
+  }
+}
+
+const byFirst = ([one]: readonly [string, unknown], [other]: readonly [string, unknown]) => (one < other ? -1 : 1)
+
+const claimedTopics = (image: MetadataImage): ClaimedTopic[] =>
+  tieredTopics(image)
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
+    .map(({ name, id, partitions }) => {
+      const { replicas, adding } = partitions.get(0)!
+      const configs = Object.fromEntries([...image.configs.of(RESOURCE.TOPIC, name)].sort(byFirst))
+      return { name, id, partitions: partitions.size, replicationFactor: replicas.length - adding.length, configs }
+    })

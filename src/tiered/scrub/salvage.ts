@@ -1,0 +1,169 @@
+// Finds what is intact of a lost or damaged segment, and plans a segment that has just that.
+import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
+import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
+import { buildMarker, parseMarker } from '../../../protocol/records/control.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import { release } from '../../base/slabs.ts'
+import type { OffsetPosition } from '../../log/indexes/offset-index.ts'
+import { type AbortedTxn, decodeTxnIndex } from '../../log/indexes/txn-index.ts'
+import { headerAt } from '../../log/read/disk-reader.ts'
+import type { TieringContext } from '../context.ts'
+import { isLoss } from '../failures.ts'
+import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
+import { type Epochs, pieceAt } from '../metadata/lineage.ts'
+import { loadTxnIndex } from '../read/cached-store.ts'
+import { LOG } from '../store/segment-store.ts'
+import { readVerified } from '../verified-batches.ts'
+import { loadSnapshot, READ_BYTES, sourceOf } from './verify.ts'
+
+const INDEX_INTERVAL_BYTES = 64 * 1024
+const MAGIC_AT = 16
+
+/** Offsets of a log. `segment` begins at `start` and had them, unless none is listed. */
+export interface Wreck extends Offsets {
+  readonly log: Catalog
+  readonly epochs: Epochs
+  readonly segment: RemoteSegment | undefined
+}
+
+export interface Salvage {
+  readonly wreck: Wreck
+  readonly lost: Offsets[]
+  /** The new segment: runs of intact batches in the old one, and markers that replace lost ones. */
+  readonly parts: (Buffer | { readonly from: OffsetPosition; end: number })[]
+  /** The places of some batches in the new segment. */
+  readonly index: OffsetPosition[]
+  readonly aborts: readonly AbortedTxn[]
+  readonly snapshot: Buffer | undefined
+  readonly sizeBytes: number
+}
+
+async function unlessLost<T>(read: Promise<T> | undefined): Promise<T | undefined> {
+  try {
+    return await read
+  } catch (error) {
+    if (!isLoss(error)) throw error
+    return undefined
+  }
+}
+
+export async function salvage(context: TieringContext, wreck: Wreck): Promise<Salvage> {
+  const { log, epochs, segment, start, end } = wreck
+  const earlier = pieceAt(log, epochs, start - 1)?.segment
+  const before = await unlessLost(earlier && loadSnapshot(context, earlier))
+  const txnIndex = segment?.txnIndexEmpty
+    ? Buffer.alloc(0)
+    : await unlessLost(segment && loadTxnIndex(context, segment))
+  const plan = new Plan(wreck, before, txnIndex && decodeTxnIndex(txnIndex).filter((one) => one.lastOffset < end))
+  if (segment !== undefined) {
+    const listed = (await context.store.list(segment)).find(({ segmentId }) => segmentId === segment.segmentId)
+    const stored = { ...segment, sizeBytes: Math.min(segment.sizeBytes, listed?.sizes.get(LOG) ?? 0) }
+    await addIntact(context, stored, plan)
+    if (stored.sizeBytes < segment.sizeBytes) plan.isAfterDamage = true
+  }
+  return { ...plan.finish(), wreck, snapshot: await unlessLost(segment && loadSnapshot(context, segment)) }
+}
+
+async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {
+  const source = sourceOf(context, segment)
+  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes; ) {
+    const read = await unlessLost(readVerified(source, segment, at, plan.isAfterDamage ? 1 : READ_BYTES))
+    if (read === undefined) {
+      plan.isAfterDamage = true
+      at = { ...at, position: await nextHeader(context, segment, at) }
+      continue
+    }
+    for (const batch of read.batches) plan.add(batch, at.position + batch.start)
+    release(read.bytes)
+    at = read.next
+  }
+}
+
+/** Returns the next position at which a batch of this segment could begin, or the segment's end. */
+async function nextHeader(context: TieringContext, segment: RemoteSegment, after: OffsetPosition): Promise<number> {
+  for (let from = after.position + 1; from + BATCH_OVERHEAD <= segment.sizeBytes; from += READ_BYTES) {
+    const length = Math.min(READ_BYTES + BATCH_OVERHEAD, segment.sizeBytes - from)
+    const bytes = await unlessLost(sourceOf(context, segment)(from, length))
+    if (bytes === undefined) break
+    for (let at = bytes.indexOf(2, MAGIC_AT); at >= 0; at = bytes.indexOf(2, at + 1)) {
+      const batch = headerAt(bytes, at - MAGIC_AT)
+      if (batch !== undefined && batch.baseOffset >= after.offset && batch.lastOffset <= segment.endOffset)
+        return from + batch.start
+    }
+  }
+  return segment.sizeBytes
+}
+
+class Plan {
+  isAfterDamage: boolean
+  readonly #wreck: Wreck
+  readonly #lost: Offsets[] = []
+  readonly #parts: Salvage['parts'] = []
+  readonly #index: OffsetPosition[] = []
+  /** Undefined if the transaction index is lost. It is then rebuilt, and what is open at a loss counts as aborted. */
+  readonly #storedAborts: readonly AbortedTxn[] | undefined
+  readonly #aborts: AbortedTxn[] = []
+  readonly #open = new Map<number, number>()
+  #offset: number
+  #sizeBytes = 0
+
+  constructor(wreck: Wreck, snapshotBefore: Buffer | undefined, storedAborts: readonly AbortedTxn[] | undefined) {
+    this.#wreck = wreck
+    this.#offset = wreck.start
+    this.#storedAborts = storedAborts
+    this.isAfterDamage = wreck.segment === undefined
+    for (const entry of snapshotBefore ? decodeProducerSnapshot(snapshotBefore) : [])
+      if (entry.currentTxnFirstOffset >= 0) this.#open.set(entry.producerId, entry.currentTxnFirstOffset)
+  }
+
+  add(batch: BatchView, position: number): void {
+    const { baseOffset, lastOffset, producerId, sizeInBytes } = batch
+    if (lastOffset >= this.#wreck.end) return
+    this.#skipTo(baseOffset)
+    const last = this.#parts.at(-1)
+    if (last !== undefined && 'end' in last && last.end === position) last.end += sizeInBytes
+    else this.#parts.push({ from: { offset: baseOffset, position }, end: position + sizeInBytes })
+    if (this.#sizeBytes - (this.#index.at(-1)?.position ?? 0) > INDEX_INTERVAL_BYTES)
+      this.#index.push({ offset: lastOffset, position: this.#sizeBytes })
+    this.#sizeBytes += sizeInBytes
+    this.#offset = lastOffset + 1
+    if (batch.isControl) {
+      for (const record of readRecords(batch))
+        this.#end(producerId, lastOffset, parseMarker(record)?.isCommit === false)
+    } else if (batch.isTransactional && !this.#open.has(producerId)) this.#open.set(producerId, baseOffset)
+  }
+
+  finish(): Omit<Salvage, 'wreck' | 'snapshot'> {
+    this.#skipTo(this.#wreck.end)
+    const aborts = this.#storedAborts ?? this.#aborts
+    return { lost: this.#lost, parts: this.#parts, index: this.#index, aborts, sizeBytes: this.#sizeBytes }
+  }
+
+  #end(producerId: number, lastOffset: number, isAborted: boolean): void {
+    const firstOffset = this.#open.get(producerId)
+    this.#open.delete(producerId)
+    const lastStableOffset = Math.min(lastOffset + 1, ...this.#open.values())
+    if (isAborted && firstOffset !== undefined)
+      this.#aborts.push({ producerId, firstOffset, lastOffset, lastStableOffset })
+  }
+
+  /** Without its abort marker, a consumer would drop the producer's next transaction too. */
+  #skipTo(end: number): void {
+    const start = this.#offset
+    const isLost = this.isAfterDamage && start < end
+    this.isAfterDamage = false
+    if (!isLost) return
+    this.#lost.push({ start, end })
+    const ended =
+      this.#storedAborts?.filter(({ lastOffset }) => start <= lastOffset && lastOffset < end) ??
+      [...this.#open.keys()].slice(0, end - start).map((producerId, i) => ({ producerId, lastOffset: start + i }))
+    for (const { producerId, lastOffset: baseOffset } of ended) {
+      const header = { producerId, producerEpoch: 0, coordinatorEpoch: 0, partitionLeaderEpoch: -1, timestamp: -1 }
+      const marker = buildMarker({ ...header, baseOffset, isCommit: false })
+      this.#parts.push(marker)
+      this.#sizeBytes += marker.length
+      this.#end(producerId, baseOffset, true)
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { RESOURCE } from '../../src/metadata/image.ts'
+import { numbered, type TieredTopic, tiered } from './harness.ts'
+
+/** Leaves the store as another copy of the cluster does by its next claim. */
+function claimAsRival({ bucket }: TieredTopic): void {
+  const key = [...bucket.objects.keys()].find((name) => name.startsWith('odradek/owners/'))!
+  bucket.objects.set(key.replace(/\/\d{12}-\w+/, `/000000009999-${'a'.repeat(32)}`), bucket.objects.get(key)!)
+}
+
+t.test('a cluster that finds the claim of another copy changes nothing in the store until it takes over', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  await topic.restart('stop', () => claimAsRival(topic))
+  const before = [...topic.bucket.objects.keys()]
+  await topic.write(numbered(10, 16))
+  await topic.truncate(6)
+  await topic.rounds(10)
+  t.same(await topic.read(6), numbered(6, 16))
+  await topic.delete()
+  await topic.rounds(10)
+  t.same([...topic.bucket.objects.keys()], before)
+  const { tiering } = topic.cluster.components(1).broker!
+  t.match(await tiering!.ask(undefined), { problem: { kind: 'foreign', reason: /odradek storage take-over/ } })
+  t.has(await topic.cluster.outcome(tiering!.ask({ kind: 'take-over' })), { problem: undefined, failure: undefined })
+  await topic.rounds()
+  t.same(topic.keys(''), [])
+})
+
+t.test('a store without a claim is adopted, and no client sees or removes the notes of the claims', async (t) => {
+  const topic = await tiered(t)
+  const { bucket, cluster } = topic
+  await topic.fill()
+  await topic.restart('stop', () => {
+    for (const key of bucket.objects.keys()) if (/^odradek|manifest$/.test(key)) bucket.objects.delete(key)
+  })
+  await topic.rounds()
+  t.equal(topic.keys('.rsm-manifest').length, 3)
+  const resource = { resourceType: RESOURCE.BROKER, resourceName: '' }
+  const configs = [{ name: 'min.insync.replicas', value: '1' }]
+  await cluster.ask(1, API_KEY.ALTER_CONFIGS, { resources: [{ ...resource, configs }], validateOnly: false })
+  const described = await cluster.ask(1, API_KEY.DESCRIBE_CONFIGS, {
+    resources: [{ ...resource, configurationKeys: null }],
+  })
+  t.notMatch(JSON.stringify(described), /claim/)
+  await topic.write(numbered(10, 16))
+  await topic.rounds(30)
+  t.equal(topic.keys().length, 5)
+  t.ok([...bucket.objects.keys()].filter((key) => key.startsWith('odradek/')).length <= 2, 'old claims are removed')
+})
+
+t.test('no segment leaves the disk while the store cannot be listed', async (t) => {
+  const topic = await tiered(t, { topic: { 'local.retention.bytes': '-2' } })
+  await topic.write(numbered(0, 10))
+  await topic.rounds(5)
+  topic.bucket.faults = (operation) => (operation === 'list' ? { failure: 'refused' } : undefined)
+  await topic.rounds(5)
+  await topic.configure({ 'local.retention.bytes': '1' })
+  await topic.rounds(5)
+  t.equal(await topic.offset(-4), 0)
+  t.has(await topic.tiering.ask(undefined), { problem: { kind: 'unusable', isRefused: true } })
+})

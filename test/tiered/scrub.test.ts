@@ -1,0 +1,45 @@
+import t from 'tap'
+import { numbered, tiered } from './harness.ts'
+
+t.test('an object that is damaged unnoticed is replaced before the local copies go, and read only once', async (t) => {
+  const topic = await tiered(t, { brokers: 3, replicas: [1, 2, 3], topic: { 'local.retention.bytes': '-2' } })
+  await topic.write(numbered(0, 10))
+  await topic.rounds(5)
+  const [first, , third] = topic.keys()
+  topic.bucket.objects.get(third!)![70]! ^= 1
+  const readers: string[] = []
+  topic.bucket.faults = (_, key, host) => void (key === first!.replace('.log', '.snapshot') && readers.push(host))
+  await topic.configure({ 'local.retention.bytes': '1' })
+  for (const id of [1, 2, 3]) await topic.offloaded(id)
+  t.same(readers, ['n1'])
+  t.same(await topic.read(), numbered(0, 10))
+  t.has(await topic.scrub('scrub', true), { losses: { length: 0 }, segments: 4 })
+})
+
+t.test(
+  'a scrub finds lost objects by their names, and damage by reading; only those records are given up',
+  async (t) => {
+    const topic = await tiered(t)
+    await topic.fill(13)
+    const [, lost, damaged] = topic.keys()
+    topic.bucket.objects.delete(lost!)
+    topic.bucket.objects.get(damaged!)![73 + 70]! ^= 1
+    const ranges = async (...task: Parameters<typeof topic.scrub>) =>
+      (await topic.scrub(...task)).losses.map(({ start, end }) => `${start}-${end}`)
+    t.same(await ranges('scrub'), ['3-6'])
+    t.same(await ranges('scrub', true), ['3-6', '7-8'])
+    t.same(await ranges('accept-loss'), ['3-6', '7-8'])
+    await topic.restart('stop')
+    t.same(await topic.read(), [...numbered(0, 3), 'v0006', ...numbered(8, 13)])
+    t.same(await ranges('scrub', true), [])
+  },
+)
+
+t.test('a scrub has the leader upload again what the store has lost', async (t) => {
+  const topic = await tiered(t, { topic: { 'local.retention.bytes': '-2' } })
+  await topic.write(numbered(0, 10))
+  await topic.rounds(5)
+  topic.bucket.objects.delete(topic.keys()[1]!)
+  t.has(await topic.scrub('scrub'), { repaired: 1, losses: { length: 0 } })
+  t.equal(topic.keys().length, 3)
+})
