@@ -13,7 +13,7 @@ export const mishaps = fc.record({
 })
 type Mishap = typeof mishaps extends fc.Arbitrary<infer T> ? T : never
 
-export const filesIn = (dir: string): string[] =>
+const filesIn = (dir: string): string[] =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => statSync(join(dir, name)).isFile())
     .sort()
