@@ -17,10 +17,14 @@ public class Ledger {
 
     /** The offset of each committed record. Its place in this list determines its value and its timestamp. */
     final List<Long> committed = new ArrayList<>();
-    final Admin admin;
-    final Producer<byte[], byte[]> committing, aborting;
+    Admin admin;
+    Producer<byte[], byte[]> committing, aborting;
 
     Ledger(String servers) {
+        connect(servers);
+    }
+
+    void connect(String servers) {
         admin = Admin.create(Map.of("bootstrap.servers", servers));
         committing = producer(servers, "committing");
         aborting = producer(servers, "aborting");
@@ -50,6 +54,22 @@ public class Ledger {
                 var target = Optional.of(new NewPartitionReassignment(ids(words[1])));
                 admin.alterPartitionReassignments(Map.of(PARTITION, target)).all().get();
                 while (!admin.listPartitionReassignments().reassignments().get().isEmpty()) Thread.sleep(100);
+            }
+            case "commit" -> {
+                long offset = committed.get(committed.size() - 1) + 1;
+                admin.alterConsumerGroupOffsets(TOPIC, Map.of(PARTITION, new OffsetAndMetadata(offset))).all().get();
+                return offset;
+            }
+            case "position" -> {
+                return admin.listConsumerGroupOffsets(TOPIC).partitionsToOffsetAndMetadata().get().get(PARTITION).offset();
+            }
+            case "restored" -> {
+                // A transaction counts only if its marker, which follows its last record, was uploaded.
+                while (committed.get(committed.size() - 1) + 1 >= Long.parseLong(words[1]))
+                    committed.subList(committed.size() - RECORDS_PER_TRANSACTION, committed.size()).clear();
+                committing.close(Duration.ZERO);
+                aborting.close(Duration.ZERO);
+                connect(words[2]);
             }
             case "delete" -> admin.deleteTopics(List.of(TOPIC)).all().get();
             case "leader" -> {

@@ -9,7 +9,7 @@ import { openBucket } from '../../dist/src/tools/dump/open-bucket.js'
 import { checkContract, listed } from '../../dist/test/base/system/object-stores/contract.js'
 import { run as odradek, Program, startBrokerProcess } from '../../dist/test/node/broker-process.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
-import { COMBINED, Nodes } from '../../dist/test/soak/nodes.js'
+import { COMBINED, Nodes, ODRADEK } from '../../dist/test/soak/nodes.js'
 import { directoryStoreConfig, QUICK_TIERING } from '../../dist/test/soak/tiering.js'
 import { JAVA } from '../apache/node.js'
 import { eventually, run, scenario } from '../lib/runner.js'
@@ -146,6 +146,34 @@ async function dumpAndLoad(nodes, ledger, records) {
   }
 }
 
+async function loseAllDisks(nodes, ledger) {
+  const committed = await ledger('commit')
+  const dump = await odradek(['dump', '-b', nodes.bootstrap.join(), '--skip-tiered', '-o', 's3://bucket/tuesday'])
+  assert.equal(dump.stdout, '0 records, 1 group, 0 schemas\n', dump.stderr)
+  const offloaded = Math.max(...nodes.all.map((node) => localSegments(node)[0]))
+  await Promise.all(nodes.all.map((node) => node.kill()))
+  for (const node of nodes.all) rmSync(node.property('log.dirs'), { recursive: true })
+  const flagsOf = ({ id }) => [
+    '-c',
+    'odradek.await.load=true',
+    ...(id === 1 ? ['--restore', '--load', 's3://bucket/tuesday'] : []),
+  ]
+  await Promise.all(
+    nodes.all.map((node) =>
+      node.start({ ...ODRADEK, start: (file) => new Program({ args: ['start', '--config', file, ...flagsOf(node)] }) }),
+    ),
+  )
+  const end = Math.max(...nodes.all.map((node) => localSegments(node)[0]))
+  assert.ok(end >= offloaded, `the log continues at ${end}, behind all that had left the disks`)
+  const records = await ledger('restored', end, nodes.bootstrap)
+  const position = await ledger('position')
+  // Up to two markers abort the transactions that were open at the end.
+  assert.ok(position >= Math.min(committed, end) && position <= end + 2, `the group continues at ${position}`)
+  await ledger('write', 1)
+  await ledger('read', nodes.bootstrap)
+  return records
+}
+
 for (const name of Object.keys(SERVERS)) {
   scenario(`${name}: objects, ranges, multipart uploads and refusals`, () => withServer(name, checkServer), DEADLINE)
 
@@ -156,7 +184,7 @@ for (const name of Object.keys(SERVERS)) {
   )
 
   scenario(
-    `${name}: twelve times the local retention survives kills of leaders and the store, and a dump of it is loaded`,
+    `${name}: twelve times the local retention survives kills of leaders and the store, a dump of it is loaded, and it is restored without its disks`,
     ({ note }) =>
       withServer(name, (server) => {
         Object.assign(process.env, server.environment)
@@ -167,9 +195,14 @@ for (const name of Object.keys(SERVERS)) {
           const [records] = await Promise.all([ledger('read', nodes.bootstrap), server.start()])
           note(`${records} records; the local logs begin at ${nodes.all.map((node) => localSegments(node)[0])}`)
           await dumpAndLoad(nodes, ledger, records)
+          note(`${await loseAllDisks(nodes, ledger)} records are restored`)
           await ledger('delete')
           const store = await openBucket('s3://bucket/tiered')
-          await eventually("the topic's objects are removed", async () => (await listed(store)).length === 0, WAIT_MS)
+          await eventually(
+            "the topic's objects are removed",
+            async () => !JSON.stringify(await listed(store)).includes('ledger-'),
+            WAIT_MS,
+          )
           for (const { log } of nodes.all) assert.doesNotMatch(log, /hush/)
         })
       }),
@@ -201,7 +234,7 @@ scenario(
       await ledger('write', 1)
       await ledger('read', nodes.bootstrap)
       await ledger('delete')
-      const isEmpty = () => readdirSync(join(dir, 'kafka-tiered-storage')).length === 0
+      const isEmpty = () => readdirSync(join(dir, 'kafka-tiered-storage')).every((name) => name === 'odradek')
       await eventually('the segments of both are removed', isEmpty, WAIT_MS)
     }).finally(() => rmSync(dir, { recursive: true, force: true }))
   },
