@@ -82,7 +82,13 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'offload-before-upload',
     breaks: 'a segment leaves the disk only when its upload is complete',
     simulatorFlags: ['--tiered'],
-    patches: [{ file: 'src/tiered/offload.ts', find: 'Math.min(end, wantedEnd)', replace: 'wantedEnd' }],
+    patches: [
+      {
+        file: 'src/tiered/offload.ts',
+        find: 'offloadBelow(Math.min(end, wantedEnd))',
+        replace: 'offloadBelow(log.tiering.planOffload(SEGMENTS_AT_A_TIME))',
+      },
+    ],
   },
   {
     name: 'restart-forgets-remote-start',
