@@ -383,8 +383,8 @@ export interface DamageEvidence {
     readonly repaired: number
     readonly lastRepairs: readonly RepairedRange[]
   })[]
-  /** Committed records that were gone at the start, and without which the broker has become the leader. */
-  readonly lost?: readonly (OfPartition & Offsets)[]
+  /** Committed records that were gone at a start, and without which the broker has led. `file` keeps that report. */
+  readonly lost?: readonly (OfPartition & Offsets & { readonly file?: string })[]
   readonly comparisons?: readonly (OfPartition & Comparison)[]
   /** True while a repair runs that has met no obstacle. */
   readonly isRepairing: boolean

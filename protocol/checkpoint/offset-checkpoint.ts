@@ -20,7 +20,8 @@ export function encodeOffsetCheckpoint(entries: Iterable<OffsetCheckpointEntry>)
 /** No topic name has these characters. */
 const CHECKSUM_PREFIX = '#crc32c='
 
-export const hasChecksum = (text: string): boolean => text.includes(CHECKSUM_PREFIX)
+/** One flipped bit cannot hide both characters, so damage does not make a file pass for that of another program. */
+export const hasChecksum = (text: string): boolean => /[#=]/.test(text)
 
 const checksumOf = (entries: readonly OffsetCheckpointEntry[]): string =>
   CHECKSUM_PREFIX +
@@ -46,8 +47,7 @@ export function decodeOffsetCheckpoint(text: string): OffsetCheckpointEntry[] {
     partition: parseInt32(partition, 'offset checkpoint: partition'),
     offset: parseInt53(offset, 'offset checkpoint: offset'),
   }))
-  const checksum = entries.at(-1)?.topic.startsWith(CHECKSUM_PREFIX) ? entries.pop()!.topic : undefined
-  if (checksum !== undefined && checksum !== checksumOf(entries))
+  if (hasChecksum(text) && entries.pop()?.topic !== checksumOf(entries))
     throw new DecodeError('offset checkpoint: wrong checksum')
   return entries
 }

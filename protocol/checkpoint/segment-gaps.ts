@@ -1,23 +1,26 @@
-import { decodeCheckpoint, encodeCheckpoint } from './checkpoint-lines.ts'
-import { parseInt53 } from './numbers.ts'
+import { decodePairs, encodePairs } from './number-pairs.ts'
 
-/**
- * A range of offsets that has no records. It extends from the end of a segment to the base offset of the next segment.
- */
+/** The offsets [from, to), at which a log has no records. */
 export interface SegmentGap {
   readonly from: number
   readonly to: number
 }
 
-/** Returns the text of a partition's segment-gap-checkpoint. Apache Kafka does not have this file, and ignores it. */
-export function encodeSegmentGaps(gaps: Iterable<SegmentGap>): string {
-  return encodeCheckpoint(Array.from(gaps, ({ from, to }) => `${from} ${to}`))
+export interface GapList {
+  readonly gaps: readonly SegmentGap[]
+  /** False for a list without a checksum. An earlier release wrote it, or a node that was not sure of it. */
+  readonly isVerified: boolean
 }
 
-/** Parses a partition's segment-gap-checkpoint file. Throws a DecodeError if the text is malformed. */
-export function decodeSegmentGaps(text: string): SegmentGap[] {
-  return decodeCheckpoint(text, 'segment gap checkpoint', 2).map(([from, to]) => ({
-    from: parseInt53(from, 'segment gap checkpoint: offset'),
-    to: parseInt53(to, 'segment gap checkpoint: offset'),
-  }))
+/** Returns the text of segment-gap-checkpoint, and of the other files that list ranges of a partition's offsets. */
+export const encodeGapList = ({ gaps, isVerified }: GapList): string =>
+  encodePairs(
+    gaps.map(({ from, to }) => [from, to]),
+    isVerified,
+  )
+
+/** @throws DecodeError if the text is malformed or damaged */
+export function decodeGapList(text: string): GapList {
+  const { pairs, hasChecksum } = decodePairs(text, 'list of offsets')
+  return { gaps: pairs.map(([from, to]) => ({ from, to })), isVerified: hasChecksum }
 }

@@ -1,3 +1,12 @@
+import {
+  decodeLeaderEpochCheckpoint,
+  type EpochEntry,
+  encodeLeaderEpochCheckpoint,
+} from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
+import { decodeGapList, encodeGapList, type GapList } from '../../protocol/checkpoint/segment-gaps.ts'
+import { decodeTruncations, encodeTruncations, type TruncatedRange } from '../../protocol/checkpoint/truncations.ts'
+import { decodeTxnIndexChecksums, encodeTxnIndexChecksums } from '../../protocol/checkpoint/txn-index-checksums.ts'
+import { DecodeError } from '../../protocol/errors.ts'
 import { fileIn } from '../base/file-in.ts'
 
 /** File names in a partition's directory, as in Apache Kafka. */
@@ -11,18 +20,80 @@ export const CLEANED_SUFFIX = '.cleaned'
 export const SWAP_SUFFIX = '.swap'
 /** The readable part of a segment with a bad block. It takes the segment's name once that is set aside. */
 export const SALVAGED_SUFFIX = '.salvaged'
-export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint'
 export const PARTITION_METADATA_FILE = 'partition.metadata'
-/** Lists the offset gaps left by compaction (see `SegmentGaps`). Apache Kafka ignores this file and the next one. */
-export const SEGMENT_GAP_FILE = 'segment-gap-checkpoint'
-/** Lists the damaged offsets until they are repaired (see `LogDamage`), in the format of the gaps. */
-export const DAMAGE_FILE = 'damage-checkpoint'
-/** Has the offsets that only tiered storage holds, in the format of the gaps. Apache Kafka ignores it too. */
-export const REMOTE_RANGE_FILE = 'remote-range-checkpoint'
-/** Has the checksums of the transaction indexes, and exists only in a log that has had aborts. */
-export const TXN_CHECKSUM_FILE = 'txn-index-checkpoint'
-/** Lists the batches that were cut off (see `TruncatedBatches`), and exists only while there are any. */
-export const TRUNCATION_FILE = 'truncation-checkpoint'
+
+export interface SideFileKind<T> {
+  readonly name: string
+  encode(value: T): string
+  /** @throws DecodeError if the text is damaged */
+  decode(text: string): T
+  /** What the next start does without the file. It never costs a record. */
+  readonly ifDamaged: string
+  /** If there is no room for a new version: pass the error on, keep the outdated file, or remove it. */
+  readonly onFullDisk: 'fail' | 'keep' | 'remove'
+  /** True if the process that wrote the file may not have synced it. */
+  readonly mayBeUnsynced?: boolean
+}
+
+const gapList = (
+  name: string,
+  use: Pick<SideFileKind<GapList>, 'ifDamaged' | 'onFullDisk'>,
+): SideFileKind<GapList> => ({
+  name,
+  encode: encodeGapList,
+  decode: decodeGapList,
+  ...use,
+})
+
+/** The checkpoint files of a partition. Apache Kafka has only the first one, and ignores the others. */
+export const SIDE_FILES = {
+  epochs: {
+    name: 'leader-epoch-checkpoint',
+    encode: (entries) => (entries.length === 0 ? '' : encodeLeaderEpochCheckpoint(entries)),
+    decode: decodeAscendingEpochs,
+    ifDamaged: 'the next start restores it from the batches',
+    onFullDisk: 'fail',
+  } as SideFileKind<readonly EpochEntry[]>,
+  /** See `SegmentGaps`. */
+  gaps: gapList('segment-gap-checkpoint', {
+    ifDamaged: 'the next start compares the gaps of the log with the other replicas',
+    onFullDisk: 'remove',
+  }),
+  /** See `LogDamage`. */
+  damage: gapList('damage-checkpoint', { ifDamaged: 'the next start reads the whole log', onFullDisk: 'keep' }),
+  /** See `LostEnds`. */
+  losses: gapList('loss-checkpoint', { ifDamaged: 'the loss that it names is no longer reported', onFullDisk: 'keep' }),
+  /** See `RemoteRangeFile`. */
+  remoteRange: gapList('remote-range-checkpoint', {
+    ifDamaged: 'the next start assumes that all earlier records are in tiered storage',
+    onFullDisk: 'fail',
+  }),
+  /** See `TruncatedBatches`. An outdated list could make intact batches count as damage. */
+  truncations: {
+    name: 'truncation-checkpoint',
+    encode: encodeTruncations,
+    decode: decodeTruncations,
+    ifDamaged: 'the next start does without it',
+    onFullDisk: 'remove',
+    mayBeUnsynced: true,
+  } as SideFileKind<readonly TruncatedRange[]>,
+  /** See `TxnIndexChecksums`. An outdated checksum only costs the next start a scan of its segment. */
+  txnChecksums: {
+    name: 'txn-index-checkpoint',
+    encode: encodeTxnIndexChecksums,
+    decode: decodeTxnIndexChecksums,
+    ifDamaged: 'the next start rebuilds the transaction indexes',
+    onFullDisk: 'keep',
+  } as SideFileKind<ReadonlyMap<number, number>>,
+}
+
+function decodeAscendingEpochs(text: string): EpochEntry[] {
+  const entries = decodeLeaderEpochCheckpoint(text)
+  const ascends = ({ epoch, startOffset }: EpochEntry, previous = { epoch: -1, startOffset: -1 }) =>
+    epoch > previous.epoch && startOffset > previous.startOffset
+  if (entries.every((entry, at) => ascends(entry, entries[at - 1]))) return entries
+  throw new DecodeError('leader epoch checkpoint: epochs are out of order')
+}
 
 /** The suffixes of the files that make up a segment. The suffix of the log file comes first. */
 export const SEGMENT_SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const

@@ -200,7 +200,7 @@ export class Flusher {
     // sync only the newest snapshot up to that segment's base offset.
     const snapshot = producers.snapshots.latest(segments.active.baseOffset)
     if (this.#dirUnsynced && snapshot !== undefined) files.push(producers.snapshots.sync(snapshot))
-    if (this.#dirUnsynced || this.#flushing.length > 0) files.push(this.#log.txnChecksums.save(this.#log))
+    if (this.#dirUnsynced || this.#flushing.length > 0) files.push(this.#log.txnChecksums.save(segments.all))
     if (truncated?.hasFile) files.push(truncated.save(this.#log))
     const changed = await Promise.all(files)
     if (changed.includes(true)) this.#dirUnsynced = true

@@ -1,13 +1,7 @@
-import {
-  decodeLeaderEpochCheckpoint,
-  type EpochEntry,
-  encodeLeaderEpochCheckpoint,
-} from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { DecodeError } from '../../protocol/errors.ts'
+import type { EpochEntry } from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { assert } from '../base/assert.ts'
-import type { Disk } from '../base/disk.ts'
-import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
-import { readOrDamage } from './damage/bad-blocks.ts'
+import { SIDE_FILES } from './file-names.ts'
+import { type LogHome, SideFile } from './side-file.ts'
 
 /** A leader epoch and the offset at which it ends. Both fields are -1 if the epoch is unknown. */
 export interface EpochEnd {
@@ -23,47 +17,24 @@ const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
  * scanned for epochs. So epochs that start below the recovery point must already be saved in `leader-epoch-checkpoint`.
  */
 export class LeaderEpochs {
-  readonly #disk: Disk
-  #path: string
+  readonly #file: SideFile<readonly EpochEntry[]>
   /** Epochs and start offsets both increase from entry to entry. */
   #entries: EpochEntry[] = []
-  /** The text that leader-epoch-checkpoint currently holds. */
-  #saved = ''
   /** True if leader-epoch-checkpoint may differ from the entries in memory. */
   #changed = false
-  /**
-   * Incremented whenever a write of the checkpoint file starts. This lets a slow asynchronous write notice that it has
-   * been superseded, and leave the file alone.
-   */
-  #writes = 0
 
-  constructor(disk: Disk, path: string) {
-    this.#disk = disk
-    this.#path = path
+  constructor(home: LogHome) {
+    this.#file = new SideFile(home, SIDE_FILES.epochs)
   }
 
   /**
    * Loads the epochs from the checkpoint file. If the file's content is invalid, this method returns a description of
    * the problem. No epoch is known in that case, and recovery must find the epochs in the log.
    */
-  load(): string | undefined {
-    try {
-      this.#saved = this.#disk.exists(this.#path) ? readOrDamage(this.#disk, this.#path).toString() : ''
-      if (this.#saved === '') return undefined
-      const entries = decodeLeaderEpochCheckpoint(this.#saved)
-      if (!entries.every((entry, i) => i === 0 || isBehind(entry, entries[i - 1]!)))
-        throw new DecodeError('leader epoch checkpoint: epochs are out of order')
-      this.#entries = entries
-      return undefined
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      this.#changed = true
-      return error.message
-    }
-  }
-
-  movedTo(path: string): void {
-    this.#path = path
+  load(names: ReadonlySet<string>): string | undefined {
+    this.#entries = [...(this.#file.read(names) ?? [])]
+    this.#changed = this.#file.problem !== undefined
+    return this.#file.problem
   }
 
   get entries(): readonly EpochEntry[] {
@@ -156,7 +127,7 @@ export class LeaderEpochs {
 
   /** Returns whether the checkpoint file is out of date for the leader epochs that begin below `endOffset`. */
   isUnsaved(endOffset: number): boolean {
-    return this.#textBelow(endOffset) !== undefined
+    return this.#unsavedBelow(endOffset) !== undefined
   }
 
   /**
@@ -166,16 +137,8 @@ export class LeaderEpochs {
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(endOffset: number): Promise<boolean> {
-    const text = this.#textBelow(endOffset)
-    if (text === undefined) return false
-    const write = ++this.#writes
-    const replaces = () => {
-      if (this.#writes !== write) return false
-      this.#saved = text
-      return true
-    }
-    await replaceFileAsync(this.#disk, () => this.#path, text, replaces)
-    return true
+    const entries = this.#unsavedBelow(endOffset)
+    return entries !== undefined && this.#file.save(entries)
   }
 
   /**
@@ -183,34 +146,29 @@ export class LeaderEpochs {
    * when the log is truncated below the recovery point.
    */
   saveNow(endOffset: number): void {
-    this.#writes++
-    const text = this.#textBelow(endOffset)
-    if (text === undefined) return
-    this.#disk.replaceFile(this.#path, text, { sync: true })
-    this.#saved = text
+    const entries = this.#below(endOffset)
+    this.#changed ||= entries.length < this.#entries.length
+    this.#file.saveNow(entries.length > 0 || this.#file.exists ? entries : undefined)
   }
 
   /** Writes the file without a sync, unless it has older content that a power failure could destroy. */
   saveIfFirst(endOffset: number): void {
-    const text = this.#saved === '' ? this.#textBelow(endOffset) : undefined
-    if (text === undefined) return
-    this.#writes++
-    writeInPlace(this.#disk, this.#path, Buffer.from(text))
-    this.#saved = text
+    const entries = this.#unsavedBelow(endOffset)
+    if (entries !== undefined) this.#file.saveIfFirst(entries)
   }
 
-  /** Returns the text to write to leader-epoch-checkpoint, or undefined if that file is already up to date. */
-  #textBelow(endOffset: number): string | undefined {
+  #below(endOffset: number): EpochEntry[] {
+    return this.#entries.filter(({ startOffset }) => startOffset < endOffset)
+  }
+
+  /** Returns the entries to write to leader-epoch-checkpoint, or undefined if that file is already up to date. */
+  #unsavedBelow(endOffset: number): EpochEntry[] | undefined {
     if (!this.#changed) return undefined
-    const entries = this.#entries.filter(({ startOffset }) => startOffset < endOffset)
-    const text = entries.length === 0 ? '' : encodeLeaderEpochCheckpoint(entries)
-    if (text !== this.#saved) return text
+    const entries = this.#below(endOffset)
+    if (this.#file.exists ? !this.#file.has(entries) : entries.length > 0) return entries
     // The checkpoint file already has all epochs that start below `endOffset`. If there are newer epochs, keep the
     // dirty flag set, so that a later call saves them.
     this.#changed = entries.length < this.#entries.length
     return undefined
   }
 }
-
-const isBehind = (entry: EpochEntry, previous: EpochEntry): boolean =>
-  entry.epoch > previous.epoch && entry.startOffset > previous.startOffset

@@ -10,9 +10,10 @@ import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './load/loader.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import type { Purge } from './purge.ts'
-import type { RemoteRange } from './remote/remote-range-file.ts'
+import type { RemoteRange, RemoteRangeFile } from './remote/remote-range-file.ts'
 import type { SegmentGaps } from './segment-gaps.ts'
 import type { Segments } from './segments.ts'
+import type { LogHome } from './side-file.ts'
 import { Tail } from './tail.ts'
 import type { TopicConfig } from './topic-config.ts'
 import { TopicIdFile } from './topic-id-file.ts'
@@ -20,7 +21,6 @@ import { WriteQueue } from './write-queue.ts'
 
 export interface LogStateOptions {
   environment: LogEnvironment
-  dir: string
   config: TopicConfig
   highWatermark: number | undefined
   /** Called once, when a disk operation of this log fails. */
@@ -47,12 +47,13 @@ export class LogState {
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
   readonly queue = new WriteQueue()
-  dir: string
+  readonly home: LogHome
   config: TopicConfig
   logStartOffset: number
   isTiered = false
   /** What `remote-range-checkpoint` holds, if the log may have records in tiered storage. */
   remoteRange: RemoteRange | undefined
+  readonly remoteRangeFile: RemoteRangeFile
   /** The offset that the next appended record will get. */
   logEndOffset: number
   /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
@@ -70,21 +71,20 @@ export class LogState {
   purge: Purge
   #highWatermark: number
   #failure: DiskError | undefined
-  #isClosed = false
   readonly #onFailure: (error: DiskError) => void
   readonly #onWritten = (lastOffset: number): void => {
     this.writtenEndOffset = lastOffset + 1
   }
 
   constructor(options: LogStateOptions, loaded: LoadedLog) {
-    const { environment, dir, config, highWatermark = loaded.logStartOffset, onFailure } = options
+    const { environment, config, highWatermark = loaded.logStartOffset, onFailure } = options
     this.environment = environment
-    this.dir = dir
+    this.home = loaded.home
     this.config = config
     this.segments = loaded.segments
     this.epochs = loaded.epochs
     this.producers = loaded.producers
-    this.topicIdFile = new TopicIdFile(environment.disk, dir)
+    this.topicIdFile = new TopicIdFile(loaded.home)
     this.tail = new Tail(environment.tails)
     this.logStartOffset = loaded.logStartOffset
     this.logEndOffset = loaded.endOffset
@@ -92,6 +92,7 @@ export class LogState {
     this.gaps = loaded.gaps
     this.txnChecksums = loaded.txnChecksums
     this.remoteRange = loaded.remoteRange
+    this.remoteRangeFile = loaded.remoteRangeFile
     this.truncated = loaded.truncated
     this.firstSegmentMark = loaded.firstSegmentMark
     this.damage = loaded.damage
@@ -99,6 +100,10 @@ export class LogState {
     this.#highWatermark = this.#clamp(highWatermark)
     this.producers.onHighWatermark(this.#highWatermark)
     this.#onFailure = onFailure
+  }
+
+  get dir(): string {
+    return this.home.dir
   }
 
   get localLogStartOffset(): number {
@@ -167,12 +172,12 @@ export class LogState {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed
+    return this.home.isClosed
   }
 
   /** Throws a ProtocolError if the log has failed or is closed. */
   ensureOnline(): void {
-    if (this.#failure !== undefined || this.#isClosed) throw this.#closedError()
+    if (this.#failure !== undefined || this.isClosed) throw this.#closedError()
   }
 
   #closedError(cause?: DiskError): ProtocolError {
@@ -193,7 +198,7 @@ export class LogState {
 
   /** Takes the log offline if the error is a disk failure. Returns the error to throw. */
   fail(error: unknown): unknown {
-    if (!(error instanceof DiskError) || this.#isClosed) return error
+    if (!(error instanceof DiskError) || this.isClosed) return error
     this.markFailed(error)
     this.#onFailure(error)
     return error
@@ -204,7 +209,7 @@ export class LogState {
    * closed during the read is not taken offline: the reader just gets a Kafka error that says why the log was closed.
    */
   failRead(error: unknown): unknown {
-    return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)
+    return this.isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)
   }
 
   markFailed(error: DiskError): void {
@@ -215,7 +220,7 @@ export class LogState {
 
   /** Closes the log without writing anything, as a crash would. */
   abandon(): void {
-    this.#isClosed = true
+    this.home.isClosed = true
     this.producers.release()
     this.queue.clear()
     this.tail.clear()

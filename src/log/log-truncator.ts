@@ -112,7 +112,8 @@ export class LogTruncator {
   #setAside(offset: number, gone: readonly Segment[], reason: SetAsideReason): void {
     const { segments, environment, dir, logEndOffset: end, queue } = this.#log
     assert(queue.isEmpty, `${dir} has unwritten records, which would not be set aside`)
-    const filled = gone.filter(({ sizeBytes }) => sizeBytes > 0)
+    const isDeleted = (segment: Segment) => (segments.next(segment)?.baseOffset ?? end) <= this.#log.logStartOffset
+    const filled = gone.filter((segment) => segment.sizeBytes > 0 && !isDeleted(segment))
     const files: CutFile[] = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
     const last = segments.all.at(-gone.length - 1)
     const from = last?.cutPosition(offset) ?? 0
@@ -194,8 +195,8 @@ export class LogTruncator {
   }
 
   #markFirst(baseOffset: number): void {
-    const { firstSegmentMark, dir, remoteRange } = this.#log
-    firstSegmentMark?.set(dir, baseOffset, remoteRange !== undefined)
+    const { firstSegmentMark, remoteRange } = this.#log
+    firstSegmentMark?.set(baseOffset, remoteRange !== undefined)
   }
 
   /**

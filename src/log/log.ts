@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
@@ -18,16 +17,15 @@ import { Compaction } from './cleaner/compaction.ts'
 import { Examiner } from './damage/examiner.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import { Repair } from './damage/repair.ts'
-import type { LogEnvironment } from './environment.ts'
-import { isFutureDir, LEADER_EPOCH_FILE } from './file-names.ts'
+import { isFutureDir } from './file-names.ts'
 import { Flusher } from './flusher.ts'
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts'
-import { type LoadedLog, loadLog } from './load/loader.ts'
+import { type LoadedLog, type LoadOptions, loadLog } from './load/loader.ts'
 import { LogState } from './log-state.ts'
 import { LogTruncator } from './log-truncator.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import { hasGaps, type Purge } from './purge.ts'
-import { type FilesReading, runFilesAsync, runFilesSync } from './read/disk-reader.ts'
+import { runFilesAsync, runFilesSync } from './read/disk-reader.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 import { LogReader, type SliceToSend } from './read/log-reader.ts'
 import { LogTiering } from './remote/log-tiering.ts'
@@ -49,41 +47,18 @@ const TINY_LOG_BYTES = 4096
 export type { AppendInfo, LeaderAppend } from './append.ts'
 export type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 
-export interface LogOptions {
-  environment: LogEnvironment
-  /** Directory of the partition; created if it does not exist. */
-  dir: string
+export interface LogOptions extends LoadOptions {
   topic: string
   partition: number
   /** The topic id. If it is ZERO_UUID, the id in partition.metadata is used. */
   topicId: string
-  config: TopicConfig
   /**
    * False if `config` holds only the broker's defaults, because the topic's own settings are not known yet. The default
    * is true.
    */
   hasTopicConfig?: boolean
-  /** True if the broker's last shutdown was clean. A log whose directory is new is always treated as clean. */
-  clean?: boolean
-  /** The recovery point from the checkpoint file, or 0 if the file has no entry for the partition. */
-  recoveryPoint?: number
-  logStartOffset?: number
-  highWatermark?: number
-  compactedTo?: number
-  /** True if the last compaction may have been Apache Kafka's, which leaves the list of gaps outdated. */
-  isCompactedByOthers?: boolean
-  /** True if Apache Kafka or an earlier release has had the log last. */
-  isWrittenByOthers?: boolean
-  /** True if this release has had the log last. Without checkpoint files, neither is known. */
-  isWrittenByUs?: boolean
-  /** True for the metadata log, whose snapshots tell whether its oldest segments are missed. */
-  hasSnapshots?: boolean
-  /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
-  mayBeTiered?: boolean
   /** Returns the broker's tiered storage, which opens after the logs. */
   remote?: () => RemoteLogs
-  /** The value of `producer.id.expiration.ms`. The default is one day. */
-  producerIdExpirationMs?: number
   /**
    * Called when `advanceLogStart` has moved the log start offset. The new offset survives a restart only if the
    * callback writes the checkpoint.
@@ -145,31 +120,12 @@ export class Log {
    * Synchronously loads the log in `dir`, and recovers it if necessary. If there is no log in `dir`, creates a new one.
    */
   static open(options: LogOptions): Log {
-    return new Log(options, runFilesSync(options.environment.files, Log.#load(options)))
+    return new Log(options, runFilesSync(options.environment.files, loadLog(options)))
   }
 
   /** Loads or creates a log as `open` does, but asynchronously, so that several logs can be loaded concurrently. */
   static async openAsync(options: LogOptions): Promise<Log> {
-    return new Log(options, await runFilesAsync(options.environment.files, Log.#load(options)))
-  }
-
-  static #load(options: LogOptions): FilesReading<LoadedLog> {
-    return loadLog({
-      environment: options.environment,
-      dir: options.dir,
-      config: options.config,
-      clean: options.clean ?? false,
-      recoveryPoint: options.recoveryPoint ?? 0,
-      logStartOffset: options.logStartOffset ?? 0,
-      compactedTo: options.compactedTo ?? 0,
-      highWatermark: options.highWatermark ?? 0,
-      isWrittenByOthers: options.isWrittenByOthers ?? false,
-      isWrittenByUs: options.isWrittenByUs ?? false,
-      isCompactedByOthers: options.isCompactedByOthers ?? false,
-      hasSnapshots: options.hasSnapshots ?? false,
-      mayBeTiered: options.mayBeTiered ?? false,
-      producerIdExpirationMs: options.producerIdExpirationMs ?? 86_400_000,
-    })
+    return new Log(options, await runFilesAsync(options.environment.files, loadLog(options)))
   }
 
   private constructor(options: LogOptions, loaded: LoadedLog) {
@@ -185,7 +141,7 @@ export class Log {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
       options.onFailure?.(this, error)
     }
-    this.#state = new LogState({ environment, dir, config, highWatermark, onFailure }, loaded)
+    this.#state = new LogState({ environment, config, highWatermark, onFailure }, loaded)
     // The active segment is never compacted, but after a truncation the cleaner's checkpoint can point into it. So cap
     // the checkpointed offset at the start of that segment.
     if (options.compactedTo !== undefined)
@@ -730,14 +686,8 @@ export class Log {
     } catch (error) {
       throw isBusy(error) ? error : state.fail(error)
     }
-    state.dir = dir
+    state.home.dir = dir
     for (const segment of state.segments.all) segment.movedTo(dir)
-    state.epochs.movedTo(path.join(dir, LEADER_EPOCH_FILE))
-    state.producers.snapshots.movedTo(dir)
-    state.gaps.movedTo(dir)
-    state.truncated?.movedTo(dir)
-    state.damage.movedTo(dir)
-    state.topicIdFile.movedTo(dir)
     this.#flusher.renamed()
   }
 
@@ -756,7 +706,7 @@ export class Log {
     })
     state.advanceLogStart(other.logStartOffset)
     state.compactedTo = other.compactedTo
-    state.damage.lost = other.damage.lost
+    state.guard(() => state.damage.losses.inherit(other.damage.losses))
     state.highWatermark = other.highWatermark
     state.producers.verifications = other.producers.verifications
   }
@@ -793,9 +743,6 @@ export class Log {
     // After a clean stop, a missing producer snapshot stands for an empty one.
     const needsSnapshot = !isTiny || producers.producers.size > 0
     if (producers.snapshots.latest() !== newest && needsSnapshot) this.#flusher.namesChanged()
-    // Make sure that a compacted log has its segment-gap-checkpoint file, which lists the gaps that compaction left
-    // between segments. Without that file, the broker could not tell lost records from compacted ones after a restart.
-    if ((this.compactedTo ?? 0) > 0 && this.repair.holeOffset === undefined) this.#state.gaps.ensureFile()
   }
 
   /** Closes the log without writing anything, as a crash would. */

@@ -25,7 +25,7 @@ interface OpenFile {
  * could reuse the file descriptor, and a pending operation would hit the wrong file.
  */
 export class OpenFiles {
-  readonly #disk: Disk
+  readonly #disk: Pick<Disk, 'open'>
   readonly #limit: number
   /** The open files by path, least recently used first. */
   readonly #files = new Map<string, OpenFile>()
@@ -33,7 +33,10 @@ export class OpenFiles {
   #leasedFiles = 0
   readonly #badBlocksByLogDir = new Map<string, Set<string>>()
 
-  constructor(disk: Disk, limit = Math.min(MAX_OPEN_FILES, disk.maxOpenFiles ?? MAX_OPEN_FILES)) {
+  constructor(
+    disk: Pick<Disk, 'open' | 'maxOpenFiles'>,
+    limit = Math.min(MAX_OPEN_FILES, disk.maxOpenFiles ?? MAX_OPEN_FILES),
+  ) {
     this.#disk = disk
     this.#limit = limit
   }
@@ -94,6 +97,10 @@ export class OpenFiles {
     this.#files.delete(path)
     open.dropped = true
     if (open.users === 0) open.file.close()
+  }
+
+  dropAll(): void {
+    for (const path of [...this.#files.keys()]) this.drop(path)
   }
 
   #take(path: string, create: boolean): OpenFile {

@@ -125,6 +125,7 @@ export class Roller {
       gaps.allow({ from: logEndOffset, to: baseOffset })
       gaps.saveNow()
     }
+    gaps.ensureFile()
     this.addSegment(baseOffset)
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.

@@ -1,52 +1,39 @@
-import { decodeSegmentGaps, encodeSegmentGaps, type SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
-import { DecodeError } from '../../protocol/errors.ts'
-import type { Disk } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import { replaceFileAsync } from '../base/replace-file.ts'
-import { readOrDamage } from './damage/bad-blocks.ts'
-import { SEGMENT_GAP_FILE } from './file-names.ts'
+import type { GapList, SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
+import { SIDE_FILES } from './file-names.ts'
 import type { Segments } from './segments.ts'
+import { type LogHome, SideFile } from './side-file.ts'
 
 /**
- * Tracks the offset gaps between segments, in order to detect lost data (ADR 14). Compaction, on this broker or on the
- * leader, leaves harmless gaps. These are listed in the file `segment-gap-checkpoint`. An unlisted gap is called a
- * hole, and is taken to mean that a segment file was removed or cut short.
+ * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more
+ * than one segment has `segment-gap-checkpoint` even without gaps. If that file is verified and up to date, any other
+ * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell.
  */
 export class SegmentGaps {
-  readonly #disk: Disk
-  #path: string
-  #legal: readonly SegmentGap[] = []
   /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
   trustedTo = 0
-  /** True if the cleaner's checkpoint lists the log. */
+  /** The list may lack legal gaps below this offset. Until `endDoubt`, it is saved without its checksum. */
+  doubtedTo = 0
+  /** True if the log has been compacted here, which may have left gaps inside its segments. */
   wasCompacted = false
+  /** False for the metadata log, which has no legal gaps. */
+  needsFile = true
+  readonly #file: SideFile<GapList>
+  #legal: readonly SegmentGap[] = []
   #isUnsaved = false
-  #hasFile = false
-  /**
-   * Counts the writes of `segment-gap-checkpoint` that have begun. If the count changes during an asynchronous write, a
-   * newer write has begun, and the older write must not replace the file.
-   */
-  #writes = 0
 
-  constructor(disk: Disk, dir: string) {
-    this.#disk = disk
-    this.#path = fileIn(dir, SEGMENT_GAP_FILE)
+  constructor(home: LogHome) {
+    this.#file = new SideFile(home, SIDE_FILES.gaps)
   }
 
-  movedTo(dir: string): void {
-    this.#path = fileIn(dir, SEGMENT_GAP_FILE)
+  /** Returns whether the file is there, and has the right checksum. */
+  load(names: ReadonlySet<string>): boolean {
+    const list = this.#file.read(names)
+    this.#legal = list?.gaps ?? []
+    return list?.isVerified ?? false
   }
 
-  /** Reads the existing `segment-gap-checkpoint`. Returns false if it is damaged, and then lists no gaps. */
-  load(): boolean {
-    this.#hasFile = true
-    try {
-      this.#legal = decodeSegmentGaps(readOrDamage(this.#disk, this.#path).toString())
-      return true
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      return false
-    }
+  get hasFile(): boolean {
+    return this.#file.exists
   }
 
   /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
@@ -57,7 +44,7 @@ export class SegmentGaps {
 
   /** True if nothing suggests that the log has been compacted. */
   get areUnknown(): boolean {
-    return !this.#hasFile && !this.#isUnsaved && this.trustedTo === 0 && !this.wasCompacted
+    return this.#legal.length === 0 && this.doubtedTo === 0 && !this.wasCompacted
   }
 
   /** Returns whether a listed gap begins at or above `offset`. */
@@ -65,20 +52,23 @@ export class SegmentGaps {
     return this.#legal.some(({ from }) => from >= offset)
   }
 
-  /**
-   * Notes an offset gap that compaction has left between two segments. The next call to `save` writes the gap to the
-   * file `segment-gap-checkpoint`.
-   */
+  /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
   allow(gap: SegmentGap): void {
     if (this.#legal.some((legal) => covers(legal, gap))) return
     this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
     this.#isUnsaved = true
   }
 
+  /** Call it when each gap of the log is either listed or known to be a hole. */
+  endDoubt(segments: Segments): void {
+    if (this.doubtedTo === 0) return
+    this.doubtedTo = 0
+    this.#isUnsaved ||= (segments.count > 1 || this.#file.exists) && !this.#file.has(this.#list)
+  }
+
   /**
-   * After a truncation, forgets the offset gaps above the new log end. Gaps caused by compaction are also listed in the
-   * file `segment-gap-checkpoint`, which is rewritten at once. New records will reuse the truncated offsets. If those
-   * records were later lost, a stale entry in the file would make the loss look like compaction.
+   * Forgets the gaps above the new end of a truncated log, and saves the list at once. If the records that reuse those
+   * offsets were lost later, a stale entry would make the loss look like compaction.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset
@@ -87,16 +77,13 @@ export class SegmentGaps {
     this.saveNow()
   }
 
-  /** Writes and syncs the list at once, superseding any asynchronous write in progress. */
   saveNow(): void {
-    this.#hasFile = true
-    this.#writes++
-    this.#disk.replaceFile(this.#path, encodeSegmentGaps(this.#legal), { sync: true })
+    this.#file.saveNow(this.#list)
   }
 
-  /** Ensures that the file `segment-gap-checkpoint` exists after the next `save`, even if there are no gaps to list. */
+  /** Ensures that the file exists after the next `save`, even if there are no gaps to list. */
   ensureFile(): void {
-    if (!this.#hasFile) this.#isUnsaved = true
+    if (this.needsFile && !this.#file.exists) this.#isUnsaved = true
   }
 
   get isUnsaved(): boolean {
@@ -104,25 +91,21 @@ export class SegmentGaps {
   }
 
   /**
-   * Saves the list of offset gaps that compaction has left between segments. Gaps that no longer lie between two
-   * segments or in the active one are left out. Does nothing if the list has not changed.
+   * Saves the list if it has changed. Gaps that no longer lie between two segments or in the active one are left out,
+   * except for the last one, which shows that the log has gaps at all.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(segments: Segments): Promise<boolean> {
     if (!this.#isUnsaved) return false
     this.#isUnsaved = false
-    this.#hasFile = true
-    this.#legal = this.#legal.filter(
-      ({ from, to }) => from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from,
-    )
-    const write = ++this.#writes
-    await replaceFileAsync(
-      this.#disk,
-      () => this.#path,
-      encodeSegmentGaps(this.#legal),
-      () => this.#writes === write,
-    )
-    return true
+    const isNeeded = ({ from, to }: SegmentGap) =>
+      from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
+    this.#legal = this.#legal.filter((gap, at, all) => isNeeded(gap) || at === all.length - 1)
+    return this.#file.save(this.#list)
+  }
+
+  get #list(): GapList {
+    return { gaps: this.#legal, isVerified: this.doubtedTo === 0 }
   }
 }
 

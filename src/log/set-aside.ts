@@ -28,7 +28,7 @@ const IS_LOSS = {
   unconfirmed: false,
   /** The replica copies them again. */
   refetched: false,
-  /** The leader's log starts after them. */
+  /** The log starts after them, although no client is known to have deleted them. */
   outdated: false,
   /** The replica has moved to another broker or log directory. */
   reassigned: false,
@@ -189,9 +189,22 @@ export class SetAside {
 
   /** Applies the limits of time and space. */
   expire(): void {
+    this.#removeIn((logDir, entries) => this.#expireIn(logDir, entries))
+  }
+
+  /** Removes the entries of deleted topics that are no loss. A name that was shortened cannot be looked up. */
+  removePrecautions(isDeleted: (topic: string) => boolean): void {
+    const goes = (entry: SetAsideEntry) =>
+      !entry.isLoss && !isMetadata(entry) && entry.topic.length < MAX_TOPIC_LENGTH && isDeleted(entry.topic)
+    this.#removeIn((_, entries) => {
+      for (const entry of entries) if (goes(entry)) this.#remove(entry, entries)
+    })
+  }
+
+  #removeIn(remove: (logDir: string, entries: Set<SetAsideEntry>) => void): void {
     for (const [logDir, entries] of this.#byLogDir) {
       try {
-        if (entries.size > 0) this.#expireIn(logDir, entries)
+        if (entries.size > 0) remove(logDir, entries)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
         this.#logger.warn('cannot remove records that were set aside', { dir: logDir, reason: error.message })

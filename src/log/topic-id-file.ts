@@ -1,12 +1,12 @@
 import { decodePartitionMetadata, encodePartitionMetadata } from '../../protocol/checkpoint/partition-metadata.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { Disk } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import { writeInPlace } from '../base/replace-file.ts'
 import { readOrDamage } from './damage/bad-blocks.ts'
 import { PARTITION_METADATA_FILE } from './file-names.ts'
+import type { LogHome } from './side-file.ts'
 
 /**
  * Reads and writes the file `partition.metadata`, which holds the topic id of a partition's directory. The file is
@@ -14,25 +14,23 @@ import { PARTITION_METADATA_FILE } from './file-names.ts'
  * syncs the file to disk in the background.
  */
 export class TopicIdFile {
-  readonly #disk: Disk
-  #path: string
+  readonly #home: LogHome
   #unsynced = false
   /** The topic id in the file, or ZERO_UUID if there is none. */
   topicId = ZERO_UUID
 
-  constructor(disk: Disk, dir: string) {
-    this.#disk = disk
-    this.#path = fileIn(dir, PARTITION_METADATA_FILE)
+  constructor(home: LogHome) {
+    this.#home = home
   }
 
-  movedTo(dir: string): void {
-    this.#path = fileIn(dir, PARTITION_METADATA_FILE)
+  get #path(): string {
+    return fileIn(this.#home.dir, PARTITION_METADATA_FILE)
   }
 
   /** Loads the topic id from partition.metadata. The file must exist. */
   read(logger: Logger): void {
     try {
-      const text = readOrDamage(this.#disk, this.#path).toString()
+      const text = readOrDamage(this.#home.disk, this.#path).toString()
       if (text === '') throw new DecodeError('it is empty, as after a power failure')
       this.topicId = decodePartitionMetadata(text)
     } catch (error) {
@@ -42,7 +40,7 @@ export class TopicIdFile {
   }
 
   write(topicId: string): void {
-    writeInPlace(this.#disk, this.#path, Buffer.from(encodePartitionMetadata(topicId)))
+    writeInPlace(this.#home.disk, this.#path, Buffer.from(encodePartitionMetadata(topicId)))
     this.topicId = topicId
     this.#unsynced = true
   }
@@ -50,7 +48,7 @@ export class TopicIdFile {
   async sync(): Promise<void> {
     if (!this.#unsynced) return
     this.#unsynced = false
-    const file = this.#disk.open(this.#path)
+    const file = this.#home.disk.open(this.#path)
     try {
       await file.syncAsync()
     } finally {

@@ -28,23 +28,21 @@ export function damageOf(
     scrubber,
   }: Pick<NodeComponents, 'scrubber' | 'disks' | 'logs' | 'quorum' | 'broker' | 'controller'>,
 ): DamageEvidence {
+  const damaged = [...logs.all()].filter(({ damage }) => damage.found + damage.repaired + damage.reported.length > 0)
   return {
     nodeId,
     health: healthOf({ disks, broker }),
-    logs: [...logs.all()]
-      .filter(({ damage }) => damage.found > 0)
-      .map(({ topic, partition, damage }) => {
-        const { found, obstacle, repaired, lastRepairs } = damage
-        const ranges = damage.ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)
-        return { topic, partition, found, ranges, obstacle, repaired, lastRepairs }
-      }),
-    lost: [...logs.all()].flatMap(({ topic, partition, damage: { lost } }) =>
-      lost ? { topic, partition, ...lost } : [],
+    logs: damaged.map(({ topic, partition, damage }) => {
+      const { found, reported: ranges, obstacle, repaired, lastRepairs } = damage
+      return { topic, partition, found, ranges, obstacle, repaired, lastRepairs }
+    }),
+    lost: [...logs.all()].flatMap(({ topic, partition, damage: { losses } }) =>
+      losses.lost.map((offsets) => ({ topic, partition, ...offsets, file: losses.path })),
     ),
     comparisons: [...logs.all()].flatMap(({ topic, partition, damage: { comparison } }) =>
       comparison ? { topic, partition, ...comparison } : [],
     ),
-    isRepairing: [...logs.all()].some(({ damage }) => damage.found > 0 && damage.hasRepairJob && !damage.obstacle),
+    isRepairing: [...logs.all()].some(({ damage }) => damage.hasRepairJob && !damage.obstacle),
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],
     setAside: logs.environment.setAside.list().filter(({ isLoss }) => isLoss),

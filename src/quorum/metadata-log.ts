@@ -380,7 +380,7 @@ function openLog(environment: LogEnvironment, dir: string, config: MetadataLogOp
     topic: METADATA_TOPIC,
     partition: 0,
     topicId: METADATA_TOPIC_ID,
-    hasSnapshots: true,
+    isMetadataLog: true,
     config: {
       ...defaultsOf(topicConfig),
       'segment.bytes': config['metadata.log.segment.bytes'],

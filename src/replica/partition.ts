@@ -290,7 +290,7 @@ export class Partition {
     if (newEpoch || !wasLeader) {
       this.#epochStartOffset = this.log.logEndOffset
       this.log.assignEpoch(this.#leaderEpoch, this.#epochStartOffset)
-      this.log.damage.noteLeading(this.#epochStartOffset)
+      this.log.damage.losses.noteLeading(this.#epochStartOffset)
     }
     this.#leaderState.updateReplicas(newEpoch)
     this.#leaderState.advanceHighWatermark()

@@ -3,11 +3,12 @@ import { LeaderEpochs } from '../../src/log/leader-epochs.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 
 const PATH = '/d/leader-epoch-checkpoint'
+const NAMES = new Set(['leader-epoch-checkpoint'])
 
 function epochs(...entries: [number, number][]) {
   const disk = new MemoryDisk()
   disk.makeDir('/d')
-  const cache = new LeaderEpochs(disk, PATH)
+  const cache = new LeaderEpochs({ disk, dir: '/d', isClosed: false })
   for (const [epoch, startOffset] of entries) cache.assign(epoch, startOffset)
   return {
     disk,
@@ -98,8 +99,8 @@ t.test('saved leader epochs are read back from the checkpoint file', async (t) =
   const { disk, cache } = epochs([1, 10], [3, 20])
   t.equal(await cache.save(30), true)
   t.equal(await cache.save(30), false)
-  const again = new LeaderEpochs(disk, PATH)
-  t.equal(again.load(), undefined)
+  const again = new LeaderEpochs({ disk, dir: '/d', isClosed: false })
+  t.equal(again.load(NAMES), undefined)
   t.same(again.entries, cache.entries)
 })
 
@@ -145,8 +146,8 @@ t.test('reading a damaged checkpoint file returns no epochs, and says what is wr
   disk.makeDir('/d')
   for (const text of ['1\n', '0\n2\n0 0\n', '0\n1\nx 0\n', '\0\0\0', '0\n2\n3 5\n2 9\n']) {
     disk.replaceFile(PATH, text)
-    const cache = new LeaderEpochs(disk, PATH)
-    t.type(cache.load(), 'string', JSON.stringify(text))
+    const cache = new LeaderEpochs({ disk, dir: '/d', isClosed: false })
+    t.type(cache.load(NAMES), 'string', JSON.stringify(text))
     t.same(cache.entries, [])
   }
 })

@@ -37,7 +37,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--disk-damage'],
     patches: [
       {
-        file: 'src/log/load/loader.ts',
+        file: 'src/log/load/log-start.ts',
         find: 'if (isMarked && noted === NONE)',
         replace: 'if (isMarked && !isMarked)',
       },
@@ -96,9 +96,9 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--tiered'],
     patches: [
       {
-        file: 'src/log/load/loader.ts',
-        find: 'this.#remoteRange ? 0 : this.#segments.first.baseOffset',
-        replace: 'this.#segments.first.baseOffset',
+        file: 'src/log/load/survey.ts',
+        find: 'this.remoteRange ? 0 : firstBase',
+        replace: 'firstBase',
       },
     ],
   },
@@ -205,14 +205,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'leader-epoch-checkpoint is synced before it replaces the old file, and recovery restores missing epochs',
     patches: [
       {
-        file: 'src/log/leader-epochs.ts',
-        find: 'await replaceFileAsync(this.#disk, () => this.#path, text, replaces)',
-        replace: 'if (replaces()) this.#disk.replaceFile(this.#path, text)',
+        file: 'src/log/side-file.ts',
+        find: 'await replaceFileAsync(this.#home.disk, () => this.path, text, replaces)',
+        replace: 'if (replaces()) this.#home.disk.replaceFile(this.path, text)',
       },
       {
-        file: 'src/log/load/loader.ts',
-        find: 'if (!lacksOldest && !lacksLatestEpochs(this.#parts, unread)) return',
-        replace: 'if (problem === undefined) return',
+        file: 'src/log/load/epoch-recovery.ts',
+        find: 'if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return',
+        replace: 'if (epochsProblem === undefined) return',
       },
     ],
   },
@@ -677,7 +677,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       // The patch above plants the bug: a crash can leave an offset gap in the log. Log recovery would detect the gap
       // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
       {
-        file: 'src/log/load/loader.ts',
+        file: 'src/log/load/survey.ts',
         find: 'holes.push({',
         replace: 'void ({',
       },

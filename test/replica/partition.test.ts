@@ -17,7 +17,7 @@ class StubLog {
   highWatermark = 0
   epochs: [number, number][] = []
   compaction = {}
-  damage = { noteLeading() {} }
+  damage = { losses: { noteLeading() {} } }
   repair = {}
 
   assignEpoch(epoch: number, startOffset: number): void {

@@ -120,10 +120,10 @@ t.test('a replica that fetches what its disk has lost reports no loss when it le
   c.node(1).disk.removeTree('/data/t-0')
   await c.boot(1)
   await c.allInSync()
-  t.equal(c.replica(1).log.damage.former?.end, VALUES.length)
+  t.equal(c.replica(1).log.damage.losses.former?.end, VALUES.length)
   for (const id of [2, 3]) await c.stop(id)
   await c.until(() => c.replica(1).isLeader, 'broker 1 leads')
-  t.equal(c.replica(1).log.damage.lost, undefined)
+  t.same(c.replica(1).log.damage.losses.lost, [])
 })
 
 /** Leaves broker 1 dead, with two records that were never committed. The others commit one record instead. */

@@ -222,7 +222,9 @@ t.test('a new log keeps its records in the store if it loses its range file in a
   const { disk } = topic.cluster.node(1)
   await topic.fill()
   t.notOk(
-    [...findProblems(disk, DIR)].some(({ file }) => RANGE_FILE.endsWith(file)),
+    [...findProblems(topic.cluster.node(1).components!.logs.environment, DIR)].some(({ file }) =>
+      RANGE_FILE.endsWith(file),
+    ),
     'the file belongs to the log',
   )
   await topic.cluster.outcome(topic.log.flush())

@@ -121,7 +121,7 @@ export class Compaction {
       throw error
     }
     const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
-    this.#log.gaps.ensureFile()
+    this.#log.gaps.wasCompacted = true
     await this.#copy(reader, { keys, keysEnd, end: to }).catch(rethrow)
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's

@@ -13,6 +13,8 @@ export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLas
   /** Returns the leader epoch that `leader-epoch-checkpoint` gives an offset. By default the log's cache is asked. */
   readonly epochAt?: (offset: number) => number | undefined
   readonly visit?: (batch: BatchView, position: number) => void
+  /** Leaves wrong leader epochs in the file. */
+  readonly isReadOnly?: boolean
 }
 
 /**
@@ -34,7 +36,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
     },
   )
   if (segment.isRemoved || segment.truncations !== truncations) return scan
-  epochs.writeCorrections(log, segment)
+  if (!options.isReadOnly) epochs.writeCorrections(log, segment)
   const last = { from: scan.endPosition, to: sizeBytes, start: scan.endOffset, end: endOffset ?? scan.endOffset }
   if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))
     last.start = last.end

@@ -1,5 +1,6 @@
-import { type Disk, isDiskFull } from '../../base/disk.ts'
+import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import type { LogHome } from '../side-file.ts'
 
 const NAME = /^first-segment-(\d{1,16})(-tiered)?$/
 
@@ -10,12 +11,12 @@ export const isFirstSegmentMark = (name: string): boolean => NAME.test(name)
  * segments from retention. A name needs no sync, since a journal keeps it in order with the removal of the segments.
  */
 export class FirstSegmentMark {
-  readonly #disk: Disk
+  readonly #home: LogHome
   #names: readonly string[]
 
   /** `names` are the files of the log. A kill may have left two marks. */
-  constructor(disk: Disk, names: Iterable<string>) {
-    this.#disk = disk
+  constructor(home: LogHome, names: Iterable<string>) {
+    this.#home = home
     this.#names = [...names].filter(isFirstSegmentMark)
   }
 
@@ -29,16 +30,23 @@ export class FirstSegmentMark {
   }
 
   /** Call it before the segment at `offset` becomes the first one. On a full disk, call it again when there is room. */
-  set(dir: string, offset: number, isTiered: boolean): void {
+  set(offset: number, isTiered: boolean): void {
+    const { disk, dir } = this.#home
     const name = offset > 0 ? `first-segment-${offset}${isTiered ? '-tiered' : ''}` : undefined
     try {
-      if (name !== undefined && !this.#names.includes(name))
-        this.#disk.open(fileIn(dir, name), { create: true }).close()
+      if (name !== undefined && !this.#names.includes(name)) disk.open(fileIn(dir, name), { create: true }).close()
     } catch (error) {
       if (isDiskFull(error)) return
       throw error
     }
-    for (const old of this.#names) if (old !== name) this.#disk.remove(fileIn(dir, old))
+    for (const old of this.#names) if (old !== name) disk.remove(fileIn(dir, old))
     this.#names = name === undefined ? [] : [name]
+  }
+
+  /** Sets the mark at a start. A raised mark must be durable before the checkpoints say that this program keeps it. */
+  renew(offset: number, hasRemoteRange: boolean): void {
+    const before = this.offset
+    this.set(offset, this.isTiered || hasRemoteRange)
+    if (this.offset > before) this.#home.disk.syncDir(this.#home.dir)
   }
 }

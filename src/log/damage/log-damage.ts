@@ -1,14 +1,13 @@
-import { dirname } from 'node:path'
-import { decodeSegmentGaps, encodeSegmentGaps, type SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
-import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { Comparison, Offsets, RepairedRange } from '../../../protocol/observations.ts'
-import { isDiskFull } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
-import type { LogEnvironment } from '../environment.ts'
-import { DAMAGE_FILE } from '../file-names.ts'
+import type { GapList, SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Comparison, RepairedRange } from '../../../protocol/observations.ts'
+import type { Logger } from '../../base/logger.ts'
+import { SIDE_FILES } from '../file-names.ts'
 import type { Segment } from '../segment.ts'
+import type { SegmentGaps } from '../segment-gaps.ts'
 import type { Segments } from '../segments.ts'
-import { readOrDamage } from './bad-blocks.ts'
+import { type LogHome, SideFile } from '../side-file.ts'
+import { LostEnds } from './lost-ends.ts'
 
 /** The offsets [start, end), which this replica cannot read. */
 export interface DamagedRange {
@@ -16,9 +15,14 @@ export interface DamagedRange {
   readonly end: number
   readonly file: string
   readonly reason: string
-  /** True if compaction may have removed these offsets: Apache Kafka and early releases do not list their gaps. */
+  /** True if compaction may have removed these offsets, because the list of its gaps is missing or outdated. */
   readonly mayBeCompacted: boolean
+  /** True if the retention of another program may have removed these offsets from the start of the log. */
+  readonly mayBeExpired: boolean
 }
+
+/** Such a range counts as damage only if another replica has records there. */
+export const isDoubtful = (range: DamagedRange): boolean => range.mayBeCompacted || range.mayBeExpired
 
 const MAX_LAST_REPAIRS = 100
 
@@ -27,7 +31,7 @@ const MAX_LAST_REPAIRS = 100
  * old segments, so `damage-checkpoint` tells it which ones to scan again.
  */
 export class LogDamage {
-  /** The number of ranges that were found since the log was opened. */
+  /** The number of ranges that were found since the log was opened, without the doubtful ones. */
   found = 0
   repaired = 0
   /** What the last comparison with the other replicas has left open. */
@@ -40,39 +44,33 @@ export class LogDamage {
   onFound: (() => void) | undefined
   /** Set while the broker will repair or give up the damage by itself. Resolves when it has tried once more. */
   settle: (() => Promise<void>) | undefined
-  /** Gaps below this offset are in the compacted part of a log that has no list of its gaps. */
-  unlistedTo = 0
-  /** The offsets that were committed and synced before the start, if that has found fewer. */
-  former: Offsets | undefined
-  /** The committed offsets that this replica lacked when it began to lead. New records get them again. */
-  lost: Offsets | undefined
-  readonly #environment: LogEnvironment
+  readonly losses: LostEnds
+  readonly #logger: Logger
   readonly #segments: Segments
-  #path: string
+  readonly #gaps: SegmentGaps
+  readonly #file: SideFile<GapList>
+  readonly #proven: SegmentGap[] = []
   #ranges: readonly DamagedRange[] = []
-  /** The text of `damage-checkpoint`, or undefined if there is no such file. */
-  #saved: string | undefined
 
-  constructor(environment: LogEnvironment, dir: string, segments: Segments) {
-    this.#environment = environment
+  constructor(logger: Logger, home: LogHome, { segments, gaps }: { segments: Segments; gaps: SegmentGaps }) {
+    this.#logger = logger
     this.#segments = segments
-    this.#path = fileIn(dir, DAMAGE_FILE)
+    this.#gaps = gaps
+    this.#file = new SideFile(home, SIDE_FILES.damage)
+    this.losses = new LostEnds(home, logger)
   }
 
-  movedTo(dir: string): void {
-    this.#path = fileIn(dir, DAMAGE_FILE)
+  /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
+  load(names: ReadonlySet<string>): readonly SegmentGap[] {
+    this.losses.load(names)
+    const list = this.#file.read(names)
+    if (list?.isVerified) this.#proven.push(...list.gaps)
+    return list?.gaps ?? (this.#file.exists ? [{ from: 0, to: Number.POSITIVE_INFINITY }] : [])
   }
 
-  /** Returns the ranges that the existing checkpoint file lists. If the file is damaged too, any offset may be. */
-  load(): readonly SegmentGap[] {
-    this.#saved = ''
-    try {
-      this.#saved = readOrDamage(this.#environment.disk, this.#path).toString()
-      return decodeSegmentGaps(this.#saved)
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      return [{ from: 0, to: Number.POSITIVE_INFINITY }]
-    }
+  /** Notes that the log has had records at these offsets, so that a gap there is beyond doubt. */
+  prove(offsets: SegmentGap): void {
+    this.#proven.push(offsets)
   }
 
   /** The damaged ranges in ascending order. */
@@ -80,19 +78,13 @@ export class LogDamage {
     return this.#ranges
   }
 
-  at(offset: number): DamagedRange | undefined {
-    return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
+  /** The ranges that an operator should know of. A gap of compaction is one of them only if it cannot be settled. */
+  get reported(): readonly DamagedRange[] {
+    return this.#ranges.filter((range) => !isDoubtful(range) || this.obstacle !== undefined)
   }
 
-  /** Call it when the replica becomes the leader. Until then it could have fetched what it lacks. */
-  noteLeading(logEndOffset: number): void {
-    const { start = 0, end = 0 } = this.former ?? {}
-    const firstOffset = Math.max(start, logEndOffset)
-    this.former = undefined
-    if (firstOffset >= end) return
-    this.lost = { start: firstOffset, end }
-    const fields = { dir: dirname(this.#path), firstOffset, lastOffset: end - 1 }
-    this.#environment.logger.error('committed records are lost: this replica leads without them', fields)
+  at(offset: number): DamagedRange | undefined {
+    return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
   }
 
   noteRepair(range: RepairedRange): void {
@@ -100,10 +92,16 @@ export class LogDamage {
     this.lastRepairs = [...this.lastRepairs, range].slice(-MAX_LAST_REPAIRS)
   }
 
+  /** Returns the ranges that the segments have now. */
+  find(logStartOffset: number): DamagedRange[] {
+    return this.#segments.all.flatMap((segment) => this.#rangesOf(segment, logStartOffset))
+  }
+
   /** Collects the ranges from the segments, and reports the new ones. Returns whether there are new ones. */
   update(logStartOffset: number): boolean {
     const known = this.#ranges
-    this.#ranges = this.#segments.all.flatMap((segment) => this.#rangesOf(segment, logStartOffset))
+    this.#ranges = this.find(logStartOffset)
+    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt(this.#segments)
     const added = this.#ranges.filter((range) => !known.some((old) => old.start <= range.start && range.end <= old.end))
     if (added.length === 0) return false
     for (const range of added) this.#report(range)
@@ -112,47 +110,38 @@ export class LogDamage {
     return true
   }
 
-  #rangesOf({ damage, path: file }: Segment, logStartOffset: number): DamagedRange[] {
-    return damage.stretches
-      .map(({ from, to, start, end, disowned }) => ({
-        start: Math.max(start, logStartOffset),
-        end,
-        file,
-        reason: disowned
-          ? 'the other replicas have other records there'
-          : from < to
-            ? `no valid batch in the bytes ${from} to ${to - 1}`
-            : 'a segment is missing or cut short',
-        mayBeCompacted: from === to && end <= this.unlistedTo,
-      }))
+  #rangesOf(segment: Segment, logStartOffset: number): DamagedRange[] {
+    return segment.damage.stretches
+      .map(({ from, to, start, end, disowned }) => {
+        const isUnproven = from === to && !this.#proven.some((proof) => proof.from < end && start < proof.to)
+        return {
+          start: Math.max(start, logStartOffset),
+          end,
+          file: segment.path,
+          reason: disowned ? 'the other replicas have other records there' : from < to ? `no valid batch in the bytes ${from} to ${to - 1}` : 'a segment is missing or cut short',
+          mayBeCompacted: isUnproven && end <= this.#gaps.doubtedTo,
+          mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#segments.first,
+        }
+      })
       .filter(({ start, end }) => start < end)
   }
 
-  #report({ start, end, file, reason, mayBeCompacted }: DamagedRange): void {
-    const { logger } = this.#environment
+  #report(range: DamagedRange): void {
+    const { start, end, file, reason } = range
     const fields = { file, firstOffset: start, lastOffset: end - 1 }
-    if (mayBeCompacted) {
-      logger.info('a compacted log has an unlisted gap between two segments; comparing it with other replicas', fields)
+    if (isDoubtful(range)) {
+      this.#logger.info('a log has a gap that compaction or retention may have left; asking the other replicas', fields)
       return
     }
     this.found++
-    logger.error('records are damaged; readers get CORRUPT_MESSAGE until they are repaired', { ...fields, reason })
+    const message = 'records are damaged; readers get CORRUPT_MESSAGE until they are repaired'
+    this.#logger.error(message, { ...fields, reason })
   }
 
-  /** Writes the checkpoint file, or removes it if no damage is left. */
+  /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
   save(): void {
-    const { disk } = this.#environment
-    const listed = this.#ranges.map(({ start, end }) => ({ from: start, to: end }))
-    const text = listed.length === 0 ? undefined : encodeSegmentGaps(listed)
-    if (text === this.#saved) return
-    try {
-      if (text === undefined) disk.remove(this.#path)
-      else disk.replaceFile(this.#path, text, { sync: true })
-      this.#saved = text
-    } catch (error) {
-      // Without the file, the first read after a restart finds the damage again.
-      if (!isDiskFull(error)) throw error
-    }
+    const gaps = this.#ranges.map(({ start, end }) => ({ from: start, to: end }))
+    this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
   }
 }
 

@@ -164,8 +164,8 @@ export class Repair {
       log.gaps.allow({ from: segment.damage.last!.start, to: end })
       segment.damage.dropLast()
     }
-    log.guard(() => log.gaps.saveNow())
     log.damageChanged()
+    log.guard(() => log.gaps.saveNow())
   }
 
   /**

@@ -1,15 +1,10 @@
-import { dirname } from 'node:path'
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { decodeTruncations, encodeTruncations, type TruncatedRange } from '../../../protocol/checkpoint/truncations.ts'
-import { DecodeError } from '../../../protocol/errors.ts'
+import type { TruncatedRange } from '../../../protocol/checkpoint/truncations.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { type Disk, isDiskFull } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
-import { replaceFileAsync } from '../../base/replace-file.ts'
-import { TRUNCATION_FILE } from '../file-names.ts'
+import { SIDE_FILES } from '../file-names.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
-import { readOrDamage } from './bad-blocks.ts'
+import { type LogHome, SideFile } from '../side-file.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
 const MAX_RANGES = 100
@@ -21,31 +16,25 @@ const MAX_RANGES = 100
 export class TruncatedBatches {
   /** Asks for a flush. A change of leader does not wait for the sync of the file. */
   onUnsynced: (() => void) | undefined
-  readonly #disk: Disk
-  #path: string
+  readonly #file: SideFile<readonly TruncatedRange[]>
   #ranges: readonly TruncatedRange[] = []
-  #isUnsynced = false
 
-  constructor(disk: Disk, dir: string) {
-    this.#disk = disk
-    this.#path = fileIn(dir, TRUNCATION_FILE)
+  constructor(home: LogHome) {
+    this.#file = new SideFile(home, SIDE_FILES.truncations)
   }
 
-  movedTo(dir: string): void {
-    this.#path = fileIn(dir, TRUNCATION_FILE)
+  /** Another program may have fetched the listed batches again, so its start leaves the list without meaning. */
+  load(names: ReadonlySet<string>, { isOutdated }: { isOutdated: boolean }): void {
+    const ranges = this.#file.read(names) ?? []
+    if (!isOutdated) this.#ranges = ranges
   }
 
-  load(): void {
-    this.#isUnsynced = true
-    try {
-      this.#ranges = decodeTruncations(readOrDamage(this.#disk, this.#path).toString())
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-    }
+  removeFile(): void {
+    this.#file.saveNow(undefined)
   }
 
   get hasFile(): boolean {
-    return this.#isUnsynced || this.#ranges.length > 0
+    return this.#file.exists || this.#ranges.length > 0
   }
 
   overlaps(start: number, end: number): boolean {
@@ -110,43 +99,23 @@ export class TruncatedBatches {
     })
     const changed = before.filter(({ isReplaced }, index) => isReplaced !== after[index]!.isReplaced)
     this.#ranges = after.filter(({ from, to }) => from < to)
-    this.#isUnsynced ||= this.#ranges.length < after.length
     if (changed.length > 0) this.#write({ sync: changed.some(({ isReplaced }) => isReplaced) })
   }
 
-  /** On a full disk the file is removed, since an outdated one could make intact batches count as damage. */
   #write({ sync }: { sync: boolean }): void {
-    this.#isUnsynced = true
     if (!sync) this.onUnsynced?.()
-    try {
-      this.#disk.replaceFile(this.#path, encodeTruncations(this.#ranges), { sync })
-    } catch (error) {
-      if (!isDiskFull(error)) throw error
-      this.#disk.remove(this.#path)
-      if (sync) this.#disk.syncDir(dirname(this.#path))
-    }
+    this.#file.saveNow(this.#ranges, { sync })
   }
 
   /**
    * Forgets the batches that were fetched again or lie below the local log, and syncs the rest.
    * @returns true if the caller must sync the directory
    */
-  async save(log: { localLogStartOffset: number; logEndOffset: number; isClosed: boolean }): Promise<boolean> {
-    const ranges = this.#ranges.filter(
+  save(log: { localLogStartOffset: number; logEndOffset: number }): Promise<boolean> {
+    this.#ranges = this.#ranges.filter(
       ({ to, isReplaced }) => to > (isReplaced ? log.localLogStartOffset : log.logEndOffset),
     )
-    if (!this.#isUnsynced && ranges.length === this.#ranges.length) return false
-    this.#ranges = ranges
-    this.#isUnsynced = false
-    const isWanted = () => !this.#isUnsynced && !log.isClosed
-    try {
-      if (ranges.length === 0) this.#disk.remove(this.#path)
-      else await replaceFileAsync(this.#disk, () => this.#path, encodeTruncations(ranges), isWanted)
-    } catch (error) {
-      if (!isDiskFull(error)) throw error
-      this.#isUnsynced = true
-    }
-    return true
+    return this.#file.save(this.#ranges.length > 0 ? this.#ranges : undefined)
   }
 }
 

@@ -4,7 +4,8 @@ import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { TopicPartition } from '../file-names.ts'
 import type { Log } from '../log.ts'
-import type { Checkpoint, CheckpointEntry, LogDir } from './log-dir.ts'
+import type { CheckpointEntry, LogDir } from './log-dir.ts'
+import type { Checkpoint } from './stored-dir.ts'
 import { topicIdEntry } from './topic-ids.ts'
 
 /**
@@ -45,6 +46,8 @@ type LogPlace = TopicPartition & { readonly dir: string }
  * point.
  */
 export class Checkpoints {
+  /** True while the files are all that shows a lost log, so that only a new log may lower them. */
+  areHeld = false
   readonly #options: CheckpointsOptions
 
   constructor(options: CheckpointsOptions) {
@@ -102,6 +105,7 @@ export class Checkpoints {
   }
 
   async #write(checkpoint: Checkpoint, onFailure: CheckpointsOptions['onFailure']): Promise<void> {
+    if (this.areHeld && (checkpoint === 'recoveryPoint' || checkpoint === 'highWatermark')) return
     const writeIn = async (dir: LogDir) => {
       try {
         await dir.writeCheckpoint(checkpoint, () => this.#entries(dir, checkpoint))

@@ -4,37 +4,19 @@ import {
   encodeMetaProperties,
   type MetaProperties,
 } from '../../../protocol/checkpoint/meta-properties.ts'
-import {
-  decodeOffsetCheckpoint,
-  encodeOffsetCheckpoint,
-  hasChecksum,
-  withChecksum,
-} from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, DiskError, isUnreadable, type Lock } from '../../base/disk.ts'
+import { type Disk, DiskError, type Lock } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import { readOrDamage } from '../damage/bad-blocks.ts'
 import { partitionDirName, type TopicPartition } from '../file-names.ts'
+import { CHECKPOINTS, type Checkpoint, StoredDir } from './stored-dir.ts'
 
 export const LOCK_FILE = '.lock'
 export const META_FILE = 'meta.properties'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
-
-/** Offset checkpoint files of a log directory. */
-export const CHECKPOINTS = {
-  recoveryPoint: 'recovery-point-offset-checkpoint',
-  logStart: 'log-start-offset-checkpoint',
-  highWatermark: 'replication-offset-checkpoint',
-  compaction: 'cleaner-offset-checkpoint',
-  /** A second copy of each partition.metadata. Apache Kafka does not have this file. */
-  topicId: 'topic-id-checkpoint',
-} as const
-export type Checkpoint = keyof typeof CHECKPOINTS
-
-/** Returns whether Apache Kafka or an earlier release wrote this text of the recovery points. */
-export const isFromOthers = (text: string): boolean => !hasChecksum(text) && decodeOffsetCheckpoint(text).length > 0
 
 export type CheckpointEntry = TopicPartition & { offset: number }
 
@@ -42,8 +24,7 @@ export type CheckpointEntry = TopicPartition & { offset: number }
  * Manages one directory of `log.dirs`: its lock file, meta.properties, checkpoint files and clean shutdown marker. The
  * directory is locked from construction until `release` is called.
  */
-export class LogDir {
-  readonly path: string
+export class LogDir extends StoredDir {
   readonly #disk: Disk
   readonly #logger: Logger
   readonly #lock: Lock
@@ -52,18 +33,12 @@ export class LogDir {
    * skipped.
    */
   readonly #written = new Map<Checkpoint, string>()
-  /** Maps each checkpoint file to the offsets in it. The inner map is keyed by `topic-partition`. */
-  readonly #stored = new Map<Checkpoint, ReadonlyMap<string, number>>()
   /** The checkpoint that is being written asynchronously. Clearing this field cancels the write. */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
   #writing: Promise<void> = Promise.resolve()
   /** The checkpoint writes that are queued but have not started, at most one for each checkpoint file. */
   readonly #waiting = new Map<Checkpoint, Promise<void>>()
   #isReleased = false
-  readonly #intact = new Set<Checkpoint>()
-  /** True if Apache Kafka or an earlier release wrote the cleaner's checkpoint that `readCheckpoint` has found. */
-  isCompactedByOthers = false
-  isWrittenByOthers = false
   meta: MetaProperties | undefined
   /** True if the broker process that previously used this directory shut down cleanly. */
   readonly clean: boolean
@@ -82,8 +57,8 @@ export class LogDir {
    *   meta.properties is invalid, or with the code of a disk operation that failed
    */
   constructor(disk: Disk, dir: string, logger: Logger) {
+    super(disk, dir, logger)
     this.#disk = disk
-    this.path = dir
     this.#logger = logger
     disk.makeDir(dir)
     this.#lock = disk.lock(fileIn(dir, LOCK_FILE))
@@ -189,44 +164,6 @@ export class LogDir {
   }
 
   /**
-   * Reads a checkpoint file and returns its offsets, keyed by `topic-partition`. A file that is missing or malformed is
-   * treated as empty. If the recovery point checkpoint is treated as empty, recovery reads every log in this directory
-   * from the beginning.
-   */
-  readCheckpoint(checkpoint: Checkpoint): Map<string, number> {
-    const file = fileIn(this.path, CHECKPOINTS[checkpoint])
-    const offsets = new Map<string, number>()
-    this.#stored.set(checkpoint, offsets)
-    if (!this.#disk.exists(file)) return offsets
-    try {
-      const text = readOrDamage(this.#disk, file).toString()
-      for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
-      if (text !== '') this.#intact.add(checkpoint)
-      if (checkpoint === 'recoveryPoint') this.isWrittenByOthers = isFromOthers(text)
-      if (checkpoint === 'compaction') this.isCompactedByOthers = !hasChecksum(text)
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      this.#logger.warn('cannot read a checkpoint file; treating it as empty', { file, reason: error.message })
-    }
-    return offsets
-  }
-
-  /** Returns the lines of a checkpoint file, whatever its checksum says. */
-  linesOf(checkpoint: Checkpoint): string[] {
-    try {
-      return this.#disk.readFile(fileIn(this.path, CHECKPOINTS[checkpoint])).toString().split('\n')
-    } catch (error) {
-      if (!isUnreadable(error)) throw error
-      return []
-    }
-  }
-
-  /** Returns whether `readCheckpoint` found the file present and undamaged. */
-  wasIntact(checkpoint: Checkpoint): boolean {
-    return this.#intact.has(checkpoint)
-  }
-
-  /**
    * Rewrites a checkpoint file if its content has changed, and syncs the file and its directory. Writes run one at a
    * time. If a write of the same file is already queued, this call just waits for that write. No update is lost,
    * because `entries` is not called until the write starts.
@@ -255,7 +192,7 @@ export class LogDir {
     if (!isWanted()) return
     this.#inFlight = undefined
     this.#written.set(checkpoint, text)
-    this.#stored.set(checkpoint, write.offsets)
+    this.stored.set(checkpoint, write.offsets)
   }
 
   /**
@@ -267,7 +204,7 @@ export class LogDir {
     this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
     if (this.#inFlight?.checkpoint === checkpoint) this.#inFlight = undefined
     this.#written.set(checkpoint, text)
-    this.#stored.set(checkpoint, offsetsOf(entries))
+    this.stored.set(checkpoint, offsetsOf(entries))
   }
 
   /**
@@ -277,7 +214,7 @@ export class LogDir {
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)
     const inFlight = this.#inFlight?.checkpoint === checkpoint ? this.#inFlight.offsets.get(name) : undefined
-    return Math.max(this.#stored.get(checkpoint)?.get(name) ?? 0, inFlight ?? 0)
+    return Math.max(this.stored.get(checkpoint)?.get(name) ?? 0, inFlight ?? 0)
   }
 
   /** Writes the clean shutdown marker. Nothing may be written in the directory afterwards. */

@@ -282,7 +282,10 @@ export class LogManager {
       onMissing: () => {
         this.#hasLostRecords = true
       },
-      onGone: (name, topicId, formerEnd) => this.#formerEnds.set(`${name} ${topicId}`, formerEnd),
+      onGone: (name, topicId, formerEnd) => {
+        this.#formerEnds.set(`${name} ${topicId}`, formerEnd)
+        this.checkpoints.areHeld ||= formerEnd > 0 && topicId !== ZERO_UUID
+      },
       onDeleted: (dir) => this.#retired.removeLater(dir),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
@@ -357,7 +360,7 @@ export class LogManager {
     const dir = this.#dirs.forNew(preferredDirId, this.#requestedDirs.get(name), counts)
     const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
     const end = this.#formerEnds.get(`${name} ${topicId}`)
-    if (end !== undefined) log.damage.former = { start: 0, end }
+    if (end) this.#guardDir(log.dir, () => log.damage.losses.expect({ start: 0, end }))
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
     this.topicIds.saveSoon()
@@ -421,6 +424,12 @@ export class LogManager {
   setAside(log: Log, reason: SetAsideReason): void {
     if (log.isClosed || log.logStartOffset === log.logEndOffset) return
     this.#guardDir(log.dir, () => log.moveAside(reason))
+  }
+
+  /** Removes what was set aside of deleted topics, unless it is a loss. A user may have to erase those records. */
+  removePrecautions(isDeleted: (topic: string) => boolean): void {
+    this.#retired.removeOriginals(isDeleted)
+    this.environment.setAside.removePrecautions(isDeleted)
   }
 
   #delete(from: Map<string, Log>, name: string): void {
@@ -553,6 +562,7 @@ export class LogManager {
    */
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
+    this.checkpoints.areHeld = false
     for (const logs of [this.#logs, this.#futures]) {
       for (const [name, log] of logs) {
         if (log.failure !== undefined || isPlacedHere(log)) continue

@@ -9,6 +9,8 @@ const ORIGINAL = /\.0{10}([0-9a-f]{14})[0-9a-f]{8}-delete$/
 export const idOfOriginal = ({ random }: LogEnvironment, endOffset: number): string =>
   endOffset.toString(16).padStart(24, '0') + random.bytes(4).toString('hex')
 
+export const isOriginal = (dir: string): boolean => ORIGINAL.test(dir)
+
 /** Does nothing for the directory of a deleted log. */
 export function setAsideIfOriginal({ disk, setAside }: LogEnvironment, dir: string): void {
   const end = Number.parseInt(ORIGINAL.exec(dir)?.[1] ?? '0', 16)

@@ -4,9 +4,9 @@ import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { Slices } from '../../base/slices.ts'
 import { pause } from '../../base/time.ts'
 import type { LogEnvironment } from '../environment.ts'
-import { suffixedDirName } from '../file-names.ts'
+import { parseDirName, suffixedDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
-import { setAsideIfOriginal } from './moved-originals.ts'
+import { isOriginal, setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
@@ -115,6 +115,15 @@ export class RetiredLogs {
     environment.removals.add(deleteDelayMs(), () => {
       if (this.#removable.push(dir) === 1) void this.#removeDirs()
     })
+  }
+
+  /** Removes the originals of moved logs now, which would otherwise be set aside after their topic is gone. */
+  removeOriginals(isDeleted: (topic: string) => boolean): void {
+    for (const [dir, log] of this.#deleting) {
+      if (!isOriginal(dir) || !isDeleted(parseDirName(path.basename(dir))!.topic)) continue
+      log?.abandon()
+      this.#attempt(dir, () => this.#options.environment.disk.removeTree(dir))
+    }
   }
 
   /**

@@ -1,15 +1,17 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { DiskError } from '../../base/disk.ts'
+import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../environment.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
+import type { LogFacts } from '../load/log-facts.ts'
 import { Log, type LogOptions } from '../log.ts'
-import { CHECKPOINTS, type LogDir } from './log-dir.ts'
+import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
+import { CHECKPOINTS, type StoredDir } from './stored-dir.ts'
 import { isOfOtherTopic, recordedTopicIds } from './topic-ids.ts'
 
 /** Apache Kafka creates this in one log directory if it runs with tiered storage. */
-const KAFKA_TIERING_DIR = 'remote-log-index-cache'
+export const KAFKA_TIERING_DIR = 'remote-log-index-cache'
 /**
  * The names of the subdirectories that are skipped when partition logs are loaded. The metadata log is among them,
  * because the Raft layer loads it.
@@ -94,11 +96,7 @@ type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMiss
 export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false): LogOptions[] {
   const { environment, optionsOf, onDeleted } = options
   environment.setAside.load(dir.path)
-  const recoveryPoints = dir.readCheckpoint('recoveryPoint')
-  const logStarts = readLogStarts(dir, environment)
-  const highWatermarks = dir.readCheckpoint('highWatermark')
-  const compactions = dir.readCheckpoint('compaction')
-  const hasCheckpoints = recoveryPoints.size > 0 || environment.disk.exists(fileIn(dir.path, CHECKPOINTS.topicId))
+  const { factsOf, hasCheckpoints, ...offsets } = readFacts(environment.disk, dir, { clean: dir.clean, hadTiering })
   const found: LogOptions[] = []
   // A directory that no broker has used may have been named by mistake.
   const isTolerated = (name: string) =>
@@ -111,30 +109,45 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     }
     if (parsed.kind === 'delete') onDeleted(full)
     if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
-    const key = partitionDirName(parsed)
+    const { topic, partition } = parsed
     found.push({
-      ...optionsOf(full, parsed.topic),
-      topic: parsed.topic,
-      partition: parsed.partition,
+      ...optionsOf(full, topic),
+      topic,
+      partition,
       topicId: ZERO_UUID,
-      clean: dir.clean,
-      isWrittenByOthers: dir.isWrittenByOthers,
-      isWrittenByUs: hasCheckpoints && !dir.isWrittenByOthers,
-      recoveryPoint: recoveryPoints.get(key) ?? 0,
-      logStartOffset: logStarts.get(key) ?? 0,
-      // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
-      // below the first segment that nothing explains is taken for a hole, which gives no records up either.
-      mayBeTiered: logStarts.get(key) === 0 || (logStarts.has(key) && (!dir.clean || hadTiering)),
-      ...(compactions.has(key) && { compactedTo: compactions.get(key)!, isCompactedByOthers: dir.isCompactedByOthers }),
-      ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
+      ...factsOf(partitionDirName(parsed)),
     })
   }
-  findMissing(dir, { recoveryPoints, highWatermarks }, found, options)
+  findMissing(dir, offsets, found, options)
   return found
 }
 
+/** Reads the checkpoint files of a log directory. `factsOf` returns what they say about a `topic-partition`. */
+export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { clean: boolean; hadTiering: boolean }) {
+  const recoveryPoints = dir.readCheckpoint('recoveryPoint')
+  const logStarts = readLogStarts(dir, disk)
+  const highWatermarks = dir.readCheckpoint('highWatermark')
+  const compactions = dir.readCheckpoint('compaction')
+  // Another program writes the high watermarks within seconds, and the recovery points only after a minute.
+  const isFromOthers = dir.wasFromOthers('recoveryPoint') || dir.wasFromOthers('highWatermark')
+  const hasCheckpoints = recoveryPoints.size > 0 || disk.exists(fileIn(dir.path, CHECKPOINTS.topicId))
+  const factsOf = (key: string): Partial<LogFacts> => ({
+    clean,
+    lastWriter: isFromOthers ? 'others' : hasCheckpoints ? 'us' : 'unknown',
+    recoveryPoint: recoveryPoints.get(key) ?? 0,
+    logStartOffset: logStarts.get(key) ?? 0,
+    // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
+    // below the first segment that nothing explains is taken for a hole, which gives no records up either.
+    mayBeTiered: logStarts.get(key) === 0 || (logStarts.has(key) && (!clean || hadTiering)),
+    isCompactedByOthers: dir.wasFromOthers('compaction'),
+    ...(compactions.has(key) && { compactedTo: compactions.get(key)! }),
+    ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
+  })
+  return { factsOf, hasCheckpoints, recoveryPoints, highWatermarks }
+}
+
 /** An earlier copy of the checkpoint may have the start of a deleted topic, which all followers would take over. */
-function readLogStarts(dir: LogDir, { disk }: LogEnvironment): Map<string, number> {
+function readLogStarts(dir: StoredDir, disk: Disk): Map<string, number> {
   const starts = [...dir.readCheckpoint('logStart')]
   const ids = recordedTopicIds(starts.length > 0 ? dir.linesOf('logStart') : [])
   return new Map(starts.filter(([name]) => !isOfOtherTopic(disk, fileIn(dir.path, name), ids.get(name))))

@@ -126,7 +126,7 @@ const areAlike = (one: string, other: string): boolean =>
 /** Returns true if the log in `dir` has a readable topic id, and that is not the recorded one. */
 export function isOfOtherTopic(disk: Disk, dir: string, recorded: string | undefined): boolean {
   if (recorded === undefined || !disk.exists(fileIn(dir, PARTITION_METADATA_FILE))) return false
-  const file = new TopicIdFile(disk, dir)
+  const file = new TopicIdFile({ disk, dir, isClosed: true })
   file.read(silentLogger)
   return file.topicId !== ZERO_UUID && !areAlike(file.topicId, recorded)
 }

@@ -4,12 +4,29 @@ import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
+import type { Survey } from './survey.ts'
+
+/** Rebuilds the leader epoch cache if it lacks epochs of the segments that recovery will not read. */
+export function restoreEpochs({ parts, facts, unflushed, epochsProblem, home }: Survey): void {
+  const { epochs, segments, environment } = parts
+  const unread = facts.clean ? Number.POSITIVE_INFINITY : (unflushed[0]?.baseOffset ?? 0)
+  const lacksOldest = lacksEpochs(epochs, segments, { from: facts.logStartOffset, to: unread })
+  if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return
+  rebuildEpochs(parts)
+  environment.logger.warn('leader epochs were missing and have been restored from the log', {
+    dir: home.dir,
+    epochs: epochs.entries.length,
+    reason:
+      epochsProblem ??
+      (lacksOldest ? 'the log has records older than the first known epoch' : 'the last batches have another epoch'),
+  })
+}
 
 /**
  * Returns whether the leader epoch cache lacks the epochs of the oldest records. A power failure can destroy the file
  * leader-epoch-checkpoint, and log recovery then restores only the epochs of unflushed records.
  */
-export function lacksEpochs(
+function lacksEpochs(
   epochs: LeaderEpochs,
   segments: Segments,
   trusted: { readonly from: number; readonly to: number },
@@ -25,7 +42,7 @@ export function lacksEpochs(
  * Returns whether the cache lacks the epochs of the newest records below `end`, as after damage to its file. The replica
  * would seem to have diverged, or win an election. One batch is no proof, since its checksum omits the epoch.
  */
-export function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: number): boolean {
+function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: number): boolean {
   const filled = segments.all.filter(({ baseOffset, sizeBytes }) => baseOffset < end && sizeBytes > 0).slice(-2)
   const differs = (batch: BatchView): boolean => {
     const { partitionLeaderEpoch: epoch, baseOffset } = batch

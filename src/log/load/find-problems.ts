@@ -1,44 +1,44 @@
 import path from 'node:path'
-import { decodeLeaderEpochCheckpoint } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { decodeMetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
-import { decodeOffsetCheckpoint, hasChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { decodeOffsetCheckpoint } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { decodePartitionMetadata } from '../../../protocol/checkpoint/partition-metadata.ts'
 import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
-import { decodeSegmentGaps } from '../../../protocol/checkpoint/segment-gaps.ts'
-import { decodeTruncations } from '../../../protocol/checkpoint/truncations.ts'
-import { decodeTxnIndexChecksums } from '../../../protocol/checkpoint/txn-index-checksums.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
+import { defaultsOf } from '../../base/config.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
-import { FirstSegmentMark, isFirstSegmentMark } from '../damage/first-segment-mark.ts'
-import { type StoredLists, storedLists } from '../damage/stored-lists.ts'
-import { CHECKPOINTS, type Checkpoint, CLEAN_SHUTDOWN_FILE, isFromOthers } from '../dirs/log-dir.ts'
+import { silentLogger } from '../../base/logger.ts'
+import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
+import { CLEAN_SHUTDOWN_FILE } from '../dirs/log-dir.ts'
+import { CHECKPOINTS, StoredDir } from '../dirs/stored-dir.ts'
+import { KAFKA_TIERING_DIR, readFacts } from '../dirs/stored-logs.ts'
+import type { LogEnvironment } from '../environment.ts'
 import {
   CLEANED_SUFFIX,
-  DAMAGE_FILE,
   DELETED_SUFFIX,
-  LEADER_EPOCH_FILE,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetOfFile,
   PARTITION_METADATA_FILE,
   parseDirName,
   partitionDirName,
-  REMOTE_RANGE_FILE,
   SALVAGED_SUFFIX,
-  SEGMENT_GAP_FILE,
   SEGMENT_SUFFIXES,
+  SIDE_FILES,
   SNAPSHOT_SUFFIX,
   SWAP_SUFFIX,
-  segmentFile,
-  TRUNCATION_FILE,
-  TXN_CHECKSUM_FILE,
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
 import { AbortChecks } from '../indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from '../indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from '../indexes/offset-index.ts'
 import { eachBatch, runSync } from '../read/disk-reader.ts'
+import type { Segment } from '../segment.ts'
+import { topicConfig } from '../topic-config.ts'
+import { examineLog, type SegmentWatcher, type Verdict } from './examine.ts'
+import type { LogFacts } from './log-facts.ts'
+import { nameOf } from './log-files.ts'
 
 export interface Problem {
   /** The name of the file, without its directory. */
@@ -52,77 +52,55 @@ const LEFTOVERS: readonly [suffix: string, what: string][] = [
   [SALVAGED_SUFFIX, 'an interrupted start has left it; the next start needs it'],
 ]
 
-const SIDE_FILES = [
-  LEADER_EPOCH_FILE,
-  PARTITION_METADATA_FILE,
-  SEGMENT_GAP_FILE,
-  REMOTE_RANGE_FILE,
-  TRUNCATION_FILE,
-  TXN_CHECKSUM_FILE,
-]
+const sideFileNamed = (name: string) => Object.values(SIDE_FILES).find((kind) => kind.name === name)
 
 /** Files that may be in a log's directory although they belong to no segment. */
-const OTHERS = /^(quorum-(state|progress|abstain)|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
+const OTHERS = /^(quorum-(state|progress|abstain)|unanswered-replicas|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
 
 /** Checks all files of one log without changing them. The log must not be in use. */
-export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
+export function* findProblems(environment: LogEnvironment, dir: string): Generator<Problem> {
+  const { disk } = environment
   const names = filesIn(disk, dir)
   for (const name of names) {
     const problem = problemOfName(name, names) ?? problemOfContent(disk, path.join(dir, name))
     if (problem !== undefined) yield { file: name, problem }
   }
-  const logs = names.filter((name) => name.endsWith(LOG_SUFFIX) && offsetOfFile(name) !== undefined)
   const aborts = new AbortChecks()
-  const { start, end, ...lists } = readRecord(disk, dir, names) ?? {}
-  const first = logs[0]
-  if (first !== undefined && start !== undefined && start < offsetOfFile(first)!)
-    yield { file: first, problem: `the offsets ${start} to ${offsetOfFile(first)! - 1} before it are missing` }
-  if (first === undefined && end) yield { file: '.', problem: `all segments are missing, up to offset ${end - 1}` }
-  for (const [index, name] of logs.entries()) {
-    const next = logs[index + 1]
-    try {
-      yield* segmentProblems(disk, dir, offsetOfFile(name)!, next === undefined ? undefined : offsetOfFile(next), {
-        aborts,
-        ...lists,
-        logEnd: end ?? 0,
-      })
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      aborts.forget()
-      yield { file: name, problem: unreadable(error) }
-    }
-  }
-}
-
-/** What the small files say about a log. The segments should cover the offsets [start, end). */
-interface LogRecord extends StoredLists {
-  readonly start: number | undefined
-  readonly end: number
-}
-
-const textOf = (disk: Disk, file: string): string => (disk.exists(file) ? disk.readFile(file).toString() : '')
-
-/** Returns undefined if a list cannot be read, which the check of that file reports. */
-function readRecord(disk: Disk, dir: string, names: readonly string[]): LogRecord | undefined {
-  const shared = (checkpoint: Checkpoint) => textOf(disk, path.join(dir, '..', CHECKPOINTS[checkpoint]))
-  const offsetIn = (text: string): number | undefined =>
-    decodeOffsetCheckpoint(text).find((entry) => partitionDirName(entry) === path.basename(path.resolve(dir)))?.offset
+  const found: Problem[] = []
   try {
-    const [compactions, recoveryPoints] = [shared('compaction'), shared('recoveryPoint')]
-    const [compactedTo = 0, logStart = 0, recoveryPoint] = [compactions, shared('logStart'), recoveryPoints].map(
-      offsetIn,
+    const options = { environment, dir, config: defaultsOf(topicConfig), ...factsOf(disk, dir) }
+    yield* problemsIn(
+      examineLog(options, (segment, isActive) => watchSegment(disk, segment, { aborts, isActive, found })),
     )
-    const isWrittenByOthers = isFromOthers(recoveryPoints)
-    const lists = storedLists(disk, dir, names, { compactedTo, isWrittenByOthers })
-    if (!hasChecksum(compactions)) lists.gaps.trustedTo = compactedTo
-    lists.gaps.allow({ from: 0, to: logStart })
-    const isMarked = recoveryPoint !== undefined && !isWrittenByOthers
-    const start = isMarked ? Math.max(new FirstSegmentMark(disk, names).offset, logStart) : undefined
-    return { ...lists, start, end: Math.min(recoveryPoint ?? 0, offsetIn(shared('highWatermark')) ?? 0) }
   } catch (error) {
-    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
-    return undefined
+    if (!(error instanceof DiskError)) throw error
+    yield { file: '.', problem: unreadable(error) }
   }
+  yield* found
+}
+
+function factsOf(disk: Disk, dir: string): Partial<LogFacts> {
+  const [parent, name] = [path.join(dir, '..'), parseDirName(path.basename(path.resolve(dir)))]
+  if (name === undefined) return {}
+  if (name.topic === '__cluster_metadata') return { isMetadataLog: true }
+  const has = (file: string) => disk.exists(path.join(parent, file))
+  const state = { clean: has(CLEAN_SHUTDOWN_FILE), hadTiering: has(KAFKA_TIERING_DIR) }
+  const facts = readFacts(disk, new StoredDir(disk, parent, silentLogger), state).factsOf(partitionDirName(name))
+  // The checkpoints of a partition say nothing about its retired logs and unfinished copies.
+  return name.kind === 'log' ? facts : { lastWriter: 'others' }
+}
+
+function* problemsIn({ ranges, missingEnd, lost, outdated }: Verdict): Generator<Problem> {
+  const offsets = ({ start, end }: Offsets) => `the offsets ${start} to ${end - 1}`
+  for (const file of outdated)
+    yield { file: path.basename(file), problem: 'the log begins after it; the next start sets it aside' }
+  for (const range of ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)) {
+    const doubt = range.mayBeExpired ? ', unless the retention of another program has removed it' : ''
+    yield { file: path.basename(range.file), problem: `${offsets(range)} are damaged: ${range.reason}${doubt}` }
+  }
+  if (missingEnd) yield { file: '.', problem: `${offsets(missingEnd)} are gone from the end of the log` }
+  for (const one of lost)
+    yield { file: SIDE_FILES.losses.name, problem: `${offsets(one)} were lost, and are used again` }
 }
 
 /** Checks the files that are shared by all logs in a log directory: the checkpoint files and meta.properties. */
@@ -140,7 +118,7 @@ export function* findSharedProblems(disk: Disk, dir: string): Generator<Problem>
     if (problem !== undefined) yield { file: name, problem }
     // After a crash, the file may still list deleted logs.
     else if (name === CHECKPOINTS.recoveryPoint && names.includes(CLEAN_SHUTDOWN_FILE)) {
-      for (const log of decodeOffsetCheckpoint(textOf(disk, file)))
+      for (const log of decodeOffsetCheckpoint(disk.readFile(file).toString()))
         if (log.offset > 0 && !present.has(partitionDirName(log)))
           yield {
             file: partitionDirName(log),
@@ -160,29 +138,24 @@ const filesIn = (disk: Disk, dir: string): string[] =>
 const unreadable = (error: DiskError): string => `it cannot be read: ${error.message}`
 
 function problemOfName(name: string, names: readonly string[]): string | undefined {
-  if (name === DAMAGE_FILE) return 'it lists damage that is not repaired yet; keep it'
   if (name.endsWith(DELETED_SUFFIX)) return undefined
   const leftover = LEFTOVERS.find(([suffix]) => name.endsWith(suffix))
   if (leftover !== undefined) return leftover[1]
   const offset = offsetOfFile(name)
   const isSegment = offset !== undefined && SEGMENT_SUFFIXES.some((suffix) => name.endsWith(suffix))
   if (isSegment) {
-    const log = path.basename(segmentFile('', offset, LOG_SUFFIX))
+    const log = nameOf(offset, LOG_SUFFIX)
     return names.includes(log) || names.includes(log + SWAP_SUFFIX) ? undefined : `its segment ${log} is missing`
   }
   const isKnown = (offset !== undefined && name.endsWith(SNAPSHOT_SUFFIX)) || OTHERS.test(name)
-  return isKnown || isFirstSegmentMark(name) || SIDE_FILES.includes(name)
+  return isKnown || isFirstSegmentMark(name) || name === PARTITION_METADATA_FILE || sideFileNamed(name)
     ? undefined
     : 'it does not belong to a log; move it elsewhere'
 }
 
 const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown][] = [
   [/^\d{20}\.snapshot$/, decodeProducerSnapshot],
-  [/^leader-epoch-checkpoint$/, (bytes) => decodeLeaderEpochCheckpoint(bytes.toString())],
   [/^partition\.metadata$/, (bytes) => decodePartitionMetadata(bytes.toString())],
-  [/^truncation-checkpoint$/, (bytes) => decodeTruncations(bytes.toString())],
-  [/^txn-index-checkpoint$/, (bytes) => decodeTxnIndexChecksums(bytes.toString())],
-  [/^(segment-gap|remote-range)-checkpoint$/, (bytes) => decodeSegmentGaps(bytes.toString())],
   [/^quorum-state$/, (bytes) => decodeQuorumState(bytes.toString())],
   [/-offset-checkpoint$/, (bytes) => decodeOffsetCheckpoint(bytes.toString())],
   [/^meta\.properties$/, decodeIdentity],
@@ -197,14 +170,16 @@ function decodeIdentity(bytes: Buffer): void {
 
 function problemOfContent(disk: Disk, file: string): string | undefined {
   const name = path.basename(file)
+  const sideFile = sideFileNamed(name)
   try {
     if (METADATA_SNAPSHOT.test(name)) return problemOfBatches(disk, file)
+    sideFile?.decode(disk.readFile(file).toString())
     DECODERS.find(([pattern]) => pattern.test(name))?.[1](disk.readFile(file))
     return undefined
   } catch (error) {
     if (error instanceof DiskError) return unreadable(error)
     if (!(error instanceof DecodeError)) throw error
-    return `it is damaged: ${error.message}`
+    return `it is damaged: ${error.message}${sideFile ? `; ${sideFile.ifDamaged}` : ''}`
   }
 }
 
@@ -226,21 +201,16 @@ function problemOfBatches(disk: Disk, path: string): string | undefined {
   }
 }
 
-/** Checks that the batches of a segment are consistent with each other and with the segment's indexes. */
-function* segmentProblems(
+/** Compares the indexes of an intact segment with its batches, and looks for bytes that hold no records. */
+function watchSegment(
   disk: Disk,
-  dir: string,
-  base: number,
-  nextBase: number | undefined,
-  { aborts, gaps, truncated, logEnd }: Partial<StoredLists> & { aborts: AbortChecks; logEnd: number },
-): Generator<Problem> {
-  const found: Problem[] = []
-  const nameOf = (suffix: string) => path.basename(segmentFile(dir, base, suffix))
-  const report = (suffix: string, problem: string) => {
-    if (suffix === LOG_SUFFIX) aborts.forget()
-    found.push({ file: nameOf(suffix), problem })
-  }
-  const stored = storedIndexes(disk, dir, base)
+  segment: Segment,
+  { aborts, isActive, found }: { aborts: AbortChecks; isActive: boolean; found: Problem[] },
+): SegmentWatcher {
+  const { baseOffset: base, sizeBytes } = segment
+  const problems: Problem[] = []
+  const report = (suffix: string, problem: string) => void problems.push({ file: nameOf(base, suffix), problem })
+  const stored = storedIndexes(disk, path.dirname(segment.path), base)
   const indexBytes = disk.stat(stored.offsetIndex.path)?.size
   if (indexBytes === undefined) report(OFFSET_INDEX_SUFFIX, 'it is missing; the next start builds it from the segment')
   if (!stored.txnIndex.isSane(base)) report(TXN_INDEX_SUFFIX, 'it is damaged; the next start builds it again')
@@ -249,43 +219,23 @@ function* segmentProblems(
   const indexes = new IndexChecks(stored, {
     aborts,
     hasAllAborts: isClosed,
-    hasLastTime: isClosed && nextBase !== undefined,
+    hasLastTime: isClosed && !isActive,
     report,
   })
-  const file = disk.open(segmentFile(dir, base, LOG_SUFFIX), { readOnly: true })
-  try {
-    const size = file.size()
-    let next = base
-    let returned: { first: number; last: number } | undefined
-    const end = runSync(
-      file,
-      eachBatch(0, size, (batch, position) => {
-        const { baseOffset, lastOffset } = batch
-        if (!batch.verifyCrc()) report(LOG_SUFFIX, `the batch at position ${position} has a wrong checksum`)
-        if (baseOffset < next || lastOffset < baseOffset || lastOffset >= (nextBase ?? Number.POSITIVE_INFINITY)) {
-          report(
-            LOG_SUFFIX,
-            `the batch at position ${position} has offsets out of order: ${baseOffset} to ${lastOffset}`,
-          )
-        }
-        if (truncated?.wasReplaced(batch)) returned = { first: returned?.first ?? baseOffset, last: lastOffset }
-        next = Math.max(next, lastOffset + 1)
-        indexes.compare(batch, position)
-        return true
-      }),
-    )
-    if (returned)
-      report(LOG_SUFFIX, `the offsets ${returned.first} to ${returned.last} are back from before a truncation`)
-    const rest = { from: next, to: nextBase ?? logEnd }
-    if (end < size) report(LOG_SUFFIX, `${size - end} bytes at position ${end} are no batch`)
-    else if (rest.from < rest.to && gaps?.explains(rest, false) === false)
-      report(
-        LOG_SUFFIX,
-        `the offsets ${rest.from} to ${rest.to - 1} behind it are missing, and no compaction is on record`,
-      )
-  } finally {
-    file.close()
+  return {
+    visit: (batch, position) => indexes.compare(batch, position),
+    end: ({ endPosition }) => {
+      indexes.end()
+      const { stretches, last } = segment.damage
+      const tail = endPosition < sizeBytes && last?.from !== endPosition ? [{ from: endPosition, to: sizeBytes }] : []
+      for (const { from, to } of [...stretches.filter(({ start, end }) => start >= end), ...tail])
+        found.push({
+          file: path.basename(segment.path),
+          problem: `${to - from} bytes at position ${from} are no batch`,
+        })
+      const isIntact = stretches.length === 0 && tail.length === 0 && segment.path.endsWith(LOG_SUFFIX)
+      if (isIntact) found.push(...problems)
+      else aborts.forget()
+    },
   }
-  indexes.end()
-  yield* found
 }

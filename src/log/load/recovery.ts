@@ -1,17 +1,16 @@
-import type { SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
-import type { BatchView } from '../../../protocol/records/batch.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
+import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
 import type { LogParts } from '../damage/check-segment.ts'
-import { flippedBits } from '../damage/flipped-bits.ts'
-import type { Scan } from '../damage/scan-segment.ts'
 import { SALVAGED_SUFFIX } from '../file-names.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
-import { type FilesReading, findBatch } from '../read/disk-reader.ts'
+import type { FilesReading } from '../read/disk-reader.ts'
 import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
 import type { Segment } from '../segment.ts'
-import type { LoadOptions } from './loader.ts'
+import type { TopicConfig } from '../topic-config.ts'
+import type { Survey, ValidEnd } from './survey.ts'
 
 /**
  * Reads the segments that a start cannot trust, and rebuilds what is derived from them. Only a torn last write is cut
@@ -20,38 +19,38 @@ import type { LoadOptions } from './loader.ts'
 export class Recovery {
   /** True if the bytes that were cut off may have held committed records. */
   hasCutRecords = false
+  readonly #survey: Survey
   readonly #log: LogParts
   readonly #producers: ProducerState
-  readonly #options: LoadOptions
-  readonly #listed: readonly SegmentGap[]
+  readonly #config: TopicConfig
   readonly #savedEpochs: LeaderEpochs['entries']
 
-  /** `listed` is the damage that was known before the start. */
-  constructor(log: LogParts, producers: ProducerState, options: LoadOptions, listed: readonly SegmentGap[]) {
-    this.#log = log
+  constructor(survey: Survey, producers: ProducerState, config: TopicConfig) {
+    this.#survey = survey
+    this.#log = survey.parts
     this.#producers = producers
-    this.#options = options
-    this.#listed = listed
-    this.#savedEpochs = log.epochs.entries
+    this.#config = config
+    this.#savedEpochs = survey.parts.epochs.entries
   }
 
   /**
-   * Recovers the damaged segments, and the unflushed ones, which reach from the recovery point to the end of the log.
+   * Recovers the suspect segments, and the unflushed ones.
    *
    * @returns true if the producer state now covers the unflushed segments
    */
-  *run(damaged: ReadonlySet<Segment>, unflushed: readonly Segment[]): FilesReading<boolean> {
+  *run(): FilesReading<boolean> {
+    const { suspects, unflushed } = this.#survey
     const { segments, epochs } = this.#log
     const producers = this.#producers
     const [first] = unflushed
     const scratch = scratchProducers(this.#log, producers)
     for (const segment of segments.all) {
       if (segment === first) break
-      if (damaged.has(segment)) yield* this.#recoverAlone(segment, scratch)
+      if (suspects.has(segment)) yield* this.#recoverAlone(segment, scratch)
     }
     scratch.release()
     if (first === undefined) return false
-    yield* replayProducers(this.#log, producers, this.#options.logStartOffset, first.baseOffset)
+    yield* replayProducers(this.#log, producers, this.#survey.facts.logStartOffset, first.baseOffset)
     // Recovery may truncate the unflushed segments, so forget their leader epochs. The epochs are then rebuilt from the
     // batches that survive.
     epochs.truncateEnd(first.baseOffset)
@@ -61,7 +60,7 @@ export class Recovery {
       yield* this.#recoverSegment(segment, producers)
     }
     producers.snapshots.removeWhere((offset) => offset > producers.endOffset)
-    if (!this.#dropTornRolls(unflushed)) snapshotIfRoom(this.#log, producers)
+    if (!this.#dropTornRoll()) snapshotIfRoom(this.#log, producers)
     return true
   }
 
@@ -72,7 +71,7 @@ export class Recovery {
    */
   *#meetSnapshot(baseOffset: number): FilesReading<void> {
     if (this.#producers.snapshots.latest(baseOffset) === baseOffset)
-      yield* replayProducers(this.#log, this.#producers, this.#options.logStartOffset, baseOffset)
+      yield* replayProducers(this.#log, this.#producers, this.#survey.facts.logStartOffset, baseOffset)
     snapshotIfRoom(this.#log, this.#producers)
   }
 
@@ -83,22 +82,22 @@ export class Recovery {
     // notices the missing file and repeats the rebuild.
     segment.offsetIndex.discard()
     if (scratch.endOffset !== baseOffset || scratch.snapshots.latest(baseOffset) === baseOffset)
-      yield* replayProducers(this.#log, scratch, this.#options.logStartOffset, baseOffset)
+      yield* replayProducers(this.#log, scratch, this.#survey.facts.logStartOffset, baseOffset)
     yield* this.#recoverSegment(segment, scratch)
     if (!segment.damage.hasOffsets)
       this.#log.environment.logger.warn('rebuilt the indexes of a segment', { file: segment.path })
   }
 
   *#recoverSegment(segment: Segment, producers: ProducerState): FilesReading<void> {
-    const { epochs, segments } = this.#log
-    const { config, clean, recoveryPoint } = this.#options
+    const { epochs } = this.#log
+    const { clean, recoveryPoint } = this.#survey.facts
     const isSaved = (offset: number) => clean || offset < recoveryPoint
     let previous = -1
     const scan = yield* rebuildIndexes(this.#log, segment, producers, {
-      intervalBytes: config['index.interval.bytes'],
+      intervalBytes: this.#config['index.interval.bytes'],
       epochAt: (offset) =>
         isSaved(offset) ? this.#savedEpochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch : undefined,
-      acceptsLastGap: (expected, batch) => segment !== segments.active || this.#isLegalGap(expected, batch),
+      acceptsLastGap: (expected, batch) => this.#survey.acceptsLastGap(segment, expected, batch),
       visit: ({ partitionLeaderEpoch: epoch, baseOffset, nextOffset }) => {
         if (epoch === previous || epoch < 0) return
         previous = epoch
@@ -124,48 +123,33 @@ export class Recovery {
     }
   }
 
-  /** Returns false if a gap before the last batch of the log looks like one flipped bit in its base offset. */
-  #isLegalGap(expected: number, { baseOffset, nextOffset, lastOffsetDelta }: BatchView): boolean {
-    const { gaps, segments } = this.#log
-    const { recoveryPoint, highWatermark } = this.#options
-    if (gaps.hasFrom(segments.active.baseOffset) || this.#producers.snapshots.latest() === nextOffset) return true
-    if (Math.max(recoveryPoint, highWatermark) > expected + lastOffsetDelta + 1) return true
-    return flippedBits(expected, baseOffset) > 1
-  }
-
-  /**
-   * A power failure can take the last writes of a segment, and keep the empty segment that followed. Removes such
-   * segments, and returns whether there were any.
-   */
-  #dropTornRolls(unflushed: readonly Segment[]): boolean {
-    const last = unflushed.findLast((segment) => segment.readEndOffset() > segment.baseOffset) ?? unflushed[0]!
-    const later = unflushed.slice(unflushed.indexOf(last) + 1)
-    const torn = [last, ...later].find(({ damage, sizeBytes }) => damage.last?.to === sizeBytes)
-    const tail = torn?.damage.last
-    if (torn === undefined || tail === undefined || tail.start < this.#options.recoveryPoint) return false
-    if (this.#listed.some(({ to }) => to > tail.start)) return false
-    const dropped = later.filter(({ baseOffset }) => baseOffset > torn.baseOffset)
-    this.#log.segments.remove(dropped)
+  /** Returns whether a power failure had torn a roll, whose empty segments are now removed. */
+  #dropTornRoll(): boolean {
+    const { segments } = this.#log
+    const roll = this.#survey.findTornRoll((segment) => segment.readEndOffset() > segment.baseOffset)
+    if (roll === undefined) return false
+    const dropped = segments.from(roll.torn.baseOffset).slice(1)
+    segments.remove(dropped)
     for (const segment of dropped.toReversed()) {
+      assert(segment.readEndOffset() === segment.baseOffset, `${segment.path} has records, and is no torn roll`)
       this.#cut(segment, { endPosition: 0, endOffset: segment.baseOffset })
       segment.removeFiles()
       this.#producers.snapshots.remove(segment.baseOffset)
     }
-    torn.damage.dropLast()
-    this.#cut(torn, { endPosition: tail.from, endOffset: tail.start })
+    roll.torn.damage.dropLast()
+    this.#cut(roll.torn, roll.valid)
     return true
   }
 
   /** A bad block may be readable later, so the file itself is set aside, and a copy of its valid part takes its place. */
-  #replaceUnreadable(segment: Segment, { endPosition, endOffset }: Omit<Scan, 'stretches'>, end: number): void {
+  #replaceUnreadable(segment: Segment, endPosition: number, offsets: Offsets): void {
     const { disk, setAside } = this.#log.environment
     const { path: file, baseOffset } = segment
-    const { dir } = this.#options
-    this.hasCutRecords = true
+    const { dir } = this.#survey.home
     segment.closeFile()
     copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition })
     disk.syncDir(dir)
-    setAside.keep(dir, { start: endOffset, end, reason: 'damaged' }, [{ file, baseOffset }])
+    setAside.keep(dir, { ...offsets, reason: 'damaged' }, [{ file, baseOffset }])
     if (disk.exists(file)) {
       disk.remove(file + SALVAGED_SUFFIX)
       throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
@@ -174,20 +158,16 @@ export class Recovery {
   }
 
   /** Removes the bytes after the last valid batch. */
-  #cut(segment: Segment, { endPosition, endOffset }: Omit<Scan, 'stretches'>): void {
+  #cut(segment: Segment, valid: ValidEnd): void {
     const { environment, segments } = this.#log
-    const { recoveryPoint, highWatermark } = this.#options
-    if (endPosition < segment.sizeBytes && segments.next(segment) === undefined) {
-      // A batch that has its full length was probably written whole, and damaged later.
-      const whole = segment.readSync(findBatch(endPosition, segment.sizeBytes, () => true))
-      const end = Math.max(recoveryPoint, highWatermark, whole === undefined ? 0 : endOffset + 1)
-      if (environment.files.use(segment.path, (file) => file.hasBadBlocks)) {
-        this.#replaceUnreadable(segment, { endPosition, endOffset }, Math.max(end, endOffset + 1))
-      } else if (end > endOffset) {
-        this.hasCutRecords = true
-        const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
-        environment.setAside.keep(this.#options.dir, { start: endOffset, end, reason: 'damaged' }, [tail])
-      }
+    const { endPosition, endOffset } = valid
+    const offsets = segments.next(segment) === undefined ? this.#survey.offsetsBehind(segment, valid) : undefined
+    if (offsets !== undefined) {
+      this.hasCutRecords = true
+      const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
+      if (environment.files.use(segment.path, (file) => file.hasBadBlocks))
+        this.#replaceUnreadable(segment, endPosition, offsets)
+      else environment.setAside.keep(this.#survey.home.dir, { ...offsets, reason: 'damaged' }, [tail])
     }
     const bytes = segment.endRecovery(endPosition)
     if (bytes > 0)

@@ -5,6 +5,7 @@ import { writeInPlace } from '../../base/replace-file.ts'
 import { readOrDamage } from '../damage/bad-blocks.ts'
 import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../file-names.ts'
 import { countWhile } from '../indexes/index-file.ts'
+import type { LogHome } from '../side-file.ts'
 
 const STEP_BYTES = 1024 * 1024
 
@@ -14,17 +15,13 @@ const STEP_BYTES = 1024 * 1024
  */
 export class SnapshotFiles {
   readonly #disk: Disk
-  #dir: string
+  readonly #home: LogHome
   /** Offsets of all snapshots, ascending. */
   #offsets: number[] = []
 
-  constructor(disk: Disk, dir: string) {
-    this.#disk = disk
-    this.#dir = dir
-  }
-
-  movedTo(dir: string): void {
-    this.#dir = dir
+  constructor(home: LogHome) {
+    this.#disk = home.disk
+    this.#home = home
   }
 
   /** Finds the snapshots among `names`, which lists all files in the log's directory. */
@@ -46,7 +43,7 @@ export class SnapshotFiles {
   }
 
   path(offset: number): string {
-    return segmentFile(this.#dir, offset, SNAPSHOT_SUFFIX)
+    return segmentFile(this.#home.dir, offset, SNAPSHOT_SUFFIX)
   }
 
   read(offset: number): Buffer {

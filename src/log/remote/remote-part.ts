@@ -2,10 +2,8 @@
 
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { isDiskFull } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
-import { REMOTE_RANGE_FILE } from '../file-names.ts'
 import type { LogState } from '../log-state.ts'
-import { type RemoteRange, writeRemoteRange } from './remote-range-file.ts'
+import type { RemoteRange } from './remote-range-file.ts'
 
 /** What an empty log needs to continue at `offset`, when all earlier records are in the store. */
 export interface RemoteHistory {
@@ -19,7 +17,7 @@ export interface RemoteHistory {
 export function saveRemoteRange(log: LogState, range: RemoteRange): void {
   if (!log.isTiered && log.remoteRange === undefined && range.from === range.to) return
   try {
-    writeRemoteRange(log.environment.disk, log.dir, range)
+    log.remoteRangeFile.write(range)
     log.remoteRange = range
   } catch (error) {
     // Only the removal of segments makes room. With the older range, a restart reports them as a hole.
@@ -45,9 +43,9 @@ export function applyTiering(log: LogState): void {
     )
   } else if (remoteRange !== undefined) {
     log.advanceLogStart(localLogStartOffset)
-    log.environment.disk.remove(fileIn(log.dir, REMOTE_RANGE_FILE))
+    log.remoteRangeFile.write(undefined)
     log.remoteRange = undefined
-    log.firstSegmentMark?.set(log.dir, log.segments.first.baseOffset, false)
+    log.firstSegmentMark?.set(log.segments.first.baseOffset, false)
   }
 }
 

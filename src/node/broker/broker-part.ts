@@ -181,6 +181,7 @@ export class BrokerPart {
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
     )
     logs.retainOnly((log) => this.#placed(log) !== undefined)
+    logs.removePrecautions((topic) => !loader.image.topics.byName.has(topic))
     await logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
     this.#isHosting = true
     loader.subscribe((delta, image) => this.#publish(delta, image))
@@ -220,6 +221,11 @@ export class BrokerPart {
     const registered = image.cluster.brokers.get(this.nodeId)
     if (registered === undefined || registered.epoch <= this.lifecycle.epoch) this.publisher.publish(delta, image)
     else if (delta.cluster.brokers.has(this.nodeId)) this.#resources.onFatal(new BrokerReplacedError(registered))
+    if (delta.topics.deleted.size === 0) return
+    const deleted = new Set(Array.from(delta.topics.deleted.values(), ({ name }) => name))
+    void this.publisher.settled().then(() => {
+      if (!this.#isClosed) this.#resources.logs.removePrecautions((topic) => deleted.has(topic))
+    })
   }
 
   /**

@@ -1,13 +1,16 @@
 import { basename, join, resolve } from 'node:path'
+import type { Offsets } from '../../../protocol/observations.ts'
 import { defaultsOf } from '../../base/config.ts'
 import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { acceptLoss } from '../../log/damage/accept-loss.ts'
-import { findStoredDamage } from '../../log/damage/stored-damage.ts'
+import { LostEnds } from '../../log/damage/lost-ends.ts'
 import { readUnanswered } from '../../log/damage/unanswered.ts'
 import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { findLogs } from '../../log/dirs/stored-logs.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
+import { SIDE_FILES } from '../../log/file-names.ts'
+import { examineLog, type Verdict } from '../../log/load/examine.ts'
 import { Log, type LogOptions } from '../../log/log.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
@@ -55,8 +58,14 @@ export async function acceptStorageLoss(system: Omit<System, 'network'>, options
 }
 
 async function settle(logs: readonly LogOptions[], { execute, force, print }: AcceptLossOptions): Promise<void> {
-  const ranges = logs.flatMap((log) => findStoredDamage(log).map((range) => ({ ...range, log })))
-  if (ranges.length === 0) return print(`No records are damaged. Logs checked: ${logs.length}.`)
+  const verdicts = logs.map((log) => ({ log, ...examineLog(log) }))
+  const ranges = verdicts.flatMap(({ log, ranges }) =>
+    ranges.filter(({ isKnown, mayBeCompacted }) => isKnown || !mayBeCompacted).map((range) => ({ ...range, log })),
+  )
+  const ends = verdicts.filter(({ missingEnd, lost }) => missingEnd !== undefined || lost.length > 0)
+  for (const verdict of ends) settleEnd(verdict.log, verdict, { execute, print })
+  if (ranges.length === 0)
+    return print(`No ${ends.length > 0 ? 'other ' : ''}records are damaged. Logs checked: ${logs.length}.`)
   const isAllKnown = ranges.every(({ isKnown }) => isKnown)
   const unanswered = [...new Set(ranges.map(({ log }) => log))].flatMap(({ environment, dir }) => {
     const who = force ? undefined : readUnanswered(environment.disk, dir)
@@ -78,6 +87,23 @@ async function settle(logs: readonly LogOptions[], { execute, force, print }: Ac
         : 'First start the node and run odradek scrub, which repairs what other replicas have.'
   if (execute) throw new ConfigError(`Nothing was changed. ${next}`)
   print(`Nothing was changed. ${next}`)
+}
+
+/** A lost end needs no empty batches, since its offsets are used again. Accepting it only ends its report. */
+function settleEnd(
+  { environment, dir }: LogOptions,
+  { missingEnd, lost }: Verdict,
+  { execute, print }: Pick<AcceptLossOptions, 'execute' | 'print'>,
+): void {
+  const tell = ({ start, end }: Offsets, state: string) =>
+    print(`${basename(dir)}: offsets ${start} to ${end - 1} ${state}`)
+  if (missingEnd) tell(missingEnd, 'are gone from the end of the log; the node goes on without them, or fetches them')
+  for (const offsets of lost)
+    tell(offsets, `were lost; ${execute ? 'this is no longer reported' : '--execute ends that report'}`)
+  if (!execute || lost.length === 0) return
+  const losses = new LostEnds({ disk: environment.disk, dir, isClosed: false }, environment.logger)
+  losses.load(new Set([SIDE_FILES.losses.name]))
+  losses.acknowledge()
 }
 
 async function giveUp(options: LogOptions, print: AcceptLossOptions['print']): Promise<void> {

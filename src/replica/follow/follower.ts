@@ -84,11 +84,11 @@ export interface TruncationContext {
 }
 
 /**
- * Returns why the truncated records are set aside, or undefined if they were never committed. A follower's high
- * watermark lags, so it cannot prove that. Only being in the ISR does, since an unclean election resets the ISR.
+ * Returns why the truncated records are set aside, or undefined if the leader has deleted them or they were never
+ * committed. A follower's high watermark lags, so only being in the ISR proves that: an unclean election resets the ISR.
  */
 export function reasonToKeep(truncation: Truncation, context: TruncationContext): SetAsideReason | undefined {
-  if (truncation.kind !== 'cut') return 'outdated'
+  if (truncation.kind !== 'cut') return undefined
   if (context.mayExceedLeader) return 'diverged'
   if (context.isRefetched) return 'refetched'
   if (truncation.to < context.highWatermark) return 'diverged'

@@ -116,7 +116,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   restartAt(offset: Offset, _keepAs?: SetAsideReason, history?: RemoteHistory): void {
-    this.log.truncateFullyAndStartAt(offset, 'outdated', history)
+    this.log.truncateFullyAndStartAt(offset, undefined, history)
   }
 
   /**

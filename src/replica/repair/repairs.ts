@@ -6,11 +6,13 @@ import type { Logger } from '../../base/logger.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import { acceptLoss } from '../../log/damage/accept-loss.ts'
-import type { DamagedRange } from '../../log/damage/log-damage.ts'
+import { type DamagedRange, isDoubtful } from '../../log/damage/log-damage.ts'
+import type { Log } from '../../log/log.ts'
 import { SET_ASIDE_DIR } from '../../log/set-aside.ts'
-import { isCompacted, isDeleted } from '../../log/topic-config.ts'
+import { isCompacted } from '../../log/topic-config.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
+import { beginAt, firstOffsetElsewhere, lostStartOf } from './lost-start.ts'
 import { PeerCopies } from './peer-copies.ts'
 import type { PeerReader } from './peer-reader.ts'
 import { lacksOnlyOldest, storeCopies, uploadedDamage } from './store-copies.ts'
@@ -94,14 +96,18 @@ export class Repairs {
   }
 
   #settleAlone({ log }: Partition): void {
-    log.repair.acceptCompactedGaps()
-    // Operators remove the oldest segments to free a disk. Readers of those offsets get OFFSET_OUT_OF_RANGE.
-    const [oldest, next] = log.segments
-    if (!isDeleted(log.config) || oldest!.sizeBytes > 0 || !oldest!.damage.hasOffsets) return
-    // In a tiered log, that would give up the records in the store too.
-    if (log.isTiered || !log.advanceLogStart(next!.baseOffset)) return
-    const fields = { dir: log.dir, logStartOffset: log.logStartOffset }
-    this.#options.logger.warn('the oldest segments of the only replica are gone; the log begins after them', fields)
+    if (!log.isTiered) this.#acceptGaps(log)
+    const lost = lostStartOf(log)
+    if (lost !== undefined) beginAt(log, lost.end, this.#options.logger)
+  }
+
+  #acceptGaps({ damage, config, compactedTo, dir, repair }: Log): void {
+    const gap = damage.ranges.find(({ mayBeCompacted }) => mayBeCompacted)
+    if (gap === undefined) return
+    const level = isCompacted(config) || compactedTo !== undefined ? 'info' : 'warn'
+    const message = 'no replica has records in the unlisted gaps of a log; they count as the work of compaction'
+    this.#options.logger[level](message, { dir, firstOffset: gap.start })
+    repair.acceptCompactedGaps()
   }
 
   close(): void {
@@ -126,8 +132,9 @@ export class Repairs {
     job.pauseMs = Math.max(job.pauseMs, FIRST_PAUSE_MS)
     // A compacted log is made equal to an in-sync replica, and only an election can name one.
     const awaitsLeader = partition.leader === NO_LEADER && isCompacted(partition.log.config)
-    if (awaitsLeader) partition.log.damage.obstacle = 'the partition has no leader'
-    else if (!isOver() && this.#options.isRegistered()) {
+    if (awaitsLeader) {
+      if (!partition.log.damage.ranges.every(isDoubtful)) partition.log.damage.obstacle = 'the partition has no leader'
+    } else if (!isOver() && this.#options.isRegistered()) {
       job.pauseMs = Math.min(2 * job.pauseMs, MAX_PAUSE_MS)
       await this.#attempt(partition, job).catch((error: unknown) => this.#failed(partition, job, error))
       if (!isOver()) this.#options.attempted(partition)
@@ -141,6 +148,9 @@ export class Repairs {
   async #attempt(partition: Partition, job: Job): Promise<void> {
     const { peers } = this.#options
     const { log } = partition
+    const lost = lostStartOf(log)
+    if (peers && lost && !lost.mayBeCompacted)
+      beginAt(log, await firstOffsetElsewhere(peers, partition, lost), this.#options.logger)
     const copies = peers && new PeerCopies(partition, peers)
     if (log.damage.obstacle === undefined) this.#noteUnanswered(partition, [])
     const ranges: DamagedRange[] = []
@@ -150,7 +160,6 @@ export class Repairs {
     if (copies === undefined || ranges.length === 0) {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
       if (copies !== undefined && log.damage.ranges.some(({ end }) => log.repair.correctEpochsAt(end))) return
-      if (partition.leader !== NO_LEADER && !copies?.silent.size) log.repair.acceptCompactedGaps()
       if (!log.isTiered || !(await this.#repairFromStore(partition))) await this.#withoutCopy(partition, job, copies)
       return
     }
@@ -191,9 +200,14 @@ export class Repairs {
   }
 
   async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
-    if (partition.log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)) return
+    const { log, leader, replicas } = partition
+    if (log.isClosed) return
     const answered = this.#options.peers?.of(partition).filter((id) => !copies?.silent.has(id)) ?? []
-    const absent = partition.replicas.length - 1 - answered.length
+    const absent = replicas.length - 1 - answered.length
+    // Gaps are usual in a compacted log, which cannot wait for every replica.
+    const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
+    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log)
+    if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
     this.#noteUnanswered(partition, answered)
     if (absent === 0 && this.#options.acceptsLoss) return this.#giveUp(partition)
     const problem =
@@ -230,7 +244,7 @@ export class Repairs {
   #report({ topic, index, log }: Partition, job: Job, reason: string): void {
     // The next attempt is due at once if more damage was found during this one.
     if (job.pauseMs > 0) log.damage.obstacle = reason
-    if (job.problem === reason) return
+    if (job.problem === reason || (log.damage.ranges.length > 0 && log.damage.ranges.every(isDoubtful))) return
     job.problem = reason
     this.#options.logger.warn('damaged records are not repaired yet', { topic, partition: index, reason })
   }

@@ -201,7 +201,7 @@ t.test('after a crash, oldest segments that are gone with all their files are a 
       for (const name of Object.keys(w.files()))
         if (others.includes(name) || Number.parseInt(name, 10) < 8) w.disk.lose(`${DIR}/${name}`)
       const start = 4 * expired
-      t.match(w.reopenUnclean({ isWrittenByUs: true }), {
+      t.match(w.reopenUnclean({ lastWriter: 'us' }), {
         logStartOffset: start,
         damage: { ranges: [{ start, end: 8 }] },
       })
@@ -222,7 +222,7 @@ t.test('no kill during retention or a new beginning leaves a hole', async (t) =>
     w.disk.observer = () => void states.push(w.disk.copy())
     change(w)
     const holes = [...states, w.disk.copy()].map(
-      (disk) => new LogWorld(CONFIG, { disk, isWrittenByUs: true }).log.damage.ranges,
+      (disk) => new LogWorld(CONFIG, { disk, lastWriter: 'us' }).log.damage.ranges,
     )
     t.ok(holes.length > 5)
     t.same(holes.flat(), [])
@@ -235,7 +235,7 @@ t.test('a mark that a full disk has refused is written when the segments are gon
   w.log.removeOldest(1)
   w.disk.hook = undefined
   await w.time.advance(w.config['file.delete.delay.ms'] + 1000)
-  t.match(w.reopenUnclean({ isWrittenByUs: true }), { logStartOffset: 4, wasIncomplete: false })
+  t.match(w.reopenUnclean({ lastWriter: 'us' }), { logStartOffset: 4, wasIncomplete: false })
 })
 
 t.test('records that retention had removed do not count as lost', async (t) => {
@@ -243,9 +243,9 @@ t.test('records that retention had removed do not count as lost', async (t) => {
   w.log.removeOldest(1)
   await w.log.close()
   for (const name of Object.keys(w.files())) if (/^\d/.test(name)) w.disk.lose(`${DIR}/${name}`)
-  const { damage, logEndOffset } = w.open({ clean: true, isWrittenByUs: true, recoveryPoint: 12, highWatermark: 12 })
-  damage.noteLeading(logEndOffset)
-  t.same(damage.lost, { start: 4, end: 12 })
+  const { damage, logEndOffset } = w.open({ clean: true, lastWriter: 'us', recoveryPoint: 12, highWatermark: 12 })
+  damage.losses.noteLeading(logEndOffset)
+  t.same(damage.losses.lost, [{ start: 4, end: 12 }])
 })
 
 t.test('the mark of the first segment may be lost, or outdated by another program', async (t) => {
@@ -253,10 +253,10 @@ t.test('the mark of the first segment may be lost, or outdated by another progra
   w.log.removeOldest(1)
   await w.log.close()
   w.disk.lose(`${DIR}/first-segment-4`)
-  t.match(w.open({ isWrittenByUs: true }), { logStartOffset: 4, wasIncomplete: false })
+  t.match(w.open({ lastWriter: 'us' }), { logStartOffset: 4, wasIncomplete: false })
   t.ok('first-segment-4' in w.files())
   for (const suffix of ['.log', '.index', '.timeindex']) w.disk.remove(fileOf(4, suffix))
-  t.match(w.reopenUnclean({ isWrittenByOthers: true }), { logStartOffset: 8, wasIncomplete: false })
+  t.match(w.reopenUnclean({ lastWriter: 'others' }), { logStartOffset: 8, wasIncomplete: false })
   t.same(
     Object.keys(w.files()).filter((name) => name.startsWith('first')),
     ['first-segment-8'],

@@ -3,10 +3,9 @@ import { decodeTruncations } from '../../../protocol/checkpoint/truncations.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { pieceOf } from '../../../src/log/damage/copies.ts'
-import { findStoredDamage } from '../../../src/log/damage/stored-damage.ts'
-import { LEADER_EPOCH_FILE, segmentFile, TRUNCATION_FILE } from '../../../src/log/file-names.ts'
+import { SIDE_FILES, segmentFile } from '../../../src/log/file-names.ts'
+import { examineLog } from '../../../src/log/load/examine.ts'
 import { findProblems } from '../../../src/log/load/find-problems.ts'
-import type { LogOptions } from '../../../src/log/log.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
@@ -17,7 +16,7 @@ const STARTS = {
   clean: (w: LogWorld) => w.reopenClean(),
   unclean: (w: LogWorld) => w.reopenUnclean(),
   'without epochs': (w: LogWorld) => {
-    w.disk.lose(`${DIR}/${LEADER_EPOCH_FILE}`)
+    w.disk.lose(`${DIR}/${SIDE_FILES.epochs.name}`)
     return w.reopenClean()
   },
   flushed: (w: LogWorld) => w.reopenUnclean({ recoveryPoint: 11 }),
@@ -53,7 +52,7 @@ for (const [name, start] of Object.entries(STARTS)) {
         const committed = w.disk.peek(FILE)
         const copy = [...w.log.batches(cut)].map((bytes) => BatchView.at(Buffer.from(bytes)))
         w.disk.tamper(FILE, before)
-        t.match([...findProblems(w.disk, DIR)], [{ problem: `the offsets ${cut} to 7 are back` }])
+        t.match([...findProblems(w.environment, DIR)], [{ problem: `the offsets ${cut} to 7 are damaged` }])
         await start(w)
         if (name !== 'running') t.same(holesOf(w.log), [{ from: cut, to: 8 }], 'before a read or an upload')
         if (cut > 4) t.equal((await read(w, 4)).length, (cut - 4) * BATCH_BYTES)
@@ -111,9 +110,9 @@ t.test('retention does not take the age of a segment from batches that are back 
 t.test('one wrong list makes no intact batch unreadable', async (t) => {
   for (const newEpoch of [2, 4]) {
     for (const [name, text] of [
-      [LEADER_EPOCH_FILE, '0\n2\n2 0\n9 1\n'],
-      [TRUNCATION_FILE, '0\n1\n2 0 8 replaced 1\n'],
-      [TRUNCATION_FILE, '\0'],
+      [SIDE_FILES.epochs.name, '0\n2\n2 0\n9 1\n'],
+      [SIDE_FILES.truncations.name, '0\n1\n2 0 8 replaced 1\n'],
+      [SIDE_FILES.truncations.name, '\0'],
     ] as const) {
       const { w } = await rewritten(5, 2, newEpoch)
       await w.log.close()
@@ -125,13 +124,15 @@ t.test('one wrong list makes no intact batch unreadable', async (t) => {
 })
 
 t.test('the file goes when the same batches are fetched again, or the log begins behind them', async (t) => {
-  t.notOk(TRUNCATION_FILE in (await rewritten(5, 2, 2)).w.files())
+  t.notOk(SIDE_FILES.truncations.name in (await rewritten(5, 2, 2)).w.files())
   const { w } = await rewritten(5, 2, 4)
-  t.same(decodeTruncations(w.file(TRUNCATION_FILE).toString()), [{ epoch: 2, from: 5, to: 8, isReplaced: true }])
+  t.same(decodeTruncations(w.file(SIDE_FILES.truncations.name).toString()), [
+    { epoch: 2, from: 5, to: 8, isReplaced: true },
+  ])
   w.log.highWatermark = 12
   w.log.removeOldest(2)
   await w.log.close()
-  t.notOk(TRUNCATION_FILE in w.files())
+  t.notOk(SIDE_FILES.truncations.name in w.files())
 })
 
 t.test('a start finds such batches in the active segment, also if their replacements were never flushed', async (t) => {
@@ -198,8 +199,8 @@ t.test('the list does not count after another program has had the log', async (t
   await w.log.close()
   w.disk.tamper(FILE, before)
   w.disk.replaceFile('/data/recovery-point-offset-checkpoint', '0\n1\nt 0 12\n')
-  t.same([...findProblems(w.disk, DIR)], [])
-  t.same(findStoredDamage({ environment: w.environment, dir: DIR, isWrittenByOthers: true } as LogOptions), [])
-  w.open({ clean: true, isWrittenByOthers: true })
-  t.same([await read(w, 4), TRUNCATION_FILE in w.files()], [before, false])
+  t.same([...findProblems(w.environment, DIR)], [])
+  t.same(examineLog({ environment: w.environment, dir: DIR, config: w.config, lastWriter: 'others' }).ranges, [])
+  w.open({ clean: true, lastWriter: 'others' })
+  t.same([await read(w, 4), SIDE_FILES.truncations.name in w.files()], [before, false])
 })

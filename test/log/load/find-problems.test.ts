@@ -21,13 +21,13 @@ t.test(
   'no problems are reported for an undamaged log, whether it was closed cleanly or the broker was killed',
   async (t) => {
     const w = await closedLog()
-    t.same([...findProblems(w.disk, DIR)], [])
+    t.same([...findProblems(w.environment, DIR)], [])
     w.open({ clean: true })
     w.append(batch())
     w.log.highWatermark = 5
     w.log.removeOldest(1)
     w.log.abandon()
-    t.same([...findProblems(w.disk, DIR)], [])
+    t.same([...findProblems(w.environment, DIR)], [])
   },
 )
 
@@ -45,19 +45,14 @@ t.test('each kind of damage is reported with the name of the damaged file', asyn
       'a flipped bit',
       (w) => edit(w, `${first}.log`, flip(100)),
       `${first}.log`,
-      /^the batch at position 0 has a wrong/,
+      /^the offsets 0 to 0 are damaged: no valid batch in the bytes 0 to/,
     ],
-    [
-      'an offset',
-      (w) => edit(w, `${second}.log`, flip(7)),
-      `${second}.log`,
-      /position 0 has offsets out of order: 4 to 4$/,
-    ],
+    ['an offset', (w) => edit(w, `${second}.log`, flip(7)), `${second}.log`, /^the offsets 5 to 5 are damaged/],
     [
       'half a batch',
       (w) => edit(w, `${first}.log`, (b) => b.subarray(0, -3)),
       `${first}.log`,
-      /^\d+ bytes at position \d+ are no/,
+      /^the offsets 4 to 4 are damaged/,
     ],
     ['an index entry', (w) => edit(w, `${first}.index`, flip(3)), `${first}.index`, /^an entry has \d+ at position/],
     ['a time', (w) => edit(w, `${first}.timeindex`, flip(7)), `${first}.timeindex`, /^an entry has \d+ for offset/],
@@ -88,7 +83,7 @@ t.test('each kind of damage is reported with the name of the damaged file', asyn
   for (const [name, damage, file, problem] of cases) {
     const w = await closedLog()
     damage(w)
-    const [found] = findProblems(w.disk, DIR)
+    const [found] = findProblems(w.environment, DIR)
     t.match(found, { file, problem }, name)
   }
 })
@@ -96,7 +91,7 @@ t.test('each kind of damage is reported with the name of the damaged file', asyn
 t.test('a segment that is gone with all its files is reported, unless the log is compacted', async (t) => {
   const w = await closedLog()
   for (const name of Object.keys(w.files())) if (name.includes('05.')) w.disk.remove(`${DIR}/${name}`)
-  t.match([...findProblems(w.disk, DIR)], [{ problem: /^the offsets 5 to 9 behind it are missing/ }])
+  t.match([...findProblems(w.environment, DIR)], [{ problem: /^the offsets 5 to 9 are damaged: a segment is missing/ }])
   w.disk.replaceFile('/data/cleaner-offset-checkpoint', '0\n1\nt 0 10\n')
-  t.same([...findProblems(w.disk, DIR)], [])
+  t.same([...findProblems(w.environment, DIR)], [])
 })

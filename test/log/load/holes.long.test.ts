@@ -141,11 +141,15 @@ t.test(
   'after a clean shutdown, offset gaps in the compacted part of a log are not reported as data loss, even if the file segment-gap-checkpoint is missing',
   async (t) => {
     const w = await compactedWithoutList()
-    t.match(w.open({ clean: true, compactedTo: 9 }), { repair: { holeOffset: undefined }, wasIncomplete: false })
+    t.match(w.open({ clean: true, compactedTo: 9, lastWriter: 'others' }), {
+      repair: { holeOffset: undefined },
+      wasIncomplete: false,
+    })
     await until(() => w.disk.exists(`${DIR}/segment-gap-checkpoint`))
     t.same(holesOf(w.reopenUnclean({ compactedTo: 9 })), [], 'the start has listed the gaps')
     const partly = await compactedWithoutList()
-    t.same(holesOf(partly.open({ clean: true, compactedTo: 3 })), [{ from: 5, to: 6 }], 'a later gap is a hole')
+    const { damage } = partly.open({ clean: true, compactedTo: 3, lastWriter: 'others' })
+    t.match(damage, { found: 0, ranges: [{ start: 5, end: 6, mayBeCompacted: true }] }, 'a later gap is in doubt')
   },
 )
 

@@ -12,7 +12,7 @@ const MAX = 0x7fffffff
 
 class World {
   readonly disk = new MemoryDisk()
-  readonly snapshots = new SnapshotFiles(this.disk, '/d')
+  readonly snapshots = new SnapshotFiles({ disk: this.disk, dir: '/d', isClosed: false })
   state = this.create()
   #end = 0
 

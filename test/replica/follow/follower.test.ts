@@ -15,7 +15,7 @@ import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
 /** Returns a follower's log. Each entry of `epochs` is a leader epoch and its start offset. */
 function log(epochs: [number, number][], logEndOffset: number, more: Partial<FollowerLog> = {}): FollowerLog {
-  const cache = new LeaderEpochs(new MemoryDisk(), '/epochs')
+  const cache = new LeaderEpochs({ disk: new MemoryDisk(), dir: '/', isClosed: false })
   for (const [epoch, startOffset] of epochs) cache.assign(epoch, startOffset)
   return {
     logStartOffset: 0,

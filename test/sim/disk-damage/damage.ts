@@ -1,5 +1,5 @@
 import { BatchField } from '../../../protocol/records/batch.ts'
-import { TXN_CHECKSUM_FILE } from '../../../src/log/file-names.ts'
+import { SIDE_FILES } from '../../../src/log/file-names.ts'
 import type { CrashKind, MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { SimNode } from '../sim-node.ts'
@@ -103,7 +103,7 @@ export class Damage {
     if (!change || !this.#apply(node, kind, path, change, ` at ${at} of ${node.disk.stat(path)!.size}`)) return
     this.#world.count(`file: ${file}`)
     const log = this.#logs.get(path.split('/').at(-2)!)
-    if (path.endsWith(TXN_CHECKSUM_FILE)) this.#lostChecksums.add(node)
+    if (path.endsWith(SIDE_FILES.txnChecksums.name)) this.#lostChecksums.add(node)
     if (path.endsWith('.txnindex')) this.#lostAborts.add(node)
     if (this.#lostChecksums.has(node) && this.#lostAborts.has(node)) log?.mayLackAborts.add(node.host)
     if (log?.isCompacted && kind === 'earlier file' && logOfSegment(path)) log.mayHaveDeletedValues = true

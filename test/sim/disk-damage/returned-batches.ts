@@ -1,5 +1,5 @@
 import { dirname } from 'node:path/posix'
-import { TRUNCATION_FILE } from '../../../src/log/file-names.ts'
+import { SIDE_FILES } from '../../../src/log/file-names.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { ReferenceLog } from './reference-log.ts'
@@ -19,7 +19,7 @@ export class ReturnedBatches {
   admits({ host }: SimNode, path: string, after: MemoryDisk, isEarlier: boolean): boolean {
     const dir = `${host}:${dirname(path)}`
     const returned = this.#returned.get(dir) ?? []
-    if (path.endsWith(TRUNCATION_FILE)) {
+    if (path.endsWith(SIDE_FILES.truncations.name)) {
       if (returned.some((segment) => this.#hasReplaced(after, segment))) return false
       this.#damagedLists.add(dir)
     } else if (isEarlier && this.#hasReplaced(after, path)) {

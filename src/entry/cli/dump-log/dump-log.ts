@@ -2,7 +2,10 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CommandModule } from 'yargs'
 import { DiskError } from '../../../base/disk.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { createSystem } from '../../../base/system/create-system.ts'
 import { createSystemDisk } from '../../../base/system/disk.ts'
+import { createLogEnvironment } from '../../../log/environment.ts'
 import { PARTITION_METADATA_FILE } from '../../../log/file-names.ts'
 import { findProblems, findSharedProblems } from '../../../log/load/find-problems.ts'
 import { SET_ASIDE_DIR } from '../../../log/set-aside.ts'
@@ -67,7 +70,7 @@ function dumpAll(paths: readonly string[], records: boolean): void {
 }
 
 function verifyAll(paths: readonly string[]): void {
-  const disk = createSystemDisk()
+  const environment = createLogEnvironment(createSystem(), silentLogger)
   const unreadable: string[] = []
   const directories = new Set(paths.flatMap((path) => directoriesBelow(path, unreadable)))
   let [logs, problems] = [0, unreadable.length]
@@ -75,7 +78,8 @@ function verifyAll(paths: readonly string[]): void {
   for (const directory of directories) {
     const isLog = readdirSync(directory).some((name) => isSegment(name) || name === PARTITION_METADATA_FILE)
     if (isLog) logs++
-    for (const { file, problem } of isLog ? findProblems(disk, directory) : findSharedProblems(disk, directory)) {
+    const found = isLog ? findProblems(environment, directory) : findSharedProblems(environment.disk, directory)
+    for (const { file, problem } of found) {
       problems++
       process.stdout.write(`${join(directory, file)}: ${problem}\n`)
     }

@@ -12,8 +12,8 @@ import { sickNodes } from './sick-nodes.ts'
 
 const MAX_EVIDENCE = 5
 const MANUAL = 'See docs/recovery.md.'
-const checkDisk = (nodeId: number): string =>
-  `Check the disk of node ${nodeId}: "odradek scrub" reads all its files. The finding ends when the node restarts.`
+const checkDisk = (nodeId: number, until = 'the node restarts'): string =>
+  `Check the disk of node ${nodeId}: "odradek scrub" reads all its files. The finding ends when ${until}.`
 
 /** Finds damaged logs, and what follows from damaged or lost disks. */
 export async function damagedDisks(survey: Survey): Promise<Finding[]> {
@@ -113,12 +113,12 @@ const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence): Findin
     }))
 
 const lostEnds = ({ nodeId, lost = [] }: DamageEvidence): Finding[] =>
-  lost.map(({ topic, partition, start, end }) => ({
+  lost.map(({ topic, partition, start, end, file }) => ({
     kind: 'records-lost',
     severity: 'error',
     summary: `Partition ${topic}-${partition} has lost its committed records at ${offsetRange(start, end)}.`,
     evidence: [`They were gone when broker ${nodeId} started, and it became the leader without them.`],
-    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(nodeId)} ${MANUAL}`,
+    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(nodeId, file && `you remove ${file}`)} ${MANUAL}`,
     nodeId,
     topic,
     partition,

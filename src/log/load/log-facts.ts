@@ -1,0 +1,30 @@
+/** What the files of a log directory say about one of its logs. */
+export interface LogFacts {
+  /** True if the broker's last shutdown was clean. */
+  readonly clean: boolean
+  /** `others` are Apache Kafka and earlier releases, which do not keep the side files up to date. */
+  readonly lastWriter: 'us' | 'others' | 'unknown'
+  /** The offsets from the checkpoint files, or 0 if they have no entry for the log. */
+  readonly recoveryPoint: number
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly compactedTo: number
+  /** True if the last compaction may have been another program's, which leaves the list of gaps outdated. */
+  readonly isCompactedByOthers: boolean
+  /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
+  readonly mayBeTiered: boolean
+  /** The metadata log has no gaps, and its snapshots and control batches tell what it must hold. */
+  readonly isMetadataLog: boolean
+}
+
+export const NO_FACTS: LogFacts = {
+  clean: false,
+  lastWriter: 'unknown',
+  recoveryPoint: 0,
+  logStartOffset: 0,
+  highWatermark: 0,
+  compactedTo: 0,
+  isCompactedByOthers: false,
+  mayBeTiered: false,
+  isMetadataLog: false,
+}

@@ -1,0 +1,38 @@
+// Operators remove the oldest segments to free a disk. If no replica has them, the log begins after them, and readers
+// of those offsets get OFFSET_OUT_OF_RANGE as after retention.
+import type { Logger } from '../../base/logger.ts'
+import type { DamagedRange } from '../../log/damage/log-damage.ts'
+import type { Log } from '../../log/log.ts'
+import { isDeleted } from '../../log/topic-config.ts'
+import type { Partition } from '../partition.ts'
+import type { PeerReader } from './peer-reader.ts'
+
+/** Returns the offsets of the lost oldest segments. A tiered log would give up the records in the store with them. */
+export function lostStartOf({ segments: [oldest], damage, config, isTiered }: Log): DamagedRange | undefined {
+  const isLost = oldest!.sizeBytes === 0 && damage.ranges[0]?.file === oldest!.path
+  return isLost && isDeleted(config) && !isTiered ? damage.ranges[0] : undefined
+}
+
+/** Returns the first of these offsets that another replica has, or may have because it does not answer. */
+export async function firstOffsetElsewhere(
+  peers: PeerReader,
+  partition: Partition,
+  { start, end }: DamagedRange,
+): Promise<number> {
+  const others = peers.of(partition)
+  if (others.length < partition.replicas.length - 1) return start
+  const firstOn = async (brokerId: number): Promise<number> => {
+    const copy = await peers.read(brokerId, partition, start)
+    if (copy?.batches.length !== 0) return start
+    if (copy.resumesAt > start) return copy.resumesAt
+    // Apache Kafka does not say where its log begins.
+    const last = await peers.read(brokerId, partition, end - 1)
+    return last?.batches.length === 0 ? end : start
+  }
+  return Math.min(end, ...(await Promise.all(others.map(firstOn))))
+}
+
+export function beginAt(log: Log, logStartOffset: number, logger: Logger): void {
+  if (log.isClosed || lostStartOf(log) === undefined || !log.advanceLogStart(logStartOffset)) return
+  logger.warn('no replica has the oldest segments; the log begins after them', { dir: log.dir, logStartOffset })
+}
