@@ -108,6 +108,8 @@ async function runFaults(world: World, options: SimulationOptions): Promise<Hist
     hasGroups: isLight || (seed % 3 === 0 && !diskCrashes),
     hasDiskCrashes: diskCrashes,
   })
+  // A power failure that keeps only some of the unsynced bytes looks like damage.
+  world.mayHaveDamage = diskCrashes
   addNodes(world, plan)
   world.checkers.push(
     new QuorumChecker(world),

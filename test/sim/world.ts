@@ -27,8 +27,12 @@ const COUNTED_LINES = [
   ['set aside records as a', 'precautions set aside'],
   ['this broker hands its partitions over', 'step-backs'],
   ['compacted a log', 'compactions'],
-  ['records are missing between two segments', 'holes found at a start'],
+  ['a log has a gap that compaction or retention', 'doubtful gaps'],
 ] as const
+
+/** Log lines that report damage, or that ask for an operator. */
+const ALARM =
+  /\b(are|is) damaged|damaged records|committed records are lost|no replica has the oldest|storage (recover|accept-loss)/
 
 /** Verifies invariants of the cluster each time the simulation has advanced. */
 export interface Checker {
@@ -75,6 +79,8 @@ export class World {
   onDiskOperation: (node: SimNode, operation: DiskOperation) => void = () => {}
   /** Called when a node has exited by itself. Returns true if that is the right answer to an injected fault. */
   explainsExit: (node: SimNode, error: Error) => boolean = () => false
+  /** False in a run that damages no disk, where any report of damage is a false alarm. */
+  mayHaveDamage = true
   /** While true, producers send no new batches. */
   producersPaused = false
   /** The newest metadata image that any node has had, even if that node is down now. */
@@ -108,6 +114,7 @@ export class World {
   }
 
   countLogLine(message: string): void {
+    if (!this.mayHaveDamage && ALARM.test(message)) this.fail(new Violation('false alarm', message))
     for (const [beginning, event] of COUNTED_LINES) if (message.startsWith(beginning)) this.count(event)
   }
 

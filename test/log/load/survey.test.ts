@@ -1,0 +1,128 @@
+import t from 'tap'
+import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { segmentFile } from '../../../src/log/file-names.ts'
+import { examineLog } from '../../../src/log/load/examine.ts'
+import { findProblems } from '../../../src/log/load/find-problems.ts'
+import type { LogFacts } from '../../../src/log/load/log-facts.ts'
+import type { Log } from '../../../src/log/log.ts'
+import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { batchOf, DIR, LogWorld } from '../world.ts'
+
+const CLOSED: Partial<LogFacts> = { clean: true, lastWriter: 'us', recoveryPoint: 16, highWatermark: 16 }
+const END = { topic: 't', partition: 0, offset: 16 }
+const fileOf = (base: number) => segmentFile(DIR, base, '.log')
+const spans = (ranges: readonly { start: number; end: number }[]) =>
+  ranges.map(({ start, end }) => `${start}-${end - 1}`)
+
+/** Returns a closed log of the offsets 4 to 15, with four in each segment. */
+async function closedLog(): Promise<LogWorld> {
+  const w = new LogWorld({ 'internal.segment.bytes': 400 })
+  for (let i = 0; i < 16; i++) w.append(batchOf(100))
+  w.log.highWatermark = 16
+  w.log.removeOldest(1)
+  await w.log.close()
+  return w
+}
+
+function lose(disk: MemoryDisk, ...bases: number[]): void {
+  for (const path of disk.paths())
+    if (bases.some((base) => path.startsWith(segmentFile(DIR, base, '.')))) disk.lose(path)
+}
+
+function flip(disk: MemoryDisk, path: string, at: number, bit = 0): void {
+  const bytes = Buffer.from(disk.peek(path))
+  bytes[at]! ^= 1 << bit
+  disk.tamper(path, bytes)
+}
+
+t.test('a start, dump-log --verify and accept-loss find the same offsets', async (t) => {
+  const cases: Record<string, [(disk: MemoryDisk) => void, string[]]> = {
+    nothing: [() => {}, []],
+    'a value': [(disk) => flip(disk, fileOf(8), 190), ['9-9']],
+    'a base offset': [(disk) => flip(disk, fileOf(8), 106), ['9-9']],
+    'the last value': [(disk) => flip(disk, fileOf(12), 390), ['15-15']],
+    'the last base offset': [(disk) => flip(disk, fileOf(12), 306), ['15-15']],
+    'the last batch': [(disk) => disk.tamper(fileOf(12), disk.peek(fileOf(12)).subarray(0, 300)), ['15-15']],
+    'the oldest segment': [(disk) => lose(disk, 4), ['4-7']],
+    'a middle segment': [(disk) => lose(disk, 8), ['8-11']],
+    'the newest segment': [(disk) => lose(disk, 12), ['12-15']],
+    'all segments': [(disk) => lose(disk, 4, 8, 12), ['4-15']],
+    'the mark of the first segment': [(disk) => disk.lose(`${DIR}/first-segment-4`), []],
+    'the list of gaps': [(disk) => disk.lose(`${DIR}/segment-gap-checkpoint`), []],
+  }
+  for (const [name, [damage, expected]] of Object.entries(cases)) {
+    const w = await closedLog()
+    const { environment, disk, config } = w
+    for (const file of ['recovery-point', 'replication'])
+      disk.replaceFile(`/data/${file}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([END])))
+    disk.replaceFile('/data/.kafka_cleanshutdown', '')
+    damage(disk)
+    disk.hook = ({ kind }) => (/write|remove|rename|create|truncate/.test(kind) ? void t.fail(kind) : undefined)
+    const printed = [...findProblems(environment, DIR)].flatMap(
+      ({ problem }) => /^the offsets (\d+) to (\d+)/.exec(problem)?.slice(1).join('-') ?? [],
+    )
+    const { ranges, missingEnd } = examineLog({ environment, dir: DIR, config, ...CLOSED })
+    disk.hook = undefined
+    const log = w.open(CLOSED)
+    await log.repair.examineBelow(16)
+    log.damage.losses.noteLeading(log.logEndOffset)
+    const found = [printed, spans([...ranges, ...(missingEnd ? [missingEnd] : [])])]
+    t.same([...found, spans([...log.damage.ranges, ...log.damage.losses.lost])], [expected, expected, expected], name)
+  }
+})
+
+t.test('no flipped bit in a side file costs a record', async (t) => {
+  const w = await closedLog()
+  w.open(CLOSED).truncateTo(15)
+  w.append(batchOf(100), { leaderEpoch: 1 })
+  w.log.appendAsFollower(batchOf(400, { baseOffset: 20, leaderEpoch: 1 }), { leaderEpoch: 1 })
+  // The list of leader epochs has no checksum, and may outvote the epoch in the header of a single batch.
+  const contentOf = (log: Log) =>
+    Buffer.concat([...log.batches()].flatMap((one) => [one.subarray(0, 12), one.subarray(16)]))
+  const intact = contentOf(w.log)
+  await w.log.close()
+  const files = w.disk.paths().filter((path) => path.endsWith('-checkpoint'))
+  const wrong: string[] = []
+  for (const path of files) {
+    for (let bit = 0; bit < 8 * w.disk.peek(path).length; bit++) {
+      const disk = w.disk.copy()
+      flip(disk, path, bit >> 3, bit & 7)
+      const { log } = new LogWorld({}, { disk, ...CLOSED, recoveryPoint: 21 })
+      log.repair.acceptCompactedGaps()
+      if (log.damage.found > 0 || !contentOf(log).equals(intact)) wrong.push(`${path} ${bit}`)
+    }
+  }
+  t.same([files.length, wrong], [3, []])
+})
+
+t.test('retention by a program that crashed at once does not move the end of the log back', async (t) => {
+  const w = await closedLog()
+  lose(w.disk, 4, 8, 12, 16)
+  w.disk.replaceFile(fileOf(40), '')
+  for (let start = 0; start < 2; start++) {
+    const log = w.reopenUnclean({ lastWriter: 'us', recoveryPoint: 4 })
+    t.match(log, { logEndOffset: 40, damage: { found: 0 } })
+  }
+})
+
+t.test('a lost end is reported through restarts, until its file is removed', async (t) => {
+  const w = await closedLog()
+  lose(w.disk, 12)
+  w.open(CLOSED)
+  const lowered = { recoveryPoint: 12, highWatermark: 12 }
+  w.reopenUnclean(lowered).damage.losses.noteLeading(12)
+  const { losses } = w.reopenUnclean(lowered).damage
+  t.same(losses.lost, [{ start: 12, end: 16 }])
+  w.disk.remove(losses.path)
+  t.same(losses.lost, [])
+})
+
+t.test('segments of an earlier copy below the mark are set aside, until their topic is deleted', async (t) => {
+  const w = await closedLog()
+  w.disk.replaceFile(fileOf(0), batchOf(100))
+  t.match(w.open(CLOSED), { logStartOffset: 4, wasIncomplete: false })
+  const { setAside } = w.environment
+  t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated' }])
+  setAside.removePrecautions((topic) => topic === 't')
+  t.same(setAside.list(), [])
+})
