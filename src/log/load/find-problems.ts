@@ -98,7 +98,7 @@ function* problemsIn({ ranges, missingEnd, lost, outdated }: Verdict): Generator
     const doubt = range.mayBeExpired ? ', unless the retention of another program has removed it' : ''
     yield { file: path.basename(range.file), problem: `${offsets(range)} are damaged: ${range.reason}${doubt}` }
   }
-  if (missingEnd) yield { file: '.', problem: `${offsets(missingEnd)} are gone from the end of the log` }
+  if (missingEnd) yield { file: '.', problem: `${offsets(missingEnd)} are missing at the end of the log` }
   for (const one of lost)
     yield { file: SIDE_FILES.losses.name, problem: `${offsets(one)} were lost, and are used again` }
 }

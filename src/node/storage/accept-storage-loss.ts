@@ -97,7 +97,7 @@ function settleEnd(
 ): void {
   const tell = ({ start, end }: Offsets, state: string) =>
     print(`${basename(dir)}: offsets ${start} to ${end - 1} ${state}`)
-  if (missingEnd) tell(missingEnd, 'are gone from the end of the log; the node goes on without them, or fetches them')
+  if (missingEnd) tell(missingEnd, 'are missing at the end of the log; the node goes on without them, or fetches them')
   for (const offsets of lost)
     tell(offsets, `were lost; ${execute ? 'this is no longer reported' : '--execute ends that report'}`)
   if (!execute || lost.length === 0) return
