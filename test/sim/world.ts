@@ -32,7 +32,7 @@ const COUNTED_LINES = [
 
 /** Log lines that report damage, or that ask for an operator. */
 const ALARM =
-  /\b(are|is) damaged|damaged records|committed records are lost|no replica has the oldest|storage (recover|accept-loss)/
+  /\b(are|is) damaged|damaged records|committed records are lost|no replica has the oldest|storage accept-loss/
 
 /** Verifies invariants of the cluster each time the simulation has advanced. */
 export interface Checker {

@@ -118,7 +118,11 @@ export class LogDamage {
           start: Math.max(start, logStartOffset),
           end,
           file: segment.path,
-          reason: disowned ? 'the other replicas have other records there' : from < to ? `no valid batch in the bytes ${from} to ${to - 1}` : 'a segment is missing or cut short',
+          reason: disowned
+            ? 'the other replicas have other records there'
+            : from < to
+              ? `no valid batch in the bytes ${from} to ${to - 1}`
+              : 'a segment is missing or cut short',
           mayBeCompacted: isUnproven && end <= this.#gaps.doubtedTo,
           mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#segments.first,
         }

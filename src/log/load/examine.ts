@@ -10,7 +10,7 @@ import { finishInterrupted } from './interrupted.ts'
 import { LogFiles } from './log-files.ts'
 import { Survey, type SurveyOptions } from './survey.ts'
 
-export interface StoredDamage extends DamagedRange {
+interface StoredDamage extends DamagedRange {
   /** True if the node had found this damage before it stopped. */
   readonly isKnown: boolean
 }
