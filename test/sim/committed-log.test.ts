@@ -23,6 +23,7 @@ function logWithEpochs(records: readonly Record[], epochs?: readonly number[]): 
     logStartOffset: 0,
     logEndOffset: stored.length,
     writtenEndOffset: stored.length,
+    repair: { holeOffset: undefined },
     epochOf: (offset) => epochs?.[offset] ?? records[offset]![1],
     *batches(from = 0) {
       yield* stored.slice(from)
