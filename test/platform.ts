@@ -9,3 +9,5 @@ export const withoutProc = process.platform !== 'linux' && 'needs the /proc of L
 
 // Faults of wine 8. These tests run on Windows itself.
 export const withoutJunctions = isWine && 'wine cannot create a junction'
+export const withoutTlsInThreads =
+  isWine && 'wine cannot connect with TCP keep-alive, which a worker thread sets for TLS'

@@ -10,6 +10,7 @@ import type { Cluster, Groups, TopicSummary } from '../../../src/tools/console/a
 import { RouteThread } from '../../../src/tools/console/thread/route-thread.ts'
 import { coordinator } from '../../api/group-harness.ts'
 import { TestBroker } from '../../api/harness.ts'
+import { withoutTlsInThreads } from '../../platform.ts'
 import { unusualCertificate } from '../../security/tls/certificates.ts'
 import { routesAt } from './routes.ts'
 
@@ -70,6 +71,7 @@ t.test(
 
 t.test(
   "the console's worker thread refuses a broker certificate whose issuer is trusted but is not a CA",
+  { skip: withoutTlsInThreads },
   async (t) => {
     const pinned = unusualCertificate('pinned', { extensions: ['keyCertSign'] })
     const server = createServer(unusualCertificate('broker', { issuer: pinned }), (socket) => socket.destroy())
