@@ -32,7 +32,7 @@ export interface Owner {
 }
 
 /** Returns the newest claim of each cluster that uses the store. */
-export async function newestClaims({ store }: TieringContext): Promise<Claim[]> {
+async function newestClaims({ store }: TieringContext): Promise<Claim[]> {
   return [...groupBy(await listClaims(store.objects), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
 }
 
