@@ -2,7 +2,7 @@ import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
 
 /** The unit in which a disk fails to read. */
-export const BLOCK_BYTES = 4096
+const BLOCK_BYTES = 4096
 /** Each failed read may take seconds. A disk with more bad blocks than this counts as failed. */
 const MAX_BAD_BLOCKS = 64
 /** Zeros would often equal the first or last bytes of a batch, which would then pass as readable. */
