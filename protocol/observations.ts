@@ -89,6 +89,12 @@ export interface Refusal {
   readonly lastMs: number
 }
 
+/** A refusal that no retry cures. It stays on record when the client's next request succeeds. */
+export interface LoggedRefusal extends Omit<Refusal, 'sinceMs'> {
+  readonly clientId: string
+  readonly host: string
+}
+
 interface TopicUse {
   readonly topic: string
   readonly lastMs: number
@@ -194,6 +200,23 @@ export interface GroupEvidence {
    * was none.
    */
   readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
+  /** The last members that have gone, oldest first, and the client ids of the last that joined. */
+  readonly departures?: readonly Departure[]
+  readonly clientIds?: readonly string[]
+}
+
+export interface Departure {
+  readonly atMs: number
+  /** False if the coordinator has removed the member. */
+  readonly hasLeft: boolean
+}
+
+/** The offsets from `from` up to `to` that one connection of a consumer may have received, the first at `sinceMs`. */
+export interface Receipt {
+  readonly clientId: string
+  readonly from: number
+  readonly to: number
+  readonly sinceMs: number
 }
 
 /** Where a client reads a partition. Each offset is the highest among the connections with this client id. */
@@ -220,6 +243,8 @@ export interface PartitionEvidence {
   readonly pastEnds?: readonly number[] | undefined
   /** The last time at which a consumer went back to an earlier offset. */
   readonly rewoundMs?: number | undefined
+  /** What the latest connections have received. It is set only with odradek.findings.repeats.enable. */
+  readonly receipts?: readonly Receipt[] | undefined
   /** The clients that have fetched the partition. It is set only together with `earlierEnd`. */
   readonly readers?: readonly ReaderPosition[] | undefined
   /**
@@ -281,6 +306,8 @@ export interface Evidence {
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
   /** The memory budgets that are filling up. Older releases leave this field out. */
   readonly budgets?: readonly BudgetUse[]
+  /** Those of the last 30 minutes. Older releases leave this field out. */
+  readonly refusals?: readonly LoggedRefusal[]
 }
 
 /** How full one of a broker's memory budgets is, and who spends it. */

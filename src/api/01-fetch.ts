@@ -2,7 +2,7 @@
  * Fetch: v0-18
  *
  * Behavior:
- * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
+ * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes (see FetchWaits).
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
  * - A broker that sends replica id -2 with its epoch may read any replica to its end, or get a digest (ADR 23, 31).
  * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
@@ -54,7 +54,7 @@ export const fetch = (services: Services) =>
       const { usage } = context
       if (isBroker && refused.length === 0) usage?.exempt()
       const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
-      const fetched = await services.replicas.fetch(
+      const fetched = await services.fetchWaits.run(
         {
           replicaId,
           isRepair,
@@ -67,7 +67,8 @@ export const fetch = (services: Services) =>
           rackId: request.rackId,
           acceptsRange: isRepair ? undefined : rangesFor(services, context),
         },
-        partitions,
+        context.connection,
+        (paced) => services.replicas.fetch(paced, partitions),
       )
       if (usage !== undefined && !admit(usage, fetched)) return response(services, session.throttled(), context)
       const results = refused.length === 0 ? fetched : [...fetched, ...refused.map(forbidden)]
@@ -154,6 +155,5 @@ function response(
       }
     }),
   }))
-  const { errorCode, sessionId } = answer
-  return { errorCode, sessionId, responses, nodeEndpoints: nodeEndpoints(services.image(), leaders, connection) }
+  return { ...answer, responses, nodeEndpoints: nodeEndpoints(services.image(), leaders, connection) }
 }

@@ -18,7 +18,7 @@ export const heartbeat = (services: Services) =>
     requiredClusterAccess: 'per resource',
     handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
-      return services.groups.membership.heartbeat(request)
+      return services.groups.membership.heartbeat(request, context.connection)
     },
     refuse: (_request, errorCode) => ({ errorCode }),
   })

@@ -16,6 +16,15 @@ export const apiConfig = configTable({
     min: 1,
     doc: 'Maximum number of partitions in one DescribeTopicPartitions response.',
   }),
+  'odradek.fetch.min.wait.ms': int({
+    default: -1,
+    min: -1,
+    doc: "Shortest wait of a consumer's Fetch for its first record. The Fetch then waits a quarter of the time that its connection has had no records, up to fetch.max.wait.ms. -1: it always waits fetch.max.wait.ms.",
+  }),
+  'odradek.findings.repeats.enable': boolean({
+    default: false,
+    doc: 'Whether the broker notes which records each consumer has received, so that odradek doctor names a crashing consumer after three tries instead of ten minutes.',
+  }),
   'telemetry.max.bytes': int({
     default: 1_048_576,
     min: 1,

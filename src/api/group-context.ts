@@ -11,7 +11,7 @@ export function groupContext(
   { clock }: Services,
   { apiVersion, clientId, connection }: RequestContext,
 ): GroupRequestContext {
-  return { apiVersion, clientId, clientHost: `/${connection.remote.host}`, now: clock.wallMs() }
+  return { apiVersion, clientId, clientHost: `/${connection.remote.host}`, now: clock.wallMs(), connection }
 }
 
 const FEATURE_OF = { consumer: FEATURE.GROUP_VERSION, streams: FEATURE.STREAMS_VERSION } as const

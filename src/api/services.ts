@@ -25,6 +25,7 @@ import type { Authorizer } from '../security/authorizer.ts'
 import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
 import type { InjectedFaults } from './faults/faults.ts'
+import type { FetchWaits } from './fetch-waits.ts'
 import type { Observer } from './observer/observer.ts'
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts'
 
@@ -107,6 +108,7 @@ export interface Services {
    */
   image(): MetadataImage
   readonly replicas: ReplicaManager
+  readonly fetchWaits: FetchWaits
   /**
    * Resolves when the replicas and coordinators on this node have applied all cluster metadata that the node currently
    * has.

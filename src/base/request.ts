@@ -37,6 +37,8 @@ export interface ClientConnection {
    * in-process request or a request that a broker has forwarded in an Envelope.
    */
   readonly isOpen?: boolean
+  /** True once the connection has closed, unless the broker has closed it. */
+  readonly isEndedByClient?: boolean
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
   mute?(durationMs: number): void
   /**

@@ -116,6 +116,7 @@ export class Connection implements ClientConnection {
   clientId: string | null = null
   softwareName?: string
   softwareVersion?: string
+  isEndedByClient = false
   /** Monotonic time of the last received or sent bytes. */
   lastActiveMs: number
   readonly #options: ConnectionOptions
@@ -141,6 +142,7 @@ export class Connection implements ClientConnection {
   #advancing = false
   #paused = false
   #hasRequest = false
+  #isDestroyed = false
   #endTimer: Timer | undefined
   /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
   #muteTimer: Timer | undefined
@@ -238,6 +240,7 @@ export class Connection implements ClientConnection {
 
   /** Closes at once, without sending responses. */
   destroy(): void {
+    this.#isDestroyed = true
     this.#socket.destroy()
   }
 
@@ -495,6 +498,7 @@ export class Connection implements ClientConnection {
   }
 
   #closed(): void {
+    this.isEndedByClient = this.#state === 'open' && !this.#isDestroyed
     this.#state = 'closed'
     this.#endTimer?.cancel()
     const refusal = this.#options.authenticator?.refusal

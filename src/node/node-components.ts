@@ -221,6 +221,9 @@ function servicesOf(
     get replicas() {
       return broker().replicas
     },
+    get fetchWaits() {
+      return broker().fetchWaits
+    },
     get groups() {
       return broker().groups
     },

@@ -128,6 +128,8 @@ export interface FetchRequest {
    * of the segment file instead of a buffer. Without this callback, the fetch always returns buffers.
    */
   acceptsRange?: AcceptsRange | undefined
+  /** Called when the request begins to wait, with a function that ends the wait. */
+  onParked?: ((end: () => void) => void) | undefined
 }
 
 export interface FetchPartition extends PartitionName {

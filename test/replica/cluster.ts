@@ -9,6 +9,7 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import { fetch } from '../../src/api/01-fetch.ts'
 import { listOffsets } from '../../src/api/02-list-offsets.ts'
+import { FetchWaits } from '../../src/api/fetch-waits.ts'
 import type { Handler } from '../../src/api/handler.ts'
 import type { Services } from '../../src/api/services.ts'
 import { type ConfigOf, defaultsOf, mergeTables } from '../../src/base/config.ts'
@@ -117,6 +118,7 @@ export class Node {
     const services = {
       replicas,
       image: () => this.image,
+      fetchWaits: new FetchWaits({ 'odradek.fetch.min.wait.ms': -1 }, time),
       fetchSessions: new FetchSessionCache({ clock: time, random, slots: 1000 }),
     } as unknown as Services
     const api = new Map([fetch(services), listOffsets(services)].map((handler) => [handler.key, handler]))

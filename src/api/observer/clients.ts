@@ -193,7 +193,7 @@ export class ClientHistory {
   }
 }
 
-const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): boolean =>
+export const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): boolean =>
   (topic === undefined || may.topic(topic)) &&
   (groupId === undefined || may.group(groupId)) &&
   (transactionalId === undefined || may.transactionalId(transactionalId))

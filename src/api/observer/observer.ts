@@ -10,6 +10,7 @@ import {
   type Refusal,
 } from '../../../protocol/observations.ts'
 import type { StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
+import type { Logger } from '../../base/logger.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
@@ -18,13 +19,14 @@ import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Right } from '../authorize.ts'
 import { BoundedMap, shortened } from './bounded.ts'
-import { apiName, ClientHistories, type ClientHistory } from './clients.ts'
+import { apiName, ClientHistories, type ClientHistory, isVisible } from './clients.ts'
 import { EarlyAcks } from './early-acks.ts'
 import { type Failure, hasTopic, isNormalStep, loginFailure, subjectOf } from './failure.ts'
 import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
 import { READERS } from './readers.ts'
+import { RefusalLog } from './refusal-log.ts'
 import { OffsetTrends, type TrendOptions } from './trends.ts'
 import { Truncations } from './truncations.ts'
 
@@ -35,12 +37,14 @@ export interface ObserverOptions {
   /** The broker's clock, which also supplies record timestamps. A test may advance this clock. */
   readonly clock: Clock
   readonly timers: Timers
+  readonly logger: Logger
   image(): MetadataImage
   quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
   connections(): Iterable<ClientConnection>
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
+  keepsReceipts(): boolean
   budgets(): readonly BudgetUse[]
   tiering(): Observations['tiering']
   store?(task: StoreTask | undefined): Promise<StoreEvidence> | undefined
@@ -77,6 +81,7 @@ export class Observer {
   readonly #autoCreated = new BoundedMap<string, Evidence['autoCreated'][number]>(MAX_AUTO_CREATED)
   #truncations = new Truncations()
   readonly #earlyAcks: EarlyAcks
+  readonly #refusalLog: RefusalLog
   /**
    * The timer that periodically samples the offsets of the partitions. The timer starts when the first client request
    * arrives.
@@ -87,6 +92,7 @@ export class Observer {
 
   constructor(options: ObserverOptions) {
     this.#options = options
+    this.#refusalLog = new RefusalLog(options.logger)
     this.#trends = new OffsetTrends(options.trends)
     this.#earlyAcks = options.earlyAcks ?? new EarlyAcks()
   }
@@ -104,6 +110,8 @@ export class Observer {
     const client = this.#clients.of(header.clientId, connection, nowMs)
     const failure = error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error)
     client.count(incoming, failure, nowMs)
+    if (failure !== undefined && !client.isInspector)
+      this.#refusalLog.add(client, apiName(apiKey), error, failure, nowMs)
     // A wait for the coordinator is no error of the client, but it must end.
     if (
       failure === undefined &&
@@ -187,6 +195,10 @@ export class Observer {
     return (await this.#options.store?.(task)) ?? null
   }
 
+  memberDropped(groupId: string): void {
+    this.#groups.dropped(groupId, this.#options.clock.wallMs())
+  }
+
   answer(
     question: Exclude<keyof Observations, 'damage' | 'scrub'>,
     about: string,
@@ -230,6 +242,7 @@ export class Observer {
     this.#clearedDirs = new Set(this.#options.setAsideDirs())
     this.#trends.clear()
     this.#autoCreated.clear()
+    this.#refusalLog.clear()
     this.#clients = new ClientHistories()
     this.#groups = new GroupHistories()
     this.#partitions = new PartitionHistories()
@@ -252,6 +265,7 @@ export class Observer {
     return {
       nowMs,
       clients: clients.map((client) => client.evidence(may, nowMs)),
+      refusals: this.#refusalLog.recent(nowMs).filter((refusal) => isVisible(refusal, may)),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()

@@ -1,4 +1,10 @@
-import { type CompactionObstacle, type PartitionEvidence, RECENT_MS, STALL_MS } from '../../../protocol/observations.ts'
+import {
+  type CompactionObstacle,
+  type PartitionEvidence,
+  RECENT_MS,
+  type Receipt,
+  STALL_MS,
+} from '../../../protocol/observations.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { BoundedMap } from './bounded.ts'
 import { PastOffsets } from './past-offsets.ts'
@@ -11,6 +17,7 @@ type Log = Partition['log']
  * fetched a deleted offset.
  */
 const MAX_CLIENTS = 8
+const MAX_RECEIPTS = 16
 
 class PartitionHistory {
   /**
@@ -30,6 +37,8 @@ class PartitionHistory {
    */
   readonly samples = new PastOffsets()
   positions: Positions | undefined = undefined
+  /** The key is the client's port. */
+  receipts: Map<number, Receipt> | undefined = undefined
   /**
    * The pending compaction, if any. It became due at the time `sinceMs`, and must cover the log up to the offset `to`.
    */
@@ -73,6 +82,17 @@ export class PartitionHistories {
     history.isFetched = true
     if (history.ends?.get(clientId) === offset) history.skip = { clientId, offset, atMs: nowMs }
     history.ends = undefined
+  }
+
+  /** Notes that a Fetch from `offset` has been answered. */
+  served(partition: Partition, port: number, clientId: string, offset: number, nowMs: number): void {
+    const history = this.#of(partition)
+    const known = history.receipts?.get(port)
+    const isKnown = known?.clientId === clientId && known.from <= offset
+    const to = partition.highWatermark
+    if (!isKnown && offset >= to) return
+    history.receipts ??= new BoundedMap(MAX_RECEIPTS)
+    history.receipts.set(port, isKnown ? { ...known, to } : { clientId, from: offset, to, sinceMs: nowMs })
   }
 
   positionsOf(partition: Partition): Positions {
@@ -144,6 +164,7 @@ export class PartitionHistories {
       gaps: gaps.length > 0 ? gaps.map(([clientId, { from, to }]) => ({ clientId, from, to })) : undefined,
       earlierEnd: past?.[0],
       pastEnds: past?.[0] === partition.lastStableOffset ? undefined : past,
+      receipts: history.receipts && [...history.receipts.values()],
       rewoundMs: history.positions?.rewoundMs,
       readers: past && history.positions?.byClient(),
       skip: skip && nowMs - skip.atMs <= RECENT_MS ? skip : undefined,

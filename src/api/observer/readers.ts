@@ -171,6 +171,8 @@ export const READERS = new Map<number, (request: never, response: never, exchang
         if (partition === undefined) continue
         histories.partitions.fetched(partition, client.clientId, fetchOffset, isCommitted, nowMs)
         if (error !== NONE) histories.partitions.fetchFailed(partition, client.clientId, fetchOffset, nowMs)
+        else if (exchange.broker.keepsReceipts())
+          histories.partitions.served(partition, connection.remote.port, client.clientId, fetchOffset, nowMs)
         // A consumer with a rack may go on at a follower (KIP-392), where the leader does not see its progress.
         if (!rackId)
           histories.partitions

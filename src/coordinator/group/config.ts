@@ -22,6 +22,15 @@ export const groupConfig = configTable({
     default: 0,
     doc: 'Milliseconds that the first members of an empty classic group wait for others before partitions are assigned.',
   }),
+  'odradek.group.disconnect.grace.ms': int({
+    default: -1,
+    min: -1,
+    doc: 'Milliseconds after which a rebalance stops waiting for a dynamic member whose client has ended its connection. -1: it waits for the session timeout.',
+  }),
+  'odradek.group.new.partitions.rebalance.enable': boolean({
+    default: false,
+    doc: 'Whether a classic group rebalances as soon as a topic that it reads gets more partitions.',
+  }),
   'group.max.size': int({ default: INT_MAX, min: 1, doc: 'Largest number of members of a classic group.' }),
   'group.coordinator.rebalance.protocols': list({
     default: ['classic', 'consumer', 'streams'],

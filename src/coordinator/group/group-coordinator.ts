@@ -9,9 +9,11 @@ import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
+import { rebalanceForNewPartitions } from './classic/new-partitions.ts'
 import type { GroupConfig } from './config.ts'
 import { assignorName, offeredAssignors } from './consumer/assignors/names.ts'
 import { LargeSearches } from './consumer/large-searches.ts'
+import { Departures } from './departures.ts'
 import type { GroupEnvironment } from './environment.ts'
 import type { GroupType } from './group.ts'
 import { GroupShard } from './group-shard.ts'
@@ -55,6 +57,8 @@ export interface GroupCoordinatorOptions {
   readonly heapBytes: () => number
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
+  /** Called when a member is removed because its client has disconnected. */
+  readonly onDropped?: (groupId: string) => void
 }
 
 interface GroupCounts {
@@ -94,6 +98,7 @@ export class GroupCoordinator {
   readonly transactions: TransactionRequests
   /** Handles DescribeGroups, ListGroups and DeleteGroups. */
   readonly admin: AdminRequests
+  readonly departures: Departures
   readonly budget: MemoryBudget
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #partitionCount: () => number
@@ -127,7 +132,18 @@ export class GroupCoordinator {
       writeTimeoutMs: config['offsets.commit.timeout.ms'],
     })
     const partitionFor = (groupId: string) => this.partitionFor(groupId)
-    const deps = { config, runtime: this.#runtime, env, log, topics, nowMs: env.nowMs, partitionFor }
+    const runtime = this.#runtime
+    const departures = new Departures({
+      config,
+      runtime,
+      clock,
+      timers,
+      logger,
+      onDropped: options.onDropped,
+      partitionFor,
+    })
+    this.departures = departures
+    const deps = { config, runtime, env, departures, log, topics, nowMs: env.nowMs, partitionFor }
     this.membership = new MembershipRequests(deps)
     this.consumers = new ConsumerRequests(deps)
     this.shares = new ShareRequests(deps, options.shares)
@@ -149,6 +165,10 @@ export class GroupCoordinator {
   /** Makes groups that subscribe by regular expression look for new topics. */
   onTopicsCreated(): void {
     this.#counters.topicCreations++
+  }
+
+  onPartitionsAdded(topics: readonly string[]): void {
+    for (const shard of this.#runtime.states()) rebalanceForNewPartitions(shard, topics)
   }
 
   /** Removes every group's offsets for the deleted topics. A topic given without an id is matched by name. */
@@ -223,6 +243,7 @@ export class GroupCoordinator {
 
   /** Fails pending requests with NOT_COORDINATOR and stops all timers. */
   shutdown(): void {
+    this.departures.close()
     this.#runtime.close()
   }
 }

@@ -1,3 +1,5 @@
+import type { ClientConnection } from '../../base/request.ts'
+
 /** Looks up topics and group configs in the newest cluster metadata that this node has. */
 export interface TopicDirectory {
   /** Returns the id of a topic, or undefined if it does not exist. */
@@ -23,6 +25,8 @@ export interface TopicDirectory {
   configsOfGroup(groupId: string): ReadonlyMap<string, string>
 }
 
+export type MemberConnection = Pick<ClientConnection, 'isOpen' | 'isEndedByClient' | 'whenClosed'>
+
 /** Identifies the client that sent a request, and the request's API version. */
 export interface GroupRequestContext {
   readonly apiVersion: number
@@ -34,6 +38,7 @@ export interface GroupRequestContext {
    * current time.
    */
   readonly now?: number
+  readonly connection?: MemberConnection
 }
 
 /** Reports that a member has joined a group or that the group is rebalancing, and gives the reason. */

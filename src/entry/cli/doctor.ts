@@ -51,8 +51,8 @@ export const doctorCommand: CommandModule = {
       (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
       DOCTOR_ID,
     )
-    const { findings, unchecked, failures, undecided } = report
-    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided })}\n` : reportText(report))
+    const { findings, unchecked, failures, undecided, refused } = report
+    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
     if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
     else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
   },
@@ -61,7 +61,7 @@ export const doctorCommand: CommandModule = {
 const section = (title: string, items: readonly string[] = []): string[] =>
   items.length > 0 ? [title, ...items.map((item) => `  - ${item}`), ''] : []
 
-function reportText({ findings, unchecked, failures, undecided }: Report): string {
+function reportText({ findings, unchecked, failures, undecided, refused }: Report): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
   const scope = unchecked.length === 0 ? '' : ' in what could be checked'
   const doubt = undecided ? ' The undecided groups may still be stuck.' : ''
@@ -75,6 +75,7 @@ function reportText({ findings, unchecked, failures, undecided }: Report): strin
       '',
     ]),
     ...section('Undecided:', undecided),
+    ...section('Refused recently:', refused),
     ...section('Not checked:', unchecked),
     findings.length === 0 ? nothingFound + doubt : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
   ]

@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
+import { FetchWaits } from '../../api/fetch-waits.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import { Observer } from '../../api/observer/observer.ts'
 import type { CurrentOffset } from '../../api/observer/trends.ts'
@@ -78,6 +79,7 @@ export class BrokerPart {
   readonly lifecycle: BrokerLifecycle
   readonly assignments: DirectoryAssignments
   readonly fetchSessions: FetchSessionCache
+  readonly fetchWaits: FetchWaits
   readonly producerIds: ProducerIdManager
   readonly publisher: BrokerMetadataPublisher
   readonly server: NetServer
@@ -106,6 +108,7 @@ export class BrokerPart {
     this.#peers = this.#brokerClient('transactions')
     this.offsetsClient = this.#brokerClient('offsets')
     this.observer = this.#createObserver()
+    this.fetchWaits = new FetchWaits(values, clock)
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
     const { replicas } = this
@@ -482,6 +485,7 @@ export class BrokerPart {
     return new Observer({
       clock,
       timers,
+      logger: this.#resources.logger,
       image: () => quorum.loader.image,
       quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
       replicas: () => this.replicas,
@@ -496,6 +500,7 @@ export class BrokerPart {
         statusWithoutStore(this.#resources.logs.all(), this.#resources.logs.environment.clock.wallMs()),
       store: (task) => this.tiering?.ask(task),
       setAsideDirs: () => this.#resources.logs.environment.setAside.list().map(({ dir }) => dir),
+      keepsReceipts: () => live.values['odradek.findings.repeats.enable'],
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {
         time: this.#resources.system,
@@ -514,7 +519,9 @@ export class BrokerPart {
       onEvent: (event) => {
         this.observer.groupEvent(event)
         setup.hooks?.onGroupEvent(event)
+        if (event.event === 'rebalance') this.fetchWaits.hurry()
       },
+      onDropped: (groupId) => this.observer.memberDropped(groupId),
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),

@@ -22,10 +22,15 @@ export class CoordinatorElections {
 
   /**
    * Starts and stops coordinators according to the leadership changes that the replica manager has applied, and tells
-   * the group coordinator of created and deleted topics.
+   * the group coordinator of created, grown and deleted topics.
    */
   apply(delta: MetadataDelta, changes: LocalChanges): void {
-    if ([...delta.topics.changed.values()].some(({ created }) => created)) this.#groups.onTopicsCreated()
+    const changed = [...delta.topics.changed.values()]
+    if (changed.some(({ created }) => created)) this.#groups.onTopicsCreated()
+    const grown = changed.filter(
+      ({ created, before, partitions }) => !created && partitions.has(before.partitions.size),
+    )
+    if (grown.length > 0) this.#groups.onPartitionsAdded(grown.map(({ name }) => name))
     const deleted = [...delta.topics.deleted.values()].map(({ name, id }) => ({ name, topicId: id }))
     if (deleted.length > 0) this.#track(this.#groups.onTopicsDeleted(deleted))
     for (const { topic, index } of changes.deletes) this.#coordinators.get(topic)?.onResignation(index)

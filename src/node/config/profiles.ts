@@ -24,6 +24,11 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.disk.reserve.file.enable': false },
   // An idle cluster leaves the disk alone.
   { 'metadata.max.idle.interval.ms': 0 },
+  // Clients reconnect within a few hundred milliseconds, and an application takes about as long to start again.
+  { 'odradek.group.disconnect.grace.ms': 500 },
+  { 'odradek.group.new.partitions.rebalance.enable': true },
+  { 'odradek.fetch.min.wait.ms': 20 },
+  { 'odradek.findings.repeats.enable': true },
 ]
 
 /** Returns the profile that the settings name. Without one, a node that has a quorum configuration is in production. */

@@ -62,7 +62,9 @@ function answerOrPark(
   for (const { records } of results) giveBack(records)
   return new Promise((resolve) => {
     const parked = new ParkedFetch(manager, request, partitions, outcome, resolve)
-    if (!parked.tryCompleteAll()) manager.fetches.park(parked, parked.watched(), request.maxWaitMs)
+    if (parked.tryCompleteAll()) return
+    const end = manager.fetches.park(parked, parked.watched(), request.maxWaitMs)
+    request.onParked?.(end)
   })
 }
 

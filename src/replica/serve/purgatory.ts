@@ -65,12 +65,13 @@ export class Purgatory<Key> {
   /**
    * Parks an operation until it completes or times out. The operation is tried again whenever one of `keys` changes.
    * There must be no `await` between the caller's own attempt and this call, or a change could be missed.
+   * Returns a function that ends the wait early.
    */
-  park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): void {
+  park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): () => void {
     assert(keys.length > 0, 'a parked operation needs at least one key')
     if (this.#parked.size >= this.#maxParked) {
       operation.expire()
-      return
+      return () => {}
     }
     const parked: Parked<Key> = { operation, keys, timer: undefined, done: false }
     this.#parked.add(parked)
@@ -83,6 +84,7 @@ export class Purgatory<Key> {
       this.expirations += 1
       this.#expire(parked)
     })
+    return () => this.#expire(parked)
   }
 
   /** Tries to complete the delayed operations that are waiting on `key`. Returns how many have completed. */

@@ -6,12 +6,14 @@ import { commitsOutOfOrder, offsetsBeyondEnd } from './checks/commits.ts'
 import { compactionBehind } from './checks/compaction.ts'
 import { damagedDisks } from './checks/damage.ts'
 import { deletedRecords } from './checks/deleted-records.ts'
+import { failingConsumers } from './checks/failing-consumers.ts'
 import { growingLag } from './checks/growing-lag.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
 import { lostRecords } from './checks/lost-records.ts'
 import { idleMembers, rebalancingGroups, unreadPartitions } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
 import { singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
+import { recentRefusals } from './checks/recent-refusals.ts'
 import { refusedClients } from './checks/refusals.ts'
 import { minInSyncReplicas } from './checks/replicas.ts'
 import { stuckGroups } from './checks/stuck-groups.ts'
@@ -58,6 +60,7 @@ export async function examine(
   const watch = watchMs === undefined ? undefined : await firstLook(await take(), watchMs)
   // A broker that restarts at this moment must not waste the time of the watch.
   const survey = await (watch ? retrying(client, take) : take())
+  const failing = await survey.attempt('Stuck groups', () => failingConsumers(survey))
   const checks: Record<string, Check> = {
     'Advertised addresses': async () => [
       ...(isLikeApplications ? await unreachableBrokers(survey) : []),
@@ -77,7 +80,11 @@ export async function examine(
     'Topics with similar names': twinTopics,
     'Missed records': missedRecords,
     Rebalances: rebalancingGroups,
-    'Stuck groups': () => stuckGroups(survey, watch),
+    'Stuck groups': async () => {
+      const stuck = await stuckGroups(survey, watch)
+      const others = failing?.findings.filter(({ groupId }) => !stuck.some((one) => one.groupId === groupId))
+      return [...stuck, ...(others ?? [])]
+    },
     'Growing lag': growingLag,
     'Idle members': idleMembers,
     Transactions: openTransactionsOf,
@@ -92,8 +99,13 @@ export async function examine(
   const wanted = found.flat().filter(({ kind }) => !ignore.includes(kind))
   const undecided = ignore.includes('group-stuck')
     ? []
-    : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted))
-  return { ...reportOf(wanted, survey.unchecked), ...(undecided?.length ? { undecided } : {}) }
+    : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted, failing?.undecided))
+  const refused = ignore.includes('client-refused') ? [] : recentRefusals(survey, wanted)
+  return {
+    ...reportOf(wanted, survey.unchecked),
+    ...(undecided?.length ? { undecided } : {}),
+    ...(refused.length > 0 && { refused }),
+  }
 }
 
 async function firstLook(earlier: Survey, forMs: number) {

@@ -10,7 +10,7 @@ export const MAX_READ = 200
  * How long a crashed consumer may take to rejoin its group. If a group stays empty for longer, this check assumes that
  * the consumers have been stopped, and does not report the group as stuck.
  */
-const RESTART_MS = 60_000
+export const RESTART_MS = 60_000
 /** A group that has rebalanced in this many recent minutes is in a crash loop, whose pauses grow longer. */
 const CRASH_LOOP_MINUTES = 5
 /** A new consumer begins to fetch within this time after it has found no committed offset. */
@@ -89,7 +89,7 @@ export function isBeginning(survey: Survey, stall: Stall, reader: ReaderPosition
   return offset === from && Math.abs(beganAtEndMs - (survey.nowMs - stall.forMs)) <= FIRST_FETCH_MS
 }
 
-export function skipCommand({ groupId, topic, partition, offset, isFetched }: Stall): string {
+export function skipCommand({ groupId, topic, partition, offset, isFetched }: Omit<Stall, 'forMs' | 'end'>): string {
   const target = isFetched ? `--to-offset ${offset + 1}` : '--shift-by 1'
   return `odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic}:${partition} ${target} --execute`
 }

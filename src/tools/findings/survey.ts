@@ -4,6 +4,7 @@ import type {
   ClientEvidence,
   Evidence,
   GroupEvidence,
+  LoggedRefusal,
   PartitionEvidence,
   TruncationEvidence,
 } from '../../../protocol/observations.ts'
@@ -58,6 +59,7 @@ export class Survey {
    * map's keys come from `partitionKey()`.
    */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
+  readonly refusals: LoggedRefusal[] = []
   readonly budgets: (BudgetUse & { readonly nodeId: number })[] = []
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
@@ -232,6 +234,7 @@ export class Survey {
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
     for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
+    this.refusals.push(...(evidence.refusals ?? []))
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)

@@ -1,3 +1,5 @@
+import type { Refusal } from '../../../protocol/observations.ts'
+
 /** Formats a whole number with commas between the thousands, such as `1,200`. */
 export const withCommas = (number: number): string => String(number).replace(/\B(?=(\d{3})+$)/g, ',')
 
@@ -38,3 +40,10 @@ export const sentence = (message: string): string =>
   `${message.replace(/^[a-z]+(?= )/, (word) => word[0]!.toUpperCase() + word.slice(1))}${/[.?!]$/.test(message) ? '' : '.'}`
 
 export const mebibytes = (bytes: number): string => `${withCommas(Math.floor(bytes / 2 ** 20))} MiB`
+
+/** Names what a request was about, such as ` for topic orders and group billing`. The text may be empty. */
+export function aboutSubjects(request: Pick<Refusal, 'topic' | 'groupId' | 'transactionalId'>): string {
+  const subjects = { topic: request.topic, group: request.groupId, 'transactional id': request.transactionalId }
+  const named = Object.entries(subjects).flatMap(([what, name]) => (name === undefined ? [] : `${what} ${name}`))
+  return named.length > 0 ? ` for ${named.join(' and ')}` : ''
+}

@@ -3,7 +3,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
-import { deleteGroups, removeMembers, removeShareMember, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
+import { deleteGroups, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
 import { hasSucceeded } from '../client/outcomes.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import type { GroupState } from './controls.ts'
@@ -54,10 +54,7 @@ export async function deleteAllGroups(broker: BrokerPart): Promise<void> {
     if (!HARMLESS.includes(errorCode)) expectNone(errorCode, `group ${groupId} could not be deleted`)
 }
 
-/**
- * Removes one member from a group, or all members if `memberId` is not given. In a streams group, removing one member
- * removes all the others too.
- */
+/** Removes one member from a group, or all members if `memberId` is not given. */
 export async function evictMembers(
   view: ClusterView,
   groupId: string,
@@ -68,12 +65,9 @@ export async function evictMembers(
 }
 
 async function removeMembersAt(broker: BrokerPart, groupId: string, reason: string, onlyId?: string): Promise<void> {
-  const coordinator = connectionTo(broker)
-  const { type, members } = await tryDescribeGroup(coordinator, groupId)
+  const { members } = await tryDescribeGroup(connectionTo(broker), groupId)
   const memberIds = members.map(({ memberId }) => memberId).filter((id) => id === (onlyId ?? id))
-  if (memberIds.length === 0) return
-  // Kafka has no admin request to remove members from a streams group, so call the coordinator directly.
-  if (type === 'streams') await broker.groups.streams.removeAll(groupId, reason)
-  else if (type === 'share') await Promise.all(memberIds.map((id) => removeShareMember(coordinator, groupId, id)))
-  else await removeMembers(coordinator, groupId, memberIds, reason)
+  await Promise.all(
+    memberIds.map((id) => broker.groups.departures.remove(groupId, id, `left: member ${id} (${reason})`)),
+  )
 }

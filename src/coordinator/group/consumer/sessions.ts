@@ -13,10 +13,11 @@ export const deadlines = new Deadlines<ConsumerTypes, ConsumerGroup>({
   remove: (shard, group, member, reason) => removeMembers(shard, group, [member], reason),
 })
 
+export const sessionTimeoutOf = (shard: GroupShard, groupId: string, { metadata }: Member): number =>
+  metadata.classic?.sessionTimeoutMs ?? shard.env.setting(groupId, 'consumer.session.timeout.ms')
+
 export function renewSession(shard: GroupShard, groupId: string, member: Member): void {
-  const timeoutMs =
-    member.metadata.classic?.sessionTimeoutMs ?? shard.env.setting(groupId, 'consumer.session.timeout.ms')
-  deadlines.set(shard, 'session', groupId, member, timeoutMs)
+  deadlines.set(shard, 'session', groupId, member, sessionTimeoutOf(shard, groupId, member))
 }
 
 /**

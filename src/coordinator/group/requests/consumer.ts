@@ -36,10 +36,10 @@ export class ConsumerRequests {
    */
   async heartbeat(
     request: ConsumerGroupHeartbeatRequest,
-    { apiVersion, clientId, clientHost }: GroupRequestContext,
+    { apiVersion, clientId, clientHost, connection }: GroupRequestContext,
     mayDescribe: (topic: string) => boolean,
   ): Promise<HeartbeatResponse> {
-    const { runtime, partitionFor, env } = this.#deps
+    const { runtime, partitionFor, env, departures } = this.#deps
     const problem = problemOfIds(request, needsMemberId(request, apiVersion)) ?? problemOfEpoch(request)
     if (problem) return heartbeatFailed(ErrorCode.INVALID_REQUEST, problem)
     const { serverAssignor: assignor } = request
@@ -55,6 +55,7 @@ export class ConsumerRequests {
       (code) => heartbeatFailed(storageErrorToResponse(code), messageOfRefusal(env, code)),
       spenderOf(command),
     )
+    departures.heard(command.groupId, command.memberId, connection)
     return 'memberEpoch' in answer
       ? { throttleTimeMs: 0, ...answer }
       : heartbeatFailed(answer.errorCode, answer.errorMessage)

@@ -3,6 +3,7 @@ import type { Spender } from '../../../base/budgets/spenders.ts'
 import type { CoordinatorLog } from '../../runtime/ports.ts'
 import type { CoordinatorRuntime } from '../../runtime/runtime.ts'
 import type { GroupConfig } from '../config.ts'
+import type { Departures } from '../departures.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
@@ -13,6 +14,7 @@ export interface RequestDeps {
   readonly config: GroupConfig
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly env: Omit<GroupEnvironment, 'timers'>
+  readonly departures: Departures
   readonly log: CoordinatorLog
   readonly topics: TopicDirectory
   /** Returns the wall-clock time in milliseconds. */

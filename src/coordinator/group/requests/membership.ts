@@ -14,7 +14,7 @@ import { syncClassicGroup } from '../classic/sync.ts'
 import { heartbeatAsClassic, joinAsClassic, leaveAsClassic, syncAsClassic } from '../consumer/classic-members.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
-import type { GroupRequestContext } from '../ports.ts'
+import type { GroupRequestContext, MemberConnection } from '../ports.ts'
 import { type RequestDeps, spenderOf } from './deps.ts'
 
 /** Copies bytes of a request, so that the request buffer can be released. */
@@ -33,10 +33,11 @@ export class MembershipRequests {
   }
 
   async joinGroup(request: JoinGroupRequest, context: GroupRequestContext): Promise<typeof JoinGroupResponse.Input> {
-    const { config, runtime, partitionFor } = this.#deps
+    const { config, runtime, partitionFor, departures } = this.#deps
     const { groupId, memberId, sessionTimeoutMs } = request
     const minMs = config['group.min.session.timeout.ms']
     const maxMs = config['group.max.session.timeout.ms']
+    departures.heard(groupId, memberId, context.connection)
     const answer = await new Promise<JoinAnswer>((reply) => {
       if (groupId === '') return reply(joinFailed(memberId, ErrorCode.INVALID_GROUP_ID))
       if (sessionTimeoutMs < minMs || sessionTimeoutMs > maxMs) {
@@ -50,6 +51,7 @@ export class MembershipRequests {
         spenderOf(context),
       )
     })
+    if (memberId === '') departures.heard(groupId, answer.memberId, context.connection)
     const knowsNull = context.apiVersion >= 7
     return {
       ...answer,
@@ -60,10 +62,11 @@ export class MembershipRequests {
 
   async syncGroup(
     request: SyncGroupRequest,
-    { apiVersion }: GroupRequestContext,
+    { apiVersion, connection }: GroupRequestContext,
   ): Promise<typeof SyncGroupResponse.Input> {
-    const { runtime, partitionFor } = this.#deps
+    const { runtime, partitionFor, departures } = this.#deps
     const { groupId, memberId, groupInstanceId, generationId, protocolType, protocolName } = request
+    departures.heard(groupId, memberId, connection)
     return new Promise<SyncAnswer>((reply) => {
       if (apiVersion >= 5 && (protocolType === null || protocolName === null)) {
         return reply(syncFailed(ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
@@ -90,10 +93,11 @@ export class MembershipRequests {
    * Handles Heartbeat, which renews a member's session. While the coordinator is loading its state, heartbeats are
    * answered without an error, so that the member keeps consuming.
    */
-  async heartbeat(request: HeartbeatRequest): Promise<typeof HeartbeatResponse.Input> {
-    const { runtime, partitionFor } = this.#deps
+  async heartbeat(request: HeartbeatRequest, connection?: MemberConnection): Promise<typeof HeartbeatResponse.Input> {
+    const { runtime, partitionFor, departures } = this.#deps
     const { groupId, memberId, groupInstanceId, generationId } = request
     if (groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID }
+    departures.heard(groupId, memberId, connection)
     const errorCode = runtime.read(
       partitionFor(groupId),
       (shard) => {

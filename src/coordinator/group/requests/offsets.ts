@@ -36,7 +36,8 @@ export class OffsetRequests {
     request: OffsetCommitRequest,
     context: GroupRequestContext,
   ): Promise<typeof OffsetCommitResponse.Input> {
-    const { apiVersion } = context
+    const { apiVersion, connection } = context
+    this.#deps.departures.heard(request.groupId, request.memberId, connection)
     const accepted: OffsetToCommit[] = []
     /**
      * Validate each partition. Its verdict is either an error code or its index in `accepted`, the list of offsets to

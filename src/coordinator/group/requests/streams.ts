@@ -10,7 +10,6 @@ import { reportOf } from '../streams/admission.ts'
 import { type DescribedStreamsGroup, describeStreamsGroup } from '../streams/describe.ts'
 import { EMPTY_RESPONSE, type HeartbeatResult, heartbeatStreamsGroup, leaveStreamsGroup } from '../streams/heartbeat.ts'
 import { ROLES } from '../streams/member.ts'
-import { removeMembers } from '../streams/sessions.ts'
 import { problemOfTopology } from '../streams/subtopology.ts'
 import { type RequestDeps, spenderOf } from './deps.ts'
 
@@ -28,7 +27,7 @@ export class StreamsRequests {
   }
 
   async heartbeat(request: StreamsGroupHeartbeatRequest, context: GroupRequestContext): Promise<HeartbeatResult> {
-    const { runtime, partitionFor, env } = this.#deps
+    const { runtime, partitionFor, env, departures } = this.#deps
     const operation = request.memberEpoch < 0 ? leaveStreamsGroup : heartbeatStreamsGroup
     const result =
       checkRequest(request) ??
@@ -41,25 +40,9 @@ export class StreamsRequests {
         }),
         spenderOf(context),
       ))
+    departures.heard(request.groupId, request.memberId, context.connection)
     if (!isRefusal(result)) return result
     return { response: this.failure(result.errorCode, result.errorMessage), missingTopics: [] }
-  }
-
-  /**
-   * Removes all members of a streams group, and returns whether it had any. The Kafka protocol has no request that does
-   * this.
-   */
-  removeAll(groupId: string, reason: string): Promise<boolean> {
-    const { runtime, partitionFor } = this.#deps
-    return runtime.write<boolean>(
-      partitionFor(groupId),
-      (shard) => {
-        const group = shard.streams(groupId)
-        if (!group || group.isUnused) return { records: [], response: false }
-        return { ...removeMembers(shard, group, [...group.members.keys()], reason), response: true }
-      },
-      () => false,
-    )
   }
 
   describe(groupId: string): DescribedStreamsGroup {

@@ -37,9 +37,9 @@ export class ShareRequests {
 
   async heartbeat(
     request: ShareGroupHeartbeatRequest,
-    { clientId, clientHost }: GroupRequestContext,
+    { clientId, clientHost, connection }: GroupRequestContext,
   ): Promise<typeof ShareGroupHeartbeatResponse.Input> {
-    const { runtime, partitionFor, env } = this.#deps
+    const { runtime, partitionFor, env, departures } = this.#deps
     const { groupId } = request
     const command = {
       ...request,
@@ -66,6 +66,7 @@ export class ShareRequests {
     // the next heartbeat tries again.
     if (initialization) void this.#initialize(groupId, initialization, written)
     const answer = await written
+    departures.heard(groupId, request.memberId, connection)
     return 'memberEpoch' in answer
       ? { throttleTimeMs: 0, ...answer }
       : failedHeartbeat(answer.errorCode, shortened(answer.errorMessage))

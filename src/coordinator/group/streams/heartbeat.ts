@@ -32,7 +32,7 @@ import {
   sortedPairs,
 } from './member.ts'
 import { reconcile } from './reconcile.ts'
-import { awaitRevocation, deadlines, removeMembers, renewSession } from './sessions.ts'
+import { awaitRevocation, deadlines, removeMember, renewSession } from './sessions.ts'
 import type { StreamsGroup } from './streams-group.ts'
 import type { InternalTopic } from './subtopology.ts'
 import { assignmentConfigs, delayFirstAssignment, maybeAssign, requiredTags } from './target.ts'
@@ -134,7 +134,7 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (isRefusal(member)) return { records: [], response: member }
   const response = { response: { ...EMPTY_RESPONSE, memberId, memberEpoch }, missingTopics: [] }
   if (memberEpoch === EPOCH.LEAVE)
-    return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
+    return { ...removeMember(shard, group, member, `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
   // A static member keeps its tasks while it is away, and comes back with member epoch 0. Mark the tasks as assigned in
   // epoch 0 too. Otherwise the member's offset commits would look older than the assignment and be rejected (KIP-1251).

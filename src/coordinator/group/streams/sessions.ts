@@ -9,7 +9,7 @@ import type { StreamsGroup } from './streams-group.ts'
 export const deadlines = new Deadlines<StreamsTypes, StreamsGroup>({
   type: 'streams',
   groupOf: (shard, groupId) => shard.streams(groupId),
-  remove: (shard, group, { memberId }, reason) => removeMembers(shard, group, [memberId], reason),
+  remove: removeMember,
 })
 
 export function renewSession(shard: GroupShard, groupId: string, member: Member): void {
@@ -22,16 +22,11 @@ export function awaitRevocation(shard: GroupShard, groupId: string, member: Memb
   deadlines.set(shard, 'revocation', groupId, member, member.metadata.rebalanceTimeoutMs)
 }
 
-/** Removes members from the group, which frees their tasks at once. */
-export function removeMembers(
-  shard: GroupShard,
-  group: StreamsGroup,
-  memberIds: readonly string[],
-  reason: string,
-): Decision {
+/** Removes a member from the group, which frees its tasks at once. */
+export function removeMember(shard: GroupShard, group: StreamsGroup, member: Member, reason: string): Decision {
   const change = new StreamsChange(shard.env, group)
-  for (const memberId of memberIds) change.removeMember(memberId)
+  change.removeMember(member.memberId)
   change.rebalance(reason)
-  if (group.members.size === memberIds.length) change.endAssignment(0)
+  if (group.members.size === 1) change.endAssignment(0)
   return deadlines.decisionOf(shard, change)
 }

@@ -1,9 +1,9 @@
 import { type ClientEvidence, LOGIN, RETRY_PAUSE_MS, type Refusal } from '../../../../protocol/observations.ts'
+import { adviceFor, FENCED, isAnswer, REMEDIES } from '../../../../protocol/remedies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, sentence } from '../words.ts'
-import { adviceFor, FENCED, REMEDIES } from './remedies.ts'
+import { aboutSubjects, count, duration, listed, sentence } from '../words.ts'
 
 const MIN_REFUSALS = 3
 /**
@@ -16,10 +16,6 @@ const SETUP_MS = 10_000
  * and at shorter intervals than those of a periodic metadata refresh.
  */
 const LASTING = { times: 10, forMs: 60_000, intervalMs: 120_000 }
-/** Matches the APIs whose errors answer a question, or cost the client nothing. */
-const HARMLESS_APIS = /^(Describe|List(?!Offsets)|Delete|ApiVersions|LeaveGroup)|Describe$|Telemetry/
-/** These errors say that the cluster already is as the client wants it. */
-const ALREADY_DONE = ['TOPIC_ALREADY_EXISTS', 'INVALID_PARTITIONS', 'NO_REASSIGNMENT_IN_PROGRESS']
 
 type Refused = Refusal & { readonly client: ClientEvidence }
 
@@ -87,7 +83,7 @@ function isHarmful(
   sameId: readonly ClientEvidence[],
   survey: Survey,
 ): boolean {
-  if (api !== 'Metadata') return !HARMLESS_APIS.test(api) && !ALREADY_DONE.includes(error)
+  if (api !== 'Metadata') return !isAnswer(api, error)
   // Partitions without a leader and subscriptions to a missing topic have findings of their own.
   if (survey.topics.has(topic) || survey.groupsOf(topic).length > 0) return false
   // A client that works, and does not want the topic created, only checks whether it exists.
@@ -100,8 +96,6 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
   const { client, api, error, topic, groupId, transactionalId, message, lastMs } = last
   const { clientId, host, listener, user } = client
   const who = clientId === '' ? `A client on ${host}` : `Client ${clientId}`
-  const subjects = Object.entries({ topic, group: groupId, 'transactional id': transactionalId })
-  const about = subjects.flatMap(([what, name]) => (name === undefined ? [] : `${what} ${name}`)).join(' and ')
   const what = api === LOGIN ? 'connection' : `${listed(series.map(({ api }) => api))} request`
   return {
     kind: 'client-refused',
@@ -109,7 +103,7 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
     summary:
       api === LOGIN
         ? `${who} keeps failing to log in at listener ${listener}: ${error}.`
-        : `${who} keeps getting ${error}${about && ` for ${about}`}.`,
+        : `${who} keeps getting ${error}${aboutSubjects(last)}.`,
     evidence: [
       `The brokers have refused ${count(times, what)} from ${listed(series.map(({ client }) => client.host))}, the last ${duration(nowMs - lastMs)} ago.`,
       ...(error.endsWith('_AUTHORIZATION_FAILED') ? [`The client's user is ${user}.`] : []),

@@ -25,13 +25,20 @@ type Doubt = Stall & { readonly to: number }
  * Describes the groups that may be stuck, but whose requests are also those of a healthy application. A client that
  * prefetches for a hanging handler looks like one that never commits on purpose. Once it has left its group at
  * max.poll.interval.ms, it looks like one that has unsubscribed.
+ *
+ * @param byRepeats the sentences of `failingConsumers`, by group
  */
-export async function undecidedGroups(survey: Survey, findings: readonly Finding[]): Promise<string[]> {
+export async function undecidedGroups(
+  survey: Survey,
+  findings: readonly Finding[],
+  byRepeats: ReadonlyMap<string, string> = new Map(),
+): Promise<string[]> {
   const stuck = new Set(findings.filter(({ kind }) => kind === 'group-stuck').map(({ groupId }) => groupId))
   const stalls = recordedStalls(survey, new Map([...survey.deserted, ...survey.groupHistory]).values()).filter(
-    (stall) => !stuck.has(stall.groupId) && isOpenCase(survey, stall),
+    (stall) => !stuck.has(stall.groupId) && !byRepeats.has(stall.groupId) && isOpenCase(survey, stall),
   )
-  if (stalls.length === 0) return []
+  const failing = [...byRepeats].filter(([groupId]) => !stuck.has(groupId))
+  if (stalls.length + failing.length === 0) return []
   const commits = new Map((await survey.offsets()).map((one) => [placeOf(one), one.offset]))
   const doubts = stalls
     .filter((stall) => stall.offset === (commits.get(placeOf(stall)) ?? -1))
@@ -39,12 +46,12 @@ export async function undecidedGroups(survey: Survey, findings: readonly Finding
     .filter(({ offset, to, end }) => offset < Math.min(to, end))
     .sort((one, other) => other.to - other.offset - (one.to - one.offset))
   const groups = [...groupBy(doubts, ({ groupId }) => groupId).values()]
-  const sentences: string[] = []
+  const sentences = failing.splice(0, MAX_DESCRIBED).map(([, sentence]) => sentence)
   for (let reads = 0; reads < MAX_READ && groups.length > 0 && sentences.length < MAX_DESCRIBED; reads++) {
     const ofGroup = groups.shift()!
     if (await mayHaveRecords(survey, ofGroup[0]!)) sentences.push(describe(survey, ofGroup))
   }
-  const others = groups.map(([first]) => first!.groupId)
+  const others = [...failing.map(([groupId]) => groupId), ...groups.map(([first]) => first!.groupId)]
   return others.length > 0 ? [...sentences, `These groups may be stuck too: ${listed(others)}.`] : sentences
 }
 

@@ -1,5 +1,5 @@
-// What to change when a client keeps getting an error.
-import { LOGIN_ERROR } from '../../../../protocol/observations.ts'
+// What to change when a client gets an error, for the broker's log and for findings.
+import { LOGIN_ERROR } from './observations.ts'
 
 const acl = (what: string): string => `Use "odradek acls add" to allow the client's user ${what}, or correct the name.`
 export const FENCED =
@@ -32,7 +32,8 @@ export const REMEDIES: Readonly<Record<string, string>> = {
   INVALID_REQUIRED_ACKS: 'Set acks to 0, 1 or all.',
   UNSUPPORTED_COMPRESSION_TYPE: 'Upgrade the client, or use a compression type that its version can handle.',
   INVALID_TOPIC_EXCEPTION:
-    'Use a topic name of letters, digits, dots, hyphens and underscores, and do not write to an internal topic.',
+    'Use a topic name of letters, digits, dots, hyphens and underscores, and do not write to an internal topic. ' +
+    'To subscribe by pattern, give a regular expression and not a text.',
   PRODUCER_FENCED: FENCED,
   INVALID_PRODUCER_EPOCH: FENCED,
   INVALID_TRANSACTION_TIMEOUT: "Lower transaction.timeout.ms to the broker's transaction.max.timeout.ms.",
@@ -60,6 +61,19 @@ const IF_LASTING: Readonly<Record<string, string>> = {
   UNRELEASED_INSTANCE_ID: SAME_INSTANCE,
 }
 
+/** Matches the APIs whose errors answer a question, or cost the client nothing. */
+const HARMLESS_APIS = /^(Describe|List(?!Offsets)|Delete|ApiVersions|LeaveGroup)|Describe$|Telemetry/
+/** These errors say that the cluster already is as the client wants it. */
+const ALREADY_DONE = ['TOPIC_ALREADY_EXISTS', 'INVALID_PARTITIONS', 'NO_REASSIGNMENT_IN_PROGRESS']
+
+/** Returns whether an error only answers what the client has asked. */
+export const isAnswer = (api: string, error: string): boolean => HARMLESS_APIS.test(api) || ALREADY_DONE.includes(error)
+
+/** Returns the advice for a single refusal. */
+export const remedyFor = (error: string): string =>
+  REMEDIES[error] ?? IF_LASTING[error] ?? 'A retry does not cure this error: correct the request.'
+
+/** Returns the advice for an error that a client keeps getting. */
 export const adviceFor = (error: string): string =>
   REMEDIES[error] ??
   IF_LASTING[error] ??

@@ -1,0 +1,55 @@
+import { type ClientConnection, isFromNode } from '../base/request.ts'
+import type { Clock } from '../base/time.ts'
+import type { FetchPartitionResult, FetchRequest } from '../replica/types.ts'
+
+const MIN_WAIT_KEY = 'odradek.fetch.min.wait.ms'
+/** The share of its time without records that a connection waits. kafkajs gets its 5 seconds after 20. */
+const QUIET_SHARE = 1 / 4
+/** `hurry` leaves shorter waits alone. Clients that heartbeat on a thread of their own wait this long by default. */
+const LONG_WAIT_MS = 500
+
+/**
+ * Answers an empty Fetch early while its consumer has just begun or just had records (ADR 29). Clients await their open
+ * Fetch before they disconnect, report the end of a partition, or send their next heartbeat.
+ */
+export class FetchWaits {
+  readonly #config: { readonly [MIN_WAIT_KEY]: number }
+  readonly #clock: Clock
+  readonly #quietSinceMs = new WeakMap<ClientConnection, number>()
+  readonly #longWaits = new Map<ClientConnection, () => void>()
+
+  constructor(config: { readonly [MIN_WAIT_KEY]: number }, clock: Clock) {
+    this.#config = config
+    this.#clock = clock
+  }
+
+  /** Runs `fetch` with the request, whose wait may be shorter. */
+  run(
+    request: FetchRequest,
+    connection: ClientConnection,
+    fetch: (request: FetchRequest) => Promise<FetchPartitionResult[]>,
+  ): Promise<FetchPartitionResult[]> {
+    const minWaitMs = this.#config[MIN_WAIT_KEY]
+    const isConsumer = request.replicaId === -1 && connection.isOpen !== undefined && !isFromNode(connection)
+    if (minWaitMs < 0 || !isConsumer || request.minBytes > 1) return fetch(request)
+    const nowMs = this.#clock.monotonicMs()
+    const sinceMs = this.#quietSinceMs.get(connection) ?? nowMs
+    this.#quietSinceMs.set(connection, sinceMs)
+    const maxWaitMs = Math.min(request.maxWaitMs, Math.max(minWaitMs, Math.round((nowMs - sinceMs) * QUIET_SHARE)))
+    const onParked = maxWaitMs > LONG_WAIT_MS ? (end: () => void) => this.#longWaits.set(connection, end) : undefined
+    return fetch({ ...request, maxWaitMs, onParked })
+      .then((results) => {
+        if (results.some(({ records }) => records.length > 0)) this.#quietSinceMs.delete(connection)
+        return results
+      })
+      .finally(() => this.#longWaits.delete(connection))
+  }
+
+  /** Ends the long waits, so that consumers that heartbeat between two fetches learn of a rebalance. */
+  hurry(): void {
+    for (const [connection, end] of this.#longWaits) {
+      this.#quietSinceMs.delete(connection)
+      end()
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import { afterRemoval, forget } from './classic/rebalance.ts'
+import * as consumers from './consumer/sessions.ts'
+import type { Decision } from './environment.ts'
+import type { GroupShard } from './group-shard.ts'
+import type { GroupTypes, MemberOf } from './modern/group-types.ts'
+import type { ModernGroup } from './modern/modern-group.ts'
+import { removeShareMember } from './share/change.ts'
+import * as streams from './streams/sessions.ts'
+
+/** A member of a group of any type, or a member id that a classic group has handed out. */
+export interface AnyMember {
+  readonly isStatic: boolean
+  /** Whether a rebalance needs a request of this member before it can end. */
+  readonly isAwaited: boolean
+  /** Undefined until the client has joined with its member id. */
+  readonly sessionTimeoutMs: number | undefined
+  remove(reason: string): Decision
+}
+
+export function anyMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
+  return (
+    classicMember(shard, groupId, memberId) ??
+    consumerMember(shard, groupId, memberId) ??
+    streamsMember(shard, groupId, memberId) ??
+    shareMember(shard, groupId, memberId)
+  )
+}
+
+function classicMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
+  const group = shard.classic(groupId)
+  const member = group?.members.get(memberId)
+  if (!group || !(member || group.pendingJoin.has(memberId))) return undefined
+  return {
+    isStatic: member !== undefined && member.groupInstanceId !== null,
+    isAwaited: group.state === 'PreparingRebalance' || group.pendingSync.has(memberId),
+    sessionTimeoutMs: member?.sessionTimeoutMs,
+    remove(reason) {
+      forget(shard.env, group, memberId)
+      return afterRemoval(shard.env, group, reason)
+    },
+  }
+}
+
+/** A member reaches the group's epoch when it has given up the partitions that others are to get. */
+const isBehind = <T extends GroupTypes>(group: ModernGroup<T>, member: MemberOf<T>): boolean =>
+  member.current.epoch < group.header.get().epoch
+
+function consumerMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
+  const group = shard.consumer(groupId)
+  const member = group?.members.get(memberId)
+  if (!group || !member) return undefined
+  return {
+    isStatic: member.metadata.instanceId !== null,
+    isAwaited: isBehind(group, member),
+    sessionTimeoutMs: consumers.sessionTimeoutOf(shard, groupId, member),
+    remove: (reason) => consumers.removeMembers(shard, group, [member], reason),
+  }
+}
+
+function streamsMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
+  const group = shard.streams(groupId)
+  const member = group?.members.get(memberId)
+  if (!group || !member) return undefined
+  return {
+    isStatic: member.metadata.instanceId !== null,
+    isAwaited: isBehind(group, member),
+    sessionTimeoutMs: shard.env.setting(groupId, 'streams.session.timeout.ms'),
+    remove: (reason) => streams.removeMember(shard, group, member, reason),
+  }
+}
+
+function shareMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
+  const group = shard.share(groupId)
+  const member = group?.members.get(memberId)
+  if (!group || !member) return undefined
+  return {
+    isStatic: false,
+    isAwaited: isBehind(group, member),
+    sessionTimeoutMs: shard.env.setting(groupId, 'share.session.timeout.ms'),
+    remove: (reason) => removeShareMember(shard, group, member, reason),
+  }
+}
