@@ -28,6 +28,7 @@ import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-lo
 import type { ObservedCluster } from '../../tools/instruments/observed-cluster.ts'
 import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
+import { withLoopbackAddress } from './loopback-address.ts'
 import { NodeLinks } from './node-links.ts'
 
 export const CLIENT_LISTENER = 'PLAINTEXT'
@@ -62,6 +63,8 @@ export interface ClusterSetup {
    */
   readonly port: number
   readonly host?: string
+  /** Whether the nodes advertise the loopback address in place of `localhost`. */
+  readonly advertisesAddress?: boolean
   /** The `broker.rack` setting of each node, in the order of the node ids. */
   readonly racks?: readonly string[]
   /** The schemas to register when the cluster starts. */
@@ -274,7 +277,7 @@ function nodeSetup(
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
   return {
-    ...made,
+    ...(setup.advertisesAddress ? withLoopbackAddress(made) : made),
     topics: [],
     clusterId: setup.clusterId,
     freshClusterId,

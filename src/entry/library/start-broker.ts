@@ -10,6 +10,7 @@ import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
 import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
+import { withLoopbackAddress } from './loopback-address.ts'
 
 export interface BrokerOptions extends CommonOptions {
   /** The address to listen on. Default: 127.0.0.1 and ::1. */
@@ -55,7 +56,11 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const onFatal = (error: Error) => {
     throw error
   }
-  const instrumented = instrumentedNode(createSystem(), { ...setup, dump }, { logger, warnings, onFatal })
+  const instrumented = instrumentedNode(
+    createSystem(),
+    { ...withLoopbackAddress(setup), dump },
+    { logger, warnings, onFatal },
+  )
   const { node: broker, controls } = instrumented
   const removeData = async () => {
     if (setup.temporary) await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))

@@ -50,6 +50,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     schemas,
     dump,
     controlsLogger: warningLogger,
+    advertisesAddress: true,
     ...(racks === undefined ? {} : { racks }),
   }
   const removeData = async () => {
