@@ -1,5 +1,5 @@
 import { reportOutputFailure } from './common/standard-output.ts'
-import { runProgram } from './run.ts'
+import { runProgram } from './run-program.ts'
 
 reportOutputFailure()
 

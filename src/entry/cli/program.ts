@@ -13,12 +13,15 @@ const NAME = 'odradek'
  *
  * @param addTools a function that registers all commands other than `start`
  */
-export function createProgram(args: readonly string[], addTools?: (program: Argv) => void): Argv {
+export function createProgram(
+  args: readonly string[],
+  addTools?: (program: Argv, args: readonly string[]) => void,
+): Argv {
   const program = yargs(prepareWords(args))
     .scriptName(NAME)
     .usage('$0 <command>: a Kafka-wire-compatible broker and its tools')
     .command(startCommand)
-  addTools?.(program)
+  addTools?.(program, args)
   program
     .completion('completion', 'print a script that makes bash or zsh complete commands and options')
     .alias('help', 'h')

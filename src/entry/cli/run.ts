@@ -1,25 +1,24 @@
-import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { kafkaTool } from './kafka-tools/names.ts'
-import { createProgram } from './program.ts'
+import type { CommandModule } from 'yargs'
+import { CommandError } from './common/command-error.ts'
+import { START_OPTIONS } from './start.ts'
 
-/**
- * Runs the command in `args`. If the command fails, this function prints the error to standard error and resolves to
- * false.
- */
-export async function runProgram(args: readonly string[]): Promise<boolean> {
-  try {
-    const runTool = kafkaTool(args[0])
-    if (runTool) return await runTool(args.slice(1))
-    // If the command is `start`, which is the default, skip loading the other commands. The broker is then ready sooner
-    // and uses less memory.
-    const tools = args.length === 0 || args[0] === 'start' ? undefined : await import('./tools.ts')
-    await createProgram(args, tools?.addTools).parseAsync()
-    return true
-  } catch (thrown) {
-    const error = thrown as Error
-    process.stderr.write(
-      `odradek: ${error instanceof ExpectedError ? error.message : (error.stack ?? error.message)}\n`,
-    )
-    return false
-  }
-}
+const { owned: _owned, child: _child, ...OPTIONS } = START_OPTIONS
+
+/** `odradek run [flags of start] -- COMMAND` keeps a broker or cluster running for as long as a command runs. */
+export const runCommand = (words: readonly string[]): CommandModule => ({
+  command: 'run',
+  describe: 'start a broker, run a command such as npm test, stop, and exit with its code',
+  builder: (yargs) =>
+    yargs
+      .usage('$0 run [options] -- COMMAND')
+      .parserConfiguration({ 'populate--': true })
+      .options(OPTIONS)
+      .epilogue('The command gets the variables KAFKA_BOOTSTRAP_SERVERS and, with a registry, SCHEMA_REGISTRY_URL.'),
+  handler: async () => {
+    const end = words.includes('--') ? words.indexOf('--') : words.length
+    const [flags, command] = [words.slice(0, end).toSpliced(words.indexOf('run'), 1), words.slice(end + 1)]
+    if (!command[0]) throw new CommandError('Missing command to run: write it after --, as in odradek run -- npm test')
+    const { runWithBroker } = await import('../process/run-with-broker.ts')
+    process.exitCode = await runWithBroker(flags, command)
+  },
+})

@@ -20,6 +20,7 @@ import { produceCommand } from './produce/produce.ts'
 import { quorumCommand } from './quorum.ts'
 import { quotasCommand } from './quotas.ts'
 import { reassignCommand } from './reassign/reassign.ts'
+import { runCommand } from './run.ts'
 import { schemasCommand } from './schemas.ts'
 import { scrubCommand } from './scrub/command.ts'
 import { storageCommand } from './storage.ts'
@@ -28,8 +29,9 @@ import { transactionsCommand } from './transactions/transactions.ts'
 import { usersCommand } from './users.ts'
 
 /** Registers all commands except `start` with the command-line parser. */
-export function addTools(program: Argv): void {
+export function addTools(program: Argv, words: readonly string[]): void {
   program
+    .command(runCommand(words))
     .command(topicsCommand)
     .command(groupsCommand)
     .command(transactionsCommand)

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
-import { runProgram } from '../../../src/entry/cli/run.ts'
+import { runProgram } from '../../../src/entry/cli/run-program.ts'
 
 export interface CommandResult {
   code: number | null

@@ -1,17 +1,11 @@
 import { once } from 'node:events'
-import { setTimeout as sleep } from 'node:timers/promises'
 import spawn from 'cross-spawn'
 import { ignoreWriteErrors } from '../../../base/system/output.ts'
 import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
 import type { KillableApplication } from '../../../tools/chaos/failures.ts'
-import { type ProcessTree, processTree } from './process-tree.ts'
+import { endTree, killTree, type ProcessTree, processTree } from '../process-tree.ts'
+import { whyNotStarted } from '../user-command.ts'
 
-const LOOK_AGAIN_MS = 50
-/**
- * How long to wait for processes to disappear after SIGKILL. The wait needs a limit, because a process that belongs to
- * another user, such as root, cannot be killed.
- */
-const KILLED_WITHIN_MS = 5000
 /** The report of `odradek chaos` includes the most recent output of the user's command, up to this many characters. */
 const KEPT_OUTPUT = 10_000
 
@@ -68,7 +62,7 @@ export class Application implements KillableApplication {
     this.#tree = tree
     this.#isSignalled = false
     await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
-      throw new ChaosError(`The command ${program} ${whyNotStarted(error)}`, { cause: error })
+      throw new ChaosError(whyNotStarted(program, error), { cause: error })
     })
     const exited = (code: number | null, signal: string | null) => {
       if (this.#tree === tree && !this.#isSignalled)
@@ -88,31 +82,15 @@ export class Application implements KillableApplication {
    * with false if SIGKILL was needed.
    */
   async stop(graceMs: number): Promise<boolean> {
-    if (await this.#end('SIGTERM', graceMs)) return true
-    await this.kill()
-    return false
+    this.#isSignalled = true
+    return this.#tree === undefined || endTree(this.#tree, graceMs)
   }
 
   async kill(): Promise<void> {
-    await this.#end('SIGKILL', KILLED_WITHIN_MS)
+    this.#isSignalled = true
+    if (this.#tree !== undefined) await killTree(this.#tree)
   }
 
   /** Kills the command and its child processes, without waiting for them to end. Called when this process exits. */
   readonly killNow = (): void => this.#tree?.signal('SIGKILL')
-
-  async #end(signal: 'SIGTERM' | 'SIGKILL', withinMs: number): Promise<boolean> {
-    const tree = this.#tree
-    this.#isSignalled = true
-    tree?.signal(signal)
-    for (let waitedMs = 0; tree?.isAlive; waitedMs += LOOK_AGAIN_MS) {
-      if (waitedMs >= withinMs) return false
-      await sleep(LOOK_AGAIN_MS)
-    }
-    return true
-  }
-}
-
-function whyNotStarted({ code, message }: NodeJS.ErrnoException): string {
-  if (code === 'ENOENT') return 'does not exist: check its name and PATH. A command line with pipes or && needs sh -c.'
-  return code === 'EACCES' ? 'is not executable: check its permissions.' : `could not be started: ${message}.`
 }

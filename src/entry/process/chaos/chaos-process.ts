@@ -1,7 +1,5 @@
 // Implements `odradek chaos`. For each random seed, a new cluster is started in this process, and a child process runs
 // the user's command against that cluster.
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { removeTemporaryDirectory } from '../../../base/system/temporary-directory.ts'
 import type { ChaosOptions, ChaosReport } from '../../../tools/chaos/controls.ts'
 import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
@@ -10,7 +8,7 @@ import type { ChaosRun } from '../../../tools/chaos/run.ts'
 import { TEST_TIMES } from '../../library/cluster.ts'
 import { announce, type PreparedCluster, type ProcessOptions, prepareCluster } from '../process.ts'
 import { ProcessShutdown } from '../process-shutdown.ts'
-import type { NodeAddresses } from '../ready-line.ts'
+import { bootstrapOf, variablesOf } from '../user-command.ts'
 import { Application, type Exit } from './application.ts'
 import { CHAOS_TAIL_BYTES, collectGarbageEarly } from './memory.ts'
 import { openRegistryProxy, type RegistryProxy } from './registry-proxy.ts'
@@ -195,20 +193,5 @@ class Trial {
       return `The command ${name} has not ${what} within ${settings.patienceMs / 1000} s (--patience). ${advice}`
     const how = exit.signal === null ? `with exit code ${exit.code}` : `by ${exit.signal}`
     return `The command ${name} ended ${how} before it had ${what}. ${advice}`
-  }
-}
-
-const bootstrapOf = (nodes: readonly NodeAddresses[]): string => nodes.map(({ bootstrap }) => bootstrap).join(',')
-
-/** Returns the environment variables that tell the command where the cluster is. */
-function variablesOf(nodes: readonly NodeAddresses[], registry?: string, clientDir?: string): Record<string, string> {
-  const { controls } = nodes[0]!
-  const ca = clientDir && join(clientDir, 'ca.pem')
-  return {
-    KAFKA_BOOTSTRAP_SERVERS: bootstrapOf(nodes),
-    ...(controls !== null && { ODRADEK_CONTROLS: controls }),
-    ...(registry && { SCHEMA_REGISTRY_URL: registry }),
-    ...(clientDir && { ODRADEK_CLIENT_DIR: clientDir }),
-    ...(ca && existsSync(ca) && { ODRADEK_CA_FILE: ca }),
   }
 }

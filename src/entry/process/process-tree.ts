@@ -1,6 +1,14 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
-import { isAlive } from '../../../base/system/lock-holder.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isAlive } from '../../base/system/lock-holder.ts'
+
+const LOOK_AGAIN_MS = 50
+/**
+ * How long to wait for processes to disappear after SIGKILL. The wait needs a limit, because a process that belongs to
+ * another user, such as root, cannot be killed.
+ */
+const KILLED_WITHIN_MS = 5000
 
 interface LivingProcess {
   readonly pid: number
@@ -15,10 +23,9 @@ interface LivingProcess {
 export interface ProcessTree {
   readonly isAlive: boolean
   /**
-   * Sends a signal to all processes in the tree. Windows has no SIGTERM, so on Windows both signals kill the processes
-   * immediately.
+   * Sends a signal to all processes in the tree. Windows has no signals, so there each kills the processes at once.
    */
-  signal(name: 'SIGTERM' | 'SIGKILL'): void
+  signal(name: NodeJS.Signals): void
 }
 
 /**
@@ -29,6 +36,50 @@ export interface ProcessTree {
  */
 export const processTree = (pid: number, hasExited: () => boolean): ProcessTree =>
   process.platform === 'win32' ? windowsTree(pid, hasExited) : unixTree(pid, hasExited)
+
+/**
+ * Like `processTree`, for a child in the process group of this process. Processes whose parent has exited are told from
+ * the others of that group by `mark`, an entry of their environment. Daemons, which leave the group, are left alone.
+ */
+export function markedTree(pid: number, hasExited: () => boolean, mark: string): ProcessTree {
+  if (process.platform === 'win32') return windowsTree(pid, hasExited)
+  const living = (): number[] => {
+    const all = livingProcesses()
+    const ownGroup = all.find((one) => one.pid === process.pid)?.group
+    const isRoot = (one: LivingProcess) =>
+      (one.pid === pid && !hasExited()) || (one.group === ownGroup && environmentOf(one.pid).includes(mark))
+    const pids = new Set(all.filter(isRoot).map((one) => one.pid))
+    for (const parent of pids)
+      for (const one of all) if (one.parent === parent && one.group === ownGroup) pids.add(one.pid)
+    return [...pids]
+  }
+  return {
+    get isAlive() {
+      return living().length > 0
+    },
+    signal(name) {
+      for (const one of living()) send(one, name)
+    },
+  }
+}
+
+/** Sends SIGTERM, and SIGKILL if processes still run after `graceMs`. Resolves with false if SIGKILL was needed. */
+export async function endTree(tree: ProcessTree, graceMs: number): Promise<boolean> {
+  if (await endsWithin(tree, 'SIGTERM', graceMs)) return true
+  await killTree(tree)
+  return false
+}
+
+export const killTree = (tree: ProcessTree): Promise<boolean> => endsWithin(tree, 'SIGKILL', KILLED_WITHIN_MS)
+
+async function endsWithin(tree: ProcessTree, signal: NodeJS.Signals, withinMs: number): Promise<boolean> {
+  tree.signal(signal)
+  for (let waitedMs = 0; tree.isAlive; waitedMs += LOOK_AGAIN_MS) {
+    if (waitedMs >= withinMs) return false
+    await sleep(LOOK_AGAIN_MS)
+  }
+  return true
+}
 
 const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
   get isAlive() {
@@ -61,17 +112,28 @@ function unixTree(pid: number, hasExited: () => boolean): ProcessTree {
     },
     signal(name) {
       // Listing the processes takes a while, in which the command must not finish what the kill is meant to interrupt.
-      if (name === 'SIGKILL' && !hasExited()) signalGroup(pid, 'SIGSTOP')
-      for (const group of livingGroups()) signalGroup(group, name)
+      if (name === 'SIGKILL' && !hasExited()) send(-pid, 'SIGSTOP')
+      for (const group of livingGroups()) send(-group, name)
     },
   }
 }
 
-function signalGroup(group: number, name: NodeJS.Signals): void {
+/** Signals a process, or with a negative number a process group. */
+function send(target: number, name: NodeJS.Signals): void {
   try {
-    process.kill(-group, name)
+    process.kill(target, name)
   } catch {
-    // Ignore a failure to send the signal. The process group no longer exists, or it belongs to another user.
+    // The target no longer exists, or it belongs to another user.
+  }
+}
+
+/** Returns a text that has the environment with which a process has started. It is empty for another user's process. */
+function environmentOf(pid: number): string {
+  if (process.platform !== 'linux') return spawnSync('ps', ['eww', '-p', String(pid)], { encoding: 'utf8' }).stdout
+  try {
+    return readFileSync(`/proc/${pid}/environ`, 'latin1')
+  } catch {
+    return ''
   }
 }
 

@@ -1,0 +1,25 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { kafkaTool } from './kafka-tools/names.ts'
+import { createProgram } from './program.ts'
+
+/**
+ * Runs the command in `args`. If the command fails, this function prints the error to standard error and resolves to
+ * false.
+ */
+export async function runProgram(args: readonly string[]): Promise<boolean> {
+  try {
+    const runTool = kafkaTool(args[0])
+    if (runTool) return await runTool(args.slice(1))
+    // If the command is `start`, which is the default, skip loading the other commands. The broker is then ready sooner
+    // and uses less memory.
+    const tools = args.length === 0 || args[0] === 'start' ? undefined : await import('./tools.ts')
+    await createProgram(args, tools?.addTools).parseAsync()
+    return true
+  } catch (thrown) {
+    const error = thrown as Error
+    process.stderr.write(
+      `odradek: ${error instanceof ExpectedError ? error.message : (error.stack ?? error.message)}\n`,
+    )
+    return false
+  }
+}
