@@ -41,7 +41,11 @@ export function diagnose(dir: string, survey: Survey, synced: EpochEnd | undefin
   const damageAt = (start: Offset) =>
     describe(dir, survey, start, runs.find((run) => run.startOffset > start)?.startOffset ?? synced?.endOffset)
   const last = runs.at(-1)
-  const isLastIntact = last !== undefined && last.segment === segments.at(-1) && last.to === last.segment.sizeBytes
+  const isLastIntact =
+    !survey.lacksNewestSegment &&
+    last !== undefined &&
+    last.segment === segments.at(-1) &&
+    last.to === last.segment.sizeBytes
   return {
     kept: intactTo === endOffset ? all : needed,
     end,

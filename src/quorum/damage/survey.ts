@@ -38,6 +38,8 @@ export interface Survey {
   readonly damagedSnapshots: readonly MetadataDamage[]
   readonly segments: readonly SegmentFile[]
   readonly runs: readonly Run[]
+  /** True if an index is left of a segment after the last one. */
+  readonly lacksNewestSegment: boolean
   /** The last voter set in the snapshot and the runs. */
   readonly voters: VoterSet | undefined
 }
@@ -64,7 +66,9 @@ export function surveyLog(disk: Disk, dir: string, synced: EpochEnd): Survey {
   markSuspects(runs, snapshot)
   // No later batch confirms the epoch of the last one, but the record of the last sync does.
   for (const run of runs) run.isSuspect ||= run.endOffset === synced.endOffset && run.epoch !== synced.epoch
-  return { snapshot, damagedSnapshots, segments, runs, voters }
+  const lastBase = segments.at(-1)?.baseOffset ?? 0
+  const lacksNewestSegment = names.some((name) => name.endsWith('index') && (offsetOfFile(name) ?? 0) > lastBase)
+  return { snapshot, damagedSnapshots, segments, runs, lacksNewestSegment, voters }
 }
 
 function surveySnapshots(

@@ -29,7 +29,7 @@ t.test('scrub repairs replicas that are each damaged in another place, and names
   t.match(await scrub(cluster.bootstrapServers), {
     code: 3,
     stdout:
-      /^\S+\.index on broker 1: it is missing; repaired\nNot checked: broker 3\. .*\nNot compared in .*\n.* on 2 brokers: 1 file repaired/,
+      /^\S+\.index on broker 1: it is missing; repaired\nNot compared in .*\nNot checked: broker 3\. .*\n.* on 2 brokers: 1 file repaired/,
   })
   t.match(JSON.stringify(await cluster.findings()), 'Node 1 has repaired 1 file of its logs.')
 })
