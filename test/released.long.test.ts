@@ -121,7 +121,7 @@ for (const [release, folder] of RELEASES) {
           if (schemaRegistryUrl !== undefined)
             t.strictSame((await stateOf(new Reader(port), schemaRegistryUrl)).sort(), state, `state.txt, ${run}`)
           if (run === 'first start') await switchConsumerProtocolOn(t, port, release, Object.keys(expected.groups)[0]!)
-          else t.match((await runCommand(['scrub', '-b', `localhost:${port}`])).stdout, /^Checked .*: no damage/)
+          else t.match((await runCommand(['scrub', '-b', `localhost:${port}`])).stdout, /^Checked .*: no damage/m)
           await stop()
         }
       },

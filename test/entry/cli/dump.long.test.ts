@@ -321,7 +321,7 @@ t.test('odradek dump handles failures of the source cluster while it is reading 
     const dumping = dump(broker, path('gone'), '--rate', '50K', '--timeout', '1s')
     await hasBegun(path('gone'))
     await broker.stop()
-    t.match(await dumping, { code: 1, stderr: /No progress for 1 s: Cannot connect/ })
+    t.match(await dumping, { code: 1, stderr: /No progress for 1 s: nothing listens on/ })
     t.notOk(existsSync(path('gone')))
   })
 
