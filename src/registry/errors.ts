@@ -31,8 +31,8 @@ export const CODE = {
 } as const
 
 /**
- * An error of the registry's REST API. The first words of some messages, such as "Subject … not found" and "Invalid
- * schema", must not be changed, because the test suites of clients check for those words.
+ * An error of the registry's REST API. The test suites of clients compare the messages for a missing subject, version or
+ * schema with Confluent's, and the first words of others, such as "Invalid schema".
  */
 export class RegistryError extends ExpectedError {
   override name = 'RegistryError'
@@ -51,7 +51,8 @@ export class RegistryError extends ExpectedError {
 export const subjectNotFound = (subject: string) =>
   new RegistryError(CODE.SUBJECT_NOT_FOUND, `Subject '${subject}' not found.`)
 
-export const schemaNotFound = (what: string) => new RegistryError(CODE.SCHEMA_NOT_FOUND, `Schema ${what} not found.`)
+export const schemaNotFound = (id?: string) =>
+  new RegistryError(CODE.SCHEMA_NOT_FOUND, id === undefined ? 'Schema not found' : `Schema ${id} not found`)
 
 export const invalidSchema = (reason: string) => new RegistryError(CODE.INVALID_SCHEMA, `Invalid schema: ${reason}`)
 

@@ -103,7 +103,7 @@ function lookupIn(store: Store): SchemaLookup {
     store
       // Report a missing item as a 404. `store.read` turns the 404 into an "unavailable" error if this node's copy of
       // the `_schemas` topic may be outdated.
-      .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))
+      .read((state) => find(state) ?? Promise.reject(schemaNotFound()))
       .catch((error: RegistryError) => (error.status === 404 ? undefined : Promise.reject(error)))
   // Looks in the local copy of `_schemas` first, and reads the topic only on a miss. Even an outdated copy is safe
   // here, because the schema of an id never changes.

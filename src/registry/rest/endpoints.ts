@@ -116,7 +116,7 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
   const { subject } = state.get(subjectIn(state, call), 'latest', withDeleted)
   const candidate = await candidateIn(state, call)
   const found = await candidate.findVersion(withDeleted)
-  if (found === undefined) throw schemaNotFound(`of subject '${subject}'`)
+  if (found === undefined) throw schemaNotFound()
   const note = (now: RegistryState) => ({
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
@@ -133,7 +133,7 @@ async function latestWithMetadata(state: RegistryState, call: Call): Promise<Jso
   const fits = (version: Version) =>
     call.query.getAll('key').every((key, at) => propertyOf(version, key) === values[at])
   const found = versionsIn(state, call).findLast(fits)
-  if (found === undefined) throw schemaNotFound('with this metadata')
+  if (found === undefined) throw schemaNotFound()
   return versionJson(await formatted(state, found, call))
 }
 
