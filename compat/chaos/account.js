@@ -71,6 +71,14 @@ export function assertAgreementWithLog({ verdicts, allowed, checks, text }, log,
   agrees('checked', checks[0].records, orders.length)
 }
 
+/** Compares the report of `odradek chaos` with the orders that have fewer than `each` records in the outputs. */
+export function assertAgreementWithCounts({ verdicts, checks, text }, orders, outputs, each) {
+  const short = orders.map(({ key }) => key).filter((key) => outputs.filter((one) => one.key === key).length < each)
+  const named = verdicts.flatMap(({ kind, records }) => (kind === 'missing' ? records.map(({ key }) => key) : []))
+  assert.deepEqual(named.sort(), short.sort(), `missing: ${named} instead of ${short}\n${text}`)
+  assert.equal(checks[0].records, orders.length, text)
+}
+
 /** Removes one copy from `keys` for each of `others`. */
 const lessEach = (keys, others) => others.reduce((left, key) => left.filter((_, at) => at !== left.indexOf(key)), keys)
 const without = (keys, others) => keys.filter((key) => !others.includes(key))

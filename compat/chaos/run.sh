@@ -1,10 +1,11 @@
 #!/bin/bash
 # Runs applications under `odradek chaos`: shops on kafkajs, the Java client and librdkafka, and consumer services on
-# aiokafka, NestJS, Spring Kafka, Sarama and kafka-go. Each bug must get its verdict, and correct applications must get none.
-#   compat/chaos/run.sh                        each bug of a shop with one client, 2 seeds for each corrected shop, and aiokafka
+# kafkajs, aiokafka, NestJS, Spring Kafka, Sarama and kafka-go. Each bug must get its verdict, and correct applications must get none.
+#   compat/chaos/run.sh                        each bug of a shop with one client, 2 seeds for each corrected shop, and three services
 #   compat/chaos/run.sh --all-clients bug      each bug with all clients; words select the scenarios that contain them
 #   compat/chaos/run.sh --seeds 50 corrected   50 seeds for each corrected shop; --seed is the first seed
 #   compat/chaos/run.sh --all-clients --seeds 10 'service on'   each service with 10 seeds, and with its bugs
+#   compat/chaos/run.sh --all-clients --seeds 5 'service on kafkajs'   the services that split orders and have a retry topic
 # --jobs is the number of runs at once; default 5.
 # Needs a JDK of 17 or newer, Maven, Python and, for --all-clients, Go. They download the clients at the first run.
 set -euo pipefail

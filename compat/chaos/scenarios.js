@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parseArgs } from 'node:util'
-import { assertAgreement, assertAgreementWithLog } from './account.js'
+import { assertAgreement, assertAgreementWithCounts, assertAgreementWithLog } from './account.js'
 import { BUGS, COMMANDS, CORRECTED, here } from './applications.js'
 import { readTopic } from './logs.js'
 import { commandOf, SERVICES } from './services.js'
@@ -24,8 +24,7 @@ const { values: options, positionals: words } = parseArgs({
 const FIRST_SEED = Number(options.seed)
 /** How many runs `odradek chaos` gets to find a planted bug. Each run uses a different random seed. */
 const SEEDS_FOR_A_BUG = { shop: 5, service: 3 }
-const TOPICS = ['--topic', 'orders:3', '--topic', 'invoices:3']
-const PIPELINE = ['--topic', 'orders.DLT:3', '--expect', 'orders:invoices,orders.DLT', '--kill-app']
+const BILLING = { topics: ['invoices', 'orders.DLT'], expect: 'orders:invoices,orders.DLT' }
 
 /** Runs `odradek chaos --json`, checks its exit code, and resolves with its report. */
 function chaos(args, { env = {} } = {}) {
@@ -48,7 +47,8 @@ function chaos(args, { env = {} } = {}) {
 async function runChecked(command, flags, seed, topicNames, check) {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-chaos-'))
   const [dataDir, account] = [join(dir, 'data'), join(dir, 'account')]
-  const args = ['--seed', String(seed), '--data-dir', dataDir, ...TOPICS, ...flags, '--', ...command]
+  const creating = topicNames.flatMap((name) => ['--topic', `${name}:3`])
+  const args = ['--seed', String(seed), '--data-dir', dataDir, ...creating, ...flags, '--', ...command]
   try {
     const report = await chaos(args, { env: { ACCOUNT: account } })
     writeFileSync(join(dir, 'output'), report.stderr)
@@ -67,10 +67,17 @@ const runShop = (command, flags, seed, kinds) =>
     assert.equal(report.provedNothing, false, report.text)
   })
 
-const runService = (command, flags, seed) =>
-  runChecked(command, [...PIPELINE, ...flags], seed, ['orders', 'invoices', 'orders.DLT'], (report, topics) =>
-    assertAgreementWithLog(report, report.stderr, topics),
-  )
+function runService({ pipeline = BILLING }, command, flags, seed, expect = pipeline.expect) {
+  const all = ['--expect', expect, '--kill-app', ...flags]
+  return runChecked(command, all, seed, ['orders', ...pipeline.topics], (report, topics) => {
+    if (pipeline === BILLING) return assertAgreementWithLog(report, report.stderr, topics)
+    const outputs = expect
+      .split(/[:,=]/)
+      .slice(1)
+      .flatMap((name) => topics[name] ?? [])
+    assertAgreementWithCounts(report, topics.orders, outputs, pipeline.each)
+  })
+}
 
 /** `build` runs before all scenarios, since it blocks this process. `body` gets its result. */
 function scenario(name, body, build) {
@@ -81,7 +88,7 @@ function scenario(name, body, build) {
 
 function correctService(service, seed) {
   const body = async (t, command) => {
-    const { verdicts, text, checks } = await runService(command, [...service.flags, '--for', '20s'], seed)
+    const { verdicts, text, checks } = await runService(service, command, [...service.flags, '--for', '20s'], seed)
     assert.deepEqual(verdicts, [], text)
     t.diagnostic(checks[0].text)
   }
@@ -89,15 +96,20 @@ function correctService(service, seed) {
 }
 
 function serviceWithBug(service, bug) {
-  const { title, verdict, remedy, flags = service.flags } = bug
+  const { title, verdict, text: wanted = /./, remedy, flags = service.flags } = bug
   const body = async (t, command) => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS_FOR_A_BUG.service; seed++) {
-      const { verdicts, text } = await runService(command, [...flags, '--for', '12s'], seed)
+      const run = (expect) => runService(service, command, [...flags, '--for', '12s'], seed, expect)
+      const first = await run(bug.expect)
+      // The bug must still be found after the user has taken an expectation from the report's advice.
+      const [, advised] = /--expect (orders:[\w.,=-]*\w)/.exec(first.text) ?? []
+      if (advised !== undefined) t.diagnostic(first.text)
+      const { verdicts, text } = advised === undefined ? first : await run(advised)
       assert.ok(
         verdicts.every((one) => one.remedy.includes(remedy)),
         `a verdict lacks the remedy "${remedy}"\n${text}`,
       )
-      if (verdicts.some(({ kind }) => kind === verdict)) return t.diagnostic(text)
+      if (verdicts.some((one) => one.kind === verdict && wanted.test(one.text))) return t.diagnostic(text)
     }
     assert.fail(`${SEEDS_FOR_A_BUG.service} seeds did not find the bug`)
   }
@@ -106,9 +118,11 @@ function serviceWithBug(service, bug) {
   )
 }
 
+const chosen = (list) => (options['all-clients'] ? list : list.slice(0, 1))
+
 describe('chaos', { concurrency: Number(options.jobs) }, () => {
-  const services = options['all-clients'] ? SERVICES : SERVICES.slice(0, 1)
-  for (const service of services) for (const bug of service.bugs) serviceWithBug(service, bug)
+  const services = options['all-clients'] ? SERVICES : SERVICES.filter(({ isUsual }) => isUsual)
+  for (const service of services) for (const bug of chosen(service.bugs)) serviceWithBug(service, bug)
   for (let more = 0; more < Number(options.seeds ?? 1); more++)
     for (const service of services) correctService(service, FIRST_SEED + more)
 
@@ -124,7 +138,7 @@ describe('chaos', { concurrency: Number(options.jobs) }, () => {
   }
 
   for (const { bug, title, verdict, clients, flags } of BUGS) {
-    for (const client of options['all-clients'] ? clients : clients.slice(0, 1))
+    for (const client of chosen(clients))
       scenario(`the bug "${title}" in the shop for ${client} gets the verdict "${verdict}"`, async (t) => {
         for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS_FOR_A_BUG.shop; seed++) {
           const report = await runShop([...COMMANDS[client], bug], [...flags, '--for', '12s'], seed, [verdict])

@@ -1,4 +1,4 @@
-// The billing services in ./services, which know nothing of `odradek chaos`. A bug is planted in a copy of a service's
+// The services in ./services, which know nothing of `odradek chaos`. A bug is planted in a copy of a service's
 // source. Each bug is its remedy in reverse, so the runs of the correct service show that the remedy cures the bug.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -9,15 +9,34 @@ import { here, SMALL_JVM } from './applications.js'
 const feed = (file) => ['--feed', `orders=${here(`services/${file}`)}`, '--feed-rate', '4']
 const AT_LEAST_ONCE = [...feed('orders.jsonl'), '--allow', 'doubled']
 const SNAPPY = [...AT_LEAST_ONCE, '--set', 'compression.type=snappy']
+const NUMBERED = ['--feed', 'orders', '--feed-rate', '6', '--allow', 'doubled']
+const AWAIT_IT = 'Await the processing and its send() inside eachMessage'
+const EARLY_RETURN = {
+  verdict: 'missing',
+  remedy: AWAIT_IT,
+  text: /fewer than (the )?3 outputs in lines/,
+  changes: { 'await writeLines(message, [2, 3])': 'void writeLines(message, [2, 3])' },
+}
+const TIMER = {
+  verdict: 'missing',
+  remedy: AWAIT_IT,
+  text: /went on to orders.retry, where group payments-retry committed them before a kill/,
+  changes: { 'await sleep(BACKOFF_MS)': 'void sleep(BACKOFF_MS)' },
+}
 
 /**
  * - `command`: returns the command for the folder of a built variant.
- * - `bugs`: each has the `verdict` that it must get, and the `remedy` that every verdict of its runs must give. `changes`
- *   maps texts of the correct source to their replacements, and `flags` replace those of the service.
+ * - `pipeline`: the `topics` beside `orders`, what to `expect`, and the number of outputs for `each` order. The default is
+ *   that of a billing service.
+ * - `bugs`: each has the `verdict` that it must get, perhaps with a `text`, and the `remedy` that every verdict of its runs
+ *   must give. `changes` maps texts of the correct source to their replacements. `flags` and `expect` replace those of
+ *   the service.
+ * - `isUsual`: whether it runs without --all-clients, with its first bug.
  */
 export const SERVICES = [
   {
     name: 'aiokafka',
+    isUsual: true,
     source: 'aiokafka/billing.py',
     command: (folder) => [here('target/bin/python'), '-B', join(folder, 'billing.py')],
     flags: [...feed('orders-by-customer.jsonl'), '--each-record'],
@@ -32,6 +51,35 @@ export const SERVICES = [
           'await consumer.commit()': '',
         },
       },
+    ],
+  },
+  {
+    name: 'kafkajs that splits orders',
+    isUsual: true,
+    source: 'kafkajs/splitting.js',
+    command: (folder) => [process.execPath, join(folder, 'splitting.js')],
+    pipeline: { topics: ['lines'], expect: 'orders:lines', each: 3 },
+    flags: NUMBERED,
+    bugs: [
+      { ...EARLY_RETURN, title: 'a return after the first line' },
+      {
+        ...EARLY_RETURN,
+        title: 'a return after the first line, with --each-record',
+        flags: [...NUMBERED, '--each-record'],
+      },
+      { ...EARLY_RETURN, title: 'a return after the first line, with a stated number', expect: 'orders:lines=3' },
+    ],
+  },
+  {
+    name: 'kafkajs with a retry topic',
+    isUsual: true,
+    source: 'kafkajs/retrying.js',
+    command: (folder) => [process.execPath, join(folder, 'retrying.js')],
+    pipeline: { topics: ['paid', 'orders.retry'], expect: 'orders:paid', each: 1 },
+    flags: NUMBERED,
+    bugs: [
+      { ...TIMER, title: 'a retry from a timer' },
+      { ...TIMER, title: 'a retry from a timer, with its topic as an outcome', expect: 'orders:paid,orders.retry' },
     ],
   },
   {

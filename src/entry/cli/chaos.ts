@@ -52,7 +52,7 @@ const CHAOS_OPTIONS = {
     array: true,
     nargs: 1,
     describe:
-      'input:output or input:output,other; each key of the input must reach one of the outputs; may be repeated',
+      'input:output, input:output,other or input:output=3; each key of the input must reach one of the outputs, that many times; may be repeated',
   },
   'each-record': { type: 'boolean', describe: 'a key needs as many outputs as it has inputs' },
   match: {

@@ -28,6 +28,7 @@ export interface ChaosOptions {
   /**
    * Pairs of an input topic and an output topic, such as `orders:invoices`. The chaos test checks that every record key
    * in the input topic also appears in the output topic. With `orders:invoices,orders.DLT`, either output will do.
+   * With `orders:lines=3`, each input needs three outputs.
    */
   readonly expect?: readonly string[] | undefined
   /**

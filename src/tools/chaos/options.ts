@@ -20,6 +20,7 @@ const MAX_SEED = 2 ** 31 - 1
 const RANDOM_SEEDS = 1_000_000
 const DEFAULT_FEED_RATE = 20
 const MAX_FEED_RATE = 10_000
+const MAX_OUTPUTS = 1_000_000
 const LISTS = { expect: "['orders:invoices']", feed: "[{ topic: 'orders' }]", allow: "['doubled']" } as const
 const SWITCHES = ['exactlyOnce', 'eachRecord', 'strict'] as const
 
@@ -104,12 +105,17 @@ function positiveMs(name: string, duration: string | number): number {
 }
 
 function expectationOf(name: string, text: unknown): Expectation {
-  const [, input, listed = ''] = /^([\w.-]+):([\w.-]+(?:,[\w.-]+)*)$/.exec(String(text)) ?? []
-  const outputs = [...new Set(listed.split(','))]
-  if (input !== undefined && !outputs.includes(input)) return { input, outputs }
-  throw new TypeError(
-    `${name} ${text}: name two different topics as input:output, such as orders:invoices or orders:invoices,orders.DLT`,
-  )
+  const [, input, listed = ''] = /^([\w.-]+):([\w.-]+(?:=\d+)?(?:,[\w.-]+(?:=\d+)?)*)$/.exec(String(text)) ?? []
+  const entries = listed.split(',').map((entry) => entry.split('=') as [string, string?])
+  const outputs = [...new Set(entries.map(([output]) => output))]
+  if (input === undefined || outputs.includes(input))
+    throw new TypeError(
+      `${name} ${text}: name two different topics as input:output, such as orders:invoices, orders:invoices,orders.DLT or orders:lines=3`,
+    )
+  const counts = new Map(entries.flatMap(([output, count]) => (count === undefined ? [] : [[output, Number(count)]])))
+  if ([...counts.values()].some((count) => count < 1 || count > MAX_OUTPUTS))
+    throw new RangeError(`${name} ${text}: the number of outputs for each input must be from 1 to ${MAX_OUTPUTS}`)
+  return { input, outputs, counts }
 }
 
 /** Returns undefined for a match by key, which needs no further hashes. */

@@ -1,8 +1,7 @@
 import type { TopicPartition } from '../client/topic-partitions.ts'
 import type { DisruptedCluster } from './disrupted-cluster.ts'
 import type { GroupHistory } from './evidence/group-history.ts'
-import type { History, Step } from './evidence/history.ts'
-import type { PartitionHistory } from './evidence/partition-history.ts'
+import type { History, Step, StepPlace } from './evidence/history.ts'
 import type { ChaosSettings } from './options.ts'
 
 /** How long to wait for a step that an application need not take. Most clients commit every 5 seconds. */
@@ -12,7 +11,7 @@ const CALM_MS = 2500
 /** A feed slows down by `factor` while this many seconds of it are not committed, since the run waits for the backlog. */
 const SLOWDOWN = { backlogSeconds: 10, factor: 10, maxPauseMs: 2000 }
 
-type StepTest = (step: Step, partition?: PartitionHistory) => boolean
+type StepTest = (step: Step, place: StepPlace) => boolean
 
 /** Times the failures of a chaos run by what the application does, so that a slow application meets all of them. */
 export class Pacing {
@@ -99,16 +98,25 @@ export class Pacing {
   /**
    * Calls `kill` when the application has sent a commit, and has no response yet. What it has not processed by then
    * is lost. Under exactly-once, every other kill follows a result instead, which is repeated if it is not committed.
+   * The groups that are at work take turns, so that a stage with few commits is hit too.
    */
   async atWorstMoment(kill: () => Promise<void>): Promise<void> {
     const history = this.#history
     const { seed, rules } = this.#settings
-    const aim: Step = rules.exactlyOnce && (seed + history.killsMs.length) % 2 === 1 ? 'result' : 'commit'
+    const turn = seed + history.killsMs.length
+    const aim: Step = rules.exactlyOnce && turn % 2 === 1 ? 'result' : 'commit'
+    const atWork = [...history.groups.values()]
+      .filter(({ lastCommitMs }) => lastCommitMs >= history.nowMs - STEP_WITHIN_MS)
+      .map(({ groupId }) => groupId)
+      .sort()
+    const target = atWork[Math.floor(rules.exactlyOnce ? turn / 2 : turn) % atWork.length]
     const outputs = rules.expect.flatMap(({ outputs }) => outputs)
     const commits = [...history.groups.values()].some(({ lastCommitMs }) => lastCommitMs >= 0)
     let killing: Promise<void> | undefined
-    const isAimedAt: StepTest = (step, partition) =>
-      step === aim && (partition === undefined || outputs.includes(partition.topic))
+    const isAimedAt: StepTest = (step, { partition, groupId = target }) =>
+      step === aim &&
+      (partition === undefined || outputs.includes(partition.topic)) &&
+      (target === undefined || groupId === target)
     await this.#atStep(commits ? isAimedAt : undefined, () => {
       if (!this.#isCancelled()) killing = kill()
     })
@@ -122,14 +130,14 @@ export class Pacing {
   async atUnsafeWrite({ topic, partition: index }: TopicPartition, cutOff: () => void): Promise<void> {
     const target = this.#history.find(topic, undefined, index)
     const isUnsafe = this.#history.sends.sources.some(({ partition, acks }) => partition === target && acks >= 0)
-    await this.#atStep(isUnsafe ? (step, partition) => step === 'send' && partition === target : undefined, cutOff)
+    await this.#atStep(isUnsafe ? (step, { partition }) => step === 'send' && partition === target : undefined, cutOff)
   }
 
   /** Calls `act` once: during the first step that passes the test, or else when no such step is to be expected. */
   async #atStep(isAimedAt: StepTest | undefined, act: () => void): Promise<void> {
     let hasActed = false
-    this.#history.onStep = (step, partition) => {
-      if (hasActed || !isAimedAt?.(step, partition)) return
+    this.#history.onStep = (step, place = {}) => {
+      if (hasActed || !isAimedAt?.(step, place)) return
       hasActed = true
       act()
     }

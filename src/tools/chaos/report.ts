@@ -1,5 +1,6 @@
 // This file formats the report of a chaos run as text.
 import type { ChaosReport } from './controls.ts'
+import { countOf } from './verdicts/report.ts'
 import type { Verdict } from './verdicts/verdict.ts'
 
 /** The width of the report's column that names the kind of each problem that was found. */
@@ -23,25 +24,33 @@ export const allowedLine = ({ kind, text }: Verdict): string => `Allowed (${kind
 
 /**
  * Returns the part of the report that follows the list of injected failures: the problems that were found (`verdicts`),
- * the checks, the counts, the notes and the random seed.
+ * the checks, the counts, the notes, the random seed, and the outcome as the last line.
  */
 export function verdictText(report: Omit<ChaosReport, 'text'>): string {
-  const { verdicts, allowed, checks, provedNothing, counts, notes, seed } = report
-  const { acknowledged, stored, delivered, fed } = counts
-  const isClean = verdicts.length === 0
+  const { verdicts, allowed, checks, counts, notes, seed } = report
+  const { acknowledged, stored, delivered, redelivered, fed } = counts
+  const again = redelivered > 0 ? `, ${redelivered} of them again` : ''
   const lines = [
     '',
-    ...(isClean ? [] : [...verdicts.flatMap(verdictLines), '']),
+    ...(verdicts.length === 0 ? [] : [...verdicts.flatMap(verdictLines), '']),
     ...allowed.map(allowedLine),
-    ...(isClean
-      ? [provedNothing ? 'This run is no proof.' : `Nothing ${allowed.length > 0 ? 'else ' : ''}was found.`]
-      : []),
     ...checks.map(({ text }) => text),
-    `Records: ${fed > 0 ? `${fed} fed, ` : ''}${acknowledged} acknowledged, ${stored} stored, ${delivered} delivered.`,
-    ...notes,
+    `Records: ${fed > 0 ? `${fed} fed, ` : ''}${acknowledged} acknowledged, ${stored} stored, ${delivered} delivered${again}.`,
     `Repeat with --seed ${seed}. A seed repeats the failures, but not the timing of the clients.`,
+    '',
+    ...notes,
+    outcomeLine(report),
   ]
   return `${lines.join('\n')}\n`
+}
+
+function outcomeLine({ verdicts, allowed, provedNothing }: Omit<ChaosReport, 'text'>): string {
+  if (verdicts.length === 0)
+    return provedNothing ? 'This run is no proof.' : `Passed. Nothing ${allowed.length > 0 ? 'else ' : ''}was found.`
+  const totals = new Map<Verdict['kind'], number>()
+  for (const { kind, count } of verdicts) totals.set(kind, (totals.get(kind) ?? 0) + count)
+  const parts = [...totals].map(([kind, count]) => (count === 0 ? kind : `${kind} (${countOf(count, 'record')})`))
+  return `Failed: ${parts.join(', ')}.`
 }
 
 function verdictLines({ kind, text, remedy, cause, atMs }: Verdict): string[] {

@@ -13,7 +13,7 @@ const CHAOS_FIELDS = {
   expect: {
     ...optional(
       'array',
-      'Pairs of input and output topics, such as orders:invoices,orders.DLT. Each record key of the input must reach one of the outputs.',
+      'Pairs of input and output topics, such as orders:invoices,orders.DLT. Each record key of the input must reach one of the outputs; with orders:lines=3, three times.',
     ),
     items: text,
   },

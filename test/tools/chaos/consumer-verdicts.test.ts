@@ -28,7 +28,6 @@ t.test(
     await scene.fetch(0, ALL)
     t.same(await scene.summary(), [])
     t.match(await scene.recorder.judge(), { counts: { delivered: 6, redelivered: 2 } })
-    t.match(await scene.notes(), /received 2 records again. Such redelivery is legal/)
   },
 )
 
@@ -174,8 +173,10 @@ t.test(
     await scene.commit(3)
     t.same(await scene.summary(), ['missing c@2', 'missing b@1'])
     t.match((await scene.recorder.judge()).verdicts[1], { text: /their output was sent but not stored/ })
+    t.equal(await scene.notes(), '', 'what was not checked does not bear on a verdict')
+    await sendEach(scene, 'bc', scene.output)
     t.match(await scene.notes(), /The results of 1 record in \w+ were not checked/)
-    await sendEach(scene, 'bcd', scene.output)
+    await sendEach(scene, 'd', scene.output)
     await scene.commit(6)
     t.same(await scene.summary(), [])
   },

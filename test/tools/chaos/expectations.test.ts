@@ -29,7 +29,7 @@ t.test(
     const judged = await pipeline(t, { orders: keyed('abab'), invoices: keyed('aab') })
     const plain = await judged({})
     t.has(plain, { summary: '', provedNothing: false })
-    t.match(plain.text, /orders:invoices has 1 result fewer than inputs/)
+    t.match(plain.text, /orders:invoices lacks results for 1 input with a repeated key/)
     t.has(await judged({ eachRecord: true }), { summary: 'missing b@3', verdicts: [{ cause: null }] })
     const feed = [{ topic: 'orders' }]
     t.has(await judged({ feed }), { summary: '', provedNothing: true })

@@ -58,6 +58,23 @@ t.test('a kill follows a commit that advances, or under exactly-once also an out
   }
 })
 
+t.test('consecutive seeds aim the kill at the commits of different groups', async (t) => {
+  const kills: number[] = []
+  for (const seed of [2, 3]) {
+    const { scene, steps, pacing } = await paced(t, { seed })
+    const retry = { groupId: 'retry' }
+    await scene.consumeTo(1)
+    await scene.commit(1, retry)
+    steps.push(
+      () => scene.commit(2),
+      () => scene.commit(2, retry),
+      () => scene.commit(3),
+    )
+    await pacing.atWorstMoment(async () => void kills.push(steps.length))
+  }
+  t.same(kills, [2, 1])
+})
+
 t.test('a leader that is written with acks=1 is cut off as a batch arrives, before it is appended', async (t) => {
   const { scene, steps, pacing } = await paced(t)
   const write = () => scene.send(['a'], { topic: scene.output, acks: 1 })

@@ -247,15 +247,21 @@ export class Scene {
    * Fetches records from an offset. By default only one batch is fetched. If `maxBytes` is given, as many batches are
    * fetched as fit in that size.
    */
-  async fetch(fetchOffset: number, { maxBytes = 1, clientId = 'reader' } = {}): Promise<void> {
-    const topics = [{ topic: this.topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]
+  async fetch(
+    fetchOffset: number,
+    { maxBytes = 1, clientId = 'reader', topic = this.topic as string } = {},
+  ): Promise<void> {
+    const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [] }
     await (await this.connection(clientId)).send(API_KEY.FETCH, request, { version: 11 })
   }
 
-  async commit(offset: number, { clientId = 'reader', groupId = this.groupId } = {}): Promise<void> {
+  async commit(
+    offset: number,
+    { clientId = 'reader', groupId = this.groupId as string, topic = this.topic as string } = {},
+  ): Promise<void> {
     const coordinator = await (await this.#client(clientId)).coordinator(groupId)
-    const commit = () => commitOffsets(coordinator, groupId, [{ topic: this.topic, partition: 0, offset }])
+    const commit = () => commitOffsets(coordinator, groupId, [{ topic, partition: 0, offset }])
     await eventually(commit, ([outcome]) => outcome!.errorCode === 0)
   }
 }

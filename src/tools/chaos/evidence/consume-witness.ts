@@ -76,13 +76,15 @@ export class ConsumeWitness {
   }
 
   #count(partition: PartitionHistory, reader: Reader, range: Range, count: number): void {
-    const { counts } = this.#history
+    const { counts, failures } = this.#history
     const ofGroups = [...partition.readers.values()]
       .filter((other) => other === reader || [...reader.client.groupIds].some((id) => other.client.groupIds.has(id)))
       .map(({ delivered }) => delivered)
     const fresh = Math.min(sizeOf(gapsInAll(range, ofGroups)), count)
     counts.delivered += count
     counts.redelivered += count - fresh
+    if (fresh < count && failures.all.length === 0)
+      partition.calmRedeliveredTo = Math.max(partition.calmRedeliveredTo, range.to - fresh)
     partition.delivered += count
     reader.newRecords += fresh
   }
@@ -109,16 +111,16 @@ export class ConsumeWitness {
     for (const { name, topicId, partitions } of topics)
       for (const { partitionIndex, committedOffset } of partitions)
         if (committedOffset > (positions.get(history.find(name, topicId, partitionIndex)!)?.base ?? 0))
-          history.onStep?.('commit')
+          history.onStep?.('commit', { groupId })
   }
 
-  acknowledgementRequested({ topics }: Pick<ShareFetchRequest, 'topics'>): void {
+  acknowledgementRequested({ groupId, topics }: Pick<ShareFetchRequest, 'groupId' | 'topics'>): void {
     if (
       topics.some(({ partitions }) =>
         partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
       )
     )
-      this.#history.onStep?.('commit')
+      this.#history.onStep?.('commit', { groupId })
   }
 
   /** Notes an answered ShareFetch or ShareAcknowledge request. */

@@ -43,6 +43,12 @@ export interface Effects {
 /** A step of the application: the arrival of a commit or a batch, or an answered batch or reported effect. */
 export type Step = 'commit' | 'send' | 'result'
 
+/** The partition of a batch, or the group of a commit. */
+export interface StepPlace {
+  readonly partition?: PartitionHistory
+  readonly groupId?: string | null
+}
+
 /**
  * Stores what clients have sent, received and committed during a chaos run, in bounded memory. The code in
  * `src/tools/chaos/verdicts` analyzes this data.
@@ -80,8 +86,8 @@ export class History {
    * which records they had received.
    */
   hasEarlierDeliveries = false
-  /** Called for each step, before the application gets the response. `partition` is that of a batch. */
-  onStep: ((step: Step, partition?: PartitionHistory) => void) | undefined
+  /** Called for each step, before the application gets the response. */
+  onStep: ((step: Step, place?: StepPlace) => void) | undefined
   readonly #clock: Clock
   readonly #beganMs: number
   readonly #byTopicId = new Map<string, PartitionHistory[]>()
@@ -128,6 +134,18 @@ export class History {
   /** Returns the readers of all partitions of a topic. */
   readersOf(topic: string): Reader[] {
     return this.partitions.flatMap((partition) => (partition.topic === topic ? [...partition.readers.values()] : []))
+  }
+
+  /**
+   * Returns the groups for which a client may have read a topic. A Fetch names no group, so if several groups share the
+   * client's id, those count that have offsets in the topic.
+   */
+  groupsReading(topic: string, { groupIds }: Client): string[] {
+    const withOffsets = [...groupIds].filter((groupId) => {
+      const { positions, committed } = this.groups.get(groupId)!
+      return [...positions.keys(), ...committed.keys()].some((partition) => partition.topic === topic)
+    })
+    return withOffsets.length > 0 ? withOffsets : [...groupIds]
   }
 
   /** Counts a newly recorded object, such as a client or a group, towards the limit MAX_OBJECTS. */

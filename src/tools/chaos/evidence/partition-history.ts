@@ -76,6 +76,8 @@ export class PartitionHistory {
   healedEnd: number | undefined
   /** The value of `deliveredTo` at each kill of the application, by the time of the kill. */
   readonly deliveredAtKill = new Map<number, number>()
+  /** The offset after the last record that a group received again before the first failure. */
+  calmRedeliveredTo = 0
   produced = 0
   delivered = 0
   lastWriteMs = Number.NEGATIVE_INFINITY

@@ -55,7 +55,7 @@ export class ProduceWitness {
         partition.produced += history.sends.recordCount(send)
         partition.lastUsedMs = partition.lastWriteMs = history.nowMs
         history.failures.sawTraffic(partition, partition.lastUsedMs)
-        history.onStep?.('send', partition)
+        history.onStep?.('send', { partition })
       }
     }
   }
@@ -76,7 +76,7 @@ export class ProduceWitness {
         if (isPartlyRefused) sends.mark(send, Flag.PARTLY_REFUSED)
       }
     }
-    for (const partition of sent.keys()) history.onStep?.('result', partition)
+    for (const partition of sent.keys()) history.onStep?.('result', { partition })
   }
 
   /**

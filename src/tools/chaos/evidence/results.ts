@@ -40,12 +40,14 @@ export class Results {
     return this.#firstMs[this.#sorted.indexOf(hash)] ?? Number.POSITIVE_INFINITY
   }
 
-  /** Returns a function that uses up one result with a hash, and returns false when none is left. */
-  taker(): (hash: number) => boolean {
+  /** Returns a function that uses up `count` results with a hash, or returns false if fewer are left. */
+  taker(): (hash: number, count?: number) => boolean {
     const taken = new Uint32Array(this.size)
-    return (hash) => {
+    return (hash, count = 1) => {
       const index = this.#sorted.indexOf(hash)
-      return index >= 0 && taken[index]!++ < this.count(hash)
+      if (index < 0 || taken[index]! + count > this.count(hash)) return false
+      taken[index]! += count
+      return true
     }
   }
 }

@@ -105,7 +105,7 @@ export function findGivenUp(producers: ProducerCase, rules: Rules, report: Repor
     const answer = producers.fates.answerTo(last.send)
     const reply = answer === NO_ANSWER ? 'no answer' : errorName(answer)
     if (state !== 'given up') {
-      report.note(`The brokers did not store {records} for which ${nameOf(client)} got ${reply}. ${UNJUDGED[state]}`)
+      report.caveat(`The brokers did not store {records} for which ${nameOf(client)} got ${reply}. ${UNJUDGED[state]}`)
       continue
     }
     const atMs = sends.sentMs.get(first.send)

@@ -26,17 +26,23 @@ function listOf(all: readonly string[]): string {
 const through = (met: number, { failures }: History): string =>
   `through ${met} of ${countOf(failures.all.length, 'failure')}`
 
+/** Names the groups that have read a topic, and the clients that have done so without a group. */
+export const consumersOf = (history: History, topic: string): string =>
+  listOf(
+    history
+      .readersOf(topic)
+      .flatMap(({ client }) =>
+        client.groupIds.size > 0 ? history.groupsReading(topic, client).map((id) => `group ${id}`) : nameOf(client),
+      ),
+  )
+
 /** Says who has read a topic, and through how many failures. */
 export function readingOf(history: History, topic: string): { failures: number; text: string } {
   const failures = history.failures.all.filter((one) => one.metTraffic && one.readTopics.has(topic)).length
-  const readers = history
-    .readersOf(topic)
-    .flatMap(({ client }) =>
-      client.groupIds.size > 0 ? [...client.groupIds].map((id) => `group ${id}`) : nameOf(client),
-    )
+  const readers = consumersOf(history, topic)
   return {
     failures,
-    text: readers.length === 0 ? 'read by no consumer' : `read by ${listOf(readers)} ${through(failures, history)}`,
+    text: readers === '' ? 'read by no consumer' : `read by ${readers} ${through(failures, history)}`,
   }
 }
 
@@ -51,7 +57,9 @@ export function consumerChecks(history: History, { fed, expect }: Rules, report:
     // A listener of a retry or dead-letter topic is often idle, and the user has asked about other topics.
     const isAside = named.length > 0 && topics.length > 0 && !topics.some((topic) => named.includes(topic))
     if (!check.provedNothing || !isAside) return check
-    report.note(`Group ${check.name} was not checked, since it read nothing of ${listOf(topics)} during the failures.`)
+    report.caveat(
+      `Group ${check.name} was not checked, since it read nothing of ${listOf(topics)} during the failures.`,
+    )
     return []
   })
   const ofFeeds = fed
@@ -59,7 +67,7 @@ export function consumerChecks(history: History, { fed, expect }: Rules, report:
     .map((name) => {
       const { failures, text } = readingOf(history, name)
       const records = history.readersOf(name).reduce((sum, { newRecords }) => sum + newRecords, 0)
-      report.note(
+      report.caveat(
         `What the application did with the records of ${name} was not checked: that needs --expect or POST /processed.`,
       )
       return toCheck({
@@ -75,11 +83,15 @@ export function consumerChecks(history: History, { fed, expect }: Rules, report:
 
 function groupCheck(history: History, group: GroupHistory): { check: Check; topics: string[] } {
   const { groupId: name } = group
-  const partitions = history.partitions.filter((partition) => group.readersIn(partition).length > 0)
+  const partitions = history.partitions.filter((partition) =>
+    group.readersIn(partition).some(({ client }) => history.groupsReading(partition.topic, client).includes(name)),
+  )
   const records = partitions
     .flatMap((partition) => group.readersIn(partition))
     .reduce((sum, { newRecords }) => sum + newRecords, 0)
-  const failures = history.failures.all.filter((one) => one.metTraffic && one.readingGroups.has(name)).length
+  const failures = history.failures.all.filter(
+    (one) => one.metTraffic && one.readingGroups.has(name) && partitions.some(({ topic }) => one.readTopics.has(topic)),
+  ).length
   const summary = `group ${name} for ${group.isShareGroup ? '' : 'skips and '}stalls, on ${countOf(records, 'record')} ${through(failures, history)}`
   return {
     check: toCheck({ kind: 'group', name, records, failures, summary }),
@@ -100,7 +112,7 @@ export function producerChecks(
   const check = toCheck({ kind: 'producers', name: '', records: acknowledged, failures, summary })
   if (!check.provedNothing || !hasConsumers) return [check]
   // A consumer that writes only now and then, such as a dead letter, has still been put to the test.
-  report.note(`The writes of ${writers} were not put to the test, since none met a failure or none was acknowledged.`)
+  report.caveat(`The writes of ${writers} were not put to the test, since none met a failure or none was acknowledged.`)
   return []
 }
 

@@ -3,6 +3,7 @@ import { hashOfPosition } from '../evidence/effects.ts'
 import { NO_KEY } from '../evidence/fingerprints.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import { Results } from '../evidence/results.ts'
+import { calmCount } from './calm-count.ts'
 import { ALL_OFFSETS, Fate } from './fates.ts'
 import type { Topics } from './topics.ts'
 import type { Expectation, RecordPart } from './verdict.ts'
@@ -17,6 +18,8 @@ export interface Input {
 /** A place where the result of an input may be. */
 interface Destination {
   readonly results: Results
+  /** The number of results that each input needs here, if the user has stated it or the calm phase has shown it. */
+  readonly count?: number | undefined
   /** Returns the hash that the result of an input has here, or undefined if it cannot be recognized. */
   hashOf(input: Input): number | undefined
 }
@@ -25,12 +28,13 @@ interface Destination {
  * What has become of an input record:
  * - `answered`: it has a result of its own.
  * - `shared`: its key has results, but earlier records with that key have used them up.
+ * - `short`: the application has finished with it, and it has only some of the results that it needs.
  * - `missing`: the application has finished with it, and it has no result.
  * - `unfinished`: it has no result, and its offset is not committed.
  * - `anonymous`: it lacks the key, header or field by which its result is recognized.
  * - `before start`: it has no result, and lies before the offset at which the consumer began.
  */
-type Outcome = 'answered' | 'shared' | 'missing' | 'unfinished' | 'anonymous' | 'before start'
+export type Outcome = 'answered' | 'shared' | 'short' | 'missing' | 'unfinished' | 'anonymous' | 'before start'
 
 /** `destination` is the index of the output that has the result, or -1. */
 type Visitor = (outcome: Outcome, input: Input, destination: number) => void
@@ -49,20 +53,51 @@ export class Comparison implements Expectation {
   readonly topics: Topics
   readonly input: string
   readonly outputs: readonly string[]
+  readonly counts: ReadonlyMap<string, number>
   /** The reason why nothing can be compared, if there is one. */
   readonly obstacle: string | undefined
   readonly #destinations: readonly Destination[]
+  #inputs: Results | undefined
 
-  constructor(topics: Topics, { input, outputs }: Expectation) {
+  constructor(topics: Topics, { input, outputs, counts = new Map() }: Expectation) {
     this.topics = topics
     this.input = input
     this.outputs = outputs
+    this.counts = counts
     this.#destinations = this.isOfEffects ? this.#effects() : this.#outputTopics()
     this.obstacle = this.#findObstacle()
   }
 
   get name(): string {
-    return this.isOfEffects ? this.input : `${this.input}:${this.outputs.join(',')}`
+    return this.isOfEffects ? this.input : this.nameWith(this.outputs)
+  }
+
+  /** Returns the expectation as the user would type it with other outputs. */
+  nameWith(outputs: readonly string[]): string {
+    const counted = outputs.map((output) => (this.counts.has(output) ? `${output}=${this.counts.get(output)}` : output))
+    return `${this.input}:${counted.join(',')}`
+  }
+
+  /** The index of the records of the input topic. */
+  get inputs(): Results {
+    this.#inputs ??= this.topics.index([this.input], this.topics.inputId)
+    return this.#inputs
+  }
+
+  /** Returns the number of records that each input needs in an output, if that number is stated or was seen. */
+  countIn(output: string): number | undefined {
+    return this.#destinations[this.outputs.indexOf(output)]?.count
+  }
+
+  /** Returns the number of records that an output has with the key of an input. */
+  resultsIn(output: string, input: Input): number {
+    const { results, hashOf } = this.#destinations[this.outputs.indexOf(output)]!
+    return results.count(hashOf(input) ?? Number.NaN)
+  }
+
+  /** Returns an output of which an input needs a certain number of records, and has at least one. */
+  countedOutputOf(input: Input): string | undefined {
+    return this.outputs.find((output) => this.countIn(output) !== undefined && this.resultsIn(output, input) > 0)
   }
 
   get isOfEffects(): boolean {
@@ -79,6 +114,8 @@ export class Comparison implements Expectation {
     const { topics } = this
     return topics.rules.expect.find(({ input, outputs }) => {
       if (input === this.input || !outputs.some((output) => this.outputs.includes(output))) return false
+      // Two stages of one pipeline have the same keys on purpose.
+      if (this.outputs.includes(input) || outputs.includes(this.input)) return false
       const given = topics.index([input], topics.inputId)
       let hasCommonKey = false
       this.each((outcome, { record }) => {
@@ -115,7 +152,8 @@ export class Comparison implements Expectation {
         const input = { partition, record, offset, send }
         const destination = offset < bounds.start ? -1 : take(input)
         const outcome = destination < 0 ? this.#withoutOwnResult(input, bounds) : 'answered'
-        if (offset < dueTo || outcome === 'shared') visit(outcome, input, destination)
+        if (offset < dueTo || outcome === 'shared' || (outcome === 'short' && this.#isRepeated(input)))
+          visit(outcome, input, destination)
       })
     }
   }
@@ -146,17 +184,26 @@ export class Comparison implements Expectation {
     return this.outputs.filter((output) => this.topics.history.view.findTopic(output) !== undefined)
   }
 
-  /** Returns a function that uses up one result of an input, and returns the index of its destination or -1. */
+  /** Returns a function that uses up the results of an input, and returns the index of their destination or -1. */
   #taker(): (input: Input) => number {
     const takers = this.#destinations.map(({ results }) => results.taker())
-    return (input) => this.#destinations.findIndex(({ hashOf }, at) => takers[at]!(hashOf(input) ?? Number.NaN))
+    return (input) =>
+      this.#destinations.findIndex(({ hashOf, count }, at) => takers[at]!(hashOf(input) ?? Number.NaN, count))
   }
 
   #withoutOwnResult(input: Input, { start, finishedTo }: { start: number; finishedTo: number }): Outcome {
     if (input.offset < start) return 'before start'
     if (this.#destinations.every(({ hashOf }) => hashOf(input) === undefined)) return 'anonymous'
     if (input.offset >= finishedTo) return 'unfinished'
-    return Number.isFinite(this.resultMs(input)) ? 'shared' : 'missing'
+    if (!Number.isFinite(this.resultMs(input))) return 'missing'
+    const output = this.countedOutputOf(input)
+    if (output === undefined) return 'shared'
+    // An aggregation may write several results for each input when it is idle, and merge them when it is behind.
+    return this.counts.has(output) || this.topics.rules.eachRecord || !this.#isRepeated(input) ? 'short' : 'shared'
+  }
+
+  #isRepeated({ record }: Input): boolean {
+    return this.inputs.count(this.topics.inputId(record)) > 1
   }
 
   /** Returns the first offset whose result the chaos run would have seen. */
@@ -171,10 +218,15 @@ export class Comparison implements Expectation {
     const { topics } = this
     const { inputId, outputId, rules } = topics
     // Inputs without a key can still be counted, against the outputs whose key no input has.
-    const given = rules.eachRecord && rules.match === undefined ? topics.index([this.input], inputId) : undefined
+    const given = rules.eachRecord && rules.match === undefined ? this.inputs : undefined
     const idOf = (record: number) => (given?.count(outputId(record)) === 0 ? NO_KEY : outputId(record))
     const hashOf = ({ record }: Input) => (inputId(record) === NO_KEY && !given ? undefined : inputId(record))
-    return this.outputs.map((output) => ({ results: topics.index([output], idOf), hashOf }))
+    const learns = rules.eachRecord !== false && this.knowsAllOutputs && topics.isKnown(this.input, true)
+    return this.outputs.map((output) => {
+      const results = topics.index([output], idOf)
+      const count = this.counts.get(output) ?? (learns ? calmCount(topics, this.input, output, results) : undefined)
+      return { results, hashOf, count }
+    })
   }
 
   #effects(): Destination[] {

@@ -20,9 +20,9 @@ export function judge(history: History, rules: Rules): Judgement {
   const fates = new Fates(history)
   const idle = history.failures.all.filter(({ metTraffic }) => !metTraffic).length
   const isIdle = idle === history.failures.all.length
-  if (isIdle) report.note('No failure met any traffic of the application, so this run proved nothing.')
+  if (isIdle) report.caveat('No failure met any traffic of the application, so this run proved nothing.')
   if (idle > 0 && rules.fed.length === 0 && history.partitions.some(({ readers }) => readers.size > 0))
-    report.note(
+    report.caveat(
       `${countOf(idle, 'failure')} met no traffic. --feed TOPIC=FILE spreads a consumer's input over the whole run.`,
     )
   noteGaps(history, fates, report)
@@ -45,8 +45,6 @@ export function judge(history: History, rules: Rules): Judgement {
     ...(rules.exactlyOnce && outputs.checks.length === 0 ? [NOTHING_TO_COMPARE] : []),
   ]
 
-  const { redelivered } = history.counts
-  if (redelivered > 0) report.note('Consumers received {records} again. Such redelivery is legal.', redelivered)
   const failures = history.failures.all.map(({ kind, text, atMs, endMs, metTraffic }) => {
     return {
       kind,
@@ -56,13 +54,14 @@ export function judge(history: History, rules: Rules): Judgement {
       metTraffic,
     }
   })
-  const { verdicts, notes } = report
+  const found = report.verdicts
+  const verdicts = found.filter(({ kind }) => !rules.allow.includes(kind))
   return {
-    verdicts: verdicts.filter(({ kind }) => !rules.allow.includes(kind)),
-    allowed: verdicts.filter(({ kind }) => rules.allow.includes(kind)),
+    verdicts,
+    allowed: found.filter(({ kind }) => rules.allow.includes(kind)),
     checks,
     provedNothing: isIdle || checks.some(({ provedNothing }) => provedNothing),
-    notes,
+    notes: report.notes(verdicts.length > 0),
     failures,
     counts,
   }
@@ -90,7 +89,7 @@ function noteGaps(history: History, fates: Fates, report: Report): void {
       `The keys had more than ${MAX_KEY_TEXT_BYTES / 2 ** 20} MiB, so later records are listed without their keys.`,
     )
   if (history.hasEarlierDeliveries)
-    report.note(
+    report.caveat(
       'Consumers ran before the recording began, so records from before it were not checked for being skipped.',
     )
   for (const { link } of history.sends.sources.filter(({ acks }) => acks === 0))

@@ -73,7 +73,7 @@ export function findDoubled({ history, fates, retries }: ProducerCase, report: R
       const { isTransactional } = history.sends.sourceOf(attempt.send)
       if (attempt.isDoubtful) {
         if (!isTransactional)
-          report.note(
+          report.caveat(
             `The brokers cannot tell whether ${nameOf(client)} sent {records} as a retry or on purpose, so these were not judged as doubled or given up.`,
           )
         original = undefined

@@ -51,6 +51,7 @@ export class Report {
   readonly #history: History
   readonly #entries = new Map<string, Entry>()
   readonly #notes = new Map<string, number>()
+  readonly #caveats = new Set<string>()
   #listed = 0
 
   constructor(history: History) {
@@ -83,8 +84,16 @@ export class Report {
     this.#notes.set(text, (this.#notes.get(text) ?? 0) + records)
   }
 
-  get notes(): string[] {
-    return [...this.#notes].map(([text, count]) => text.replace('{records}', countOf(count, 'record')))
+  /** Adds a note that only limits what a run without a verdict has shown. */
+  caveat(text: string, records = 1): void {
+    this.#caveats.add(text)
+    this.note(text, records)
+  }
+
+  notes(hasVerdict: boolean): string[] {
+    return [...this.#notes]
+      .filter(([text]) => !(hasVerdict && this.#caveats.has(text)))
+      .map(([text, count]) => text.replace('{records}', countOf(count, 'record')))
   }
 
   get verdicts(): Verdict[] {

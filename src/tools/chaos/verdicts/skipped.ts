@@ -30,7 +30,7 @@ function checkPosition(
   const readers = partition.readersFor(groupId)
   for (const { client, delivered } of readers) {
     if (client.groupIds.size > 1)
-      report.note(
+      report.caveat(
         `A Fetch names no group, and ${nameOf(client)} is in several groups. Each of those groups is assumed to have received all records that the client fetched, so a skipped record may go unnoticed. Give each consumer its own client id.`,
       )
     if (!delivered.isExact)
@@ -60,7 +60,7 @@ function checkPosition(
     if (offset < gaps[at]!.from) return
     const { client, atMs } = gaps[at]!.jump
     if (gapsInAll({ from: offset, to: offset + 1 }, ofOthers).length === 0)
-      return report.note(
+      return report.caveat(
         `A Fetch names no group, so the brokers cannot tell whether group ${groupId} received {records} that only a client outside the group fetched.`,
       )
     if (offset < logStartOffset)

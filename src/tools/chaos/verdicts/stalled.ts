@@ -80,12 +80,12 @@ export function findStalled(history: History, fates: Fates, { stallMs }: Rules, 
     const isSilent = endMs - Math.max(backlog.progressMs, history.healedMs ?? endMs) >= stallMs && !isBusyElsewhere
     const isPolling = endMs - client.lastFetchMs < stallMs
     if (!isSilent || history.isFull)
-      report.note(
+      report.caveat(
         `Group ${groupId} had not finished with {records} when the run ended, which was too early to call it stalled.`,
         count,
       )
     else if (backlog.isDelivered && isPolling && committed.has(partition))
-      report.note(
+      report.caveat(
         `Group ${groupId} received {records} that it has not committed. They would be delivered again.`,
         count,
       )

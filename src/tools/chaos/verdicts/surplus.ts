@@ -2,20 +2,21 @@
 // for an input whose transaction was aborted (`aborted`). They are only noted unless the run demands exactly-once.
 import { hashOfPosition } from '../evidence/effects.ts'
 import { NO_KEY } from '../evidence/fingerprints.ts'
+import type { Results } from '../evidence/results.ts'
 import type { Comparison } from './comparison.ts'
 import { ALL_OFFSETS } from './fates.ts'
 import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Topics } from './topics.ts'
 
-export function findTwice(topics: Topics, report: Report): void {
+export function findTwice(topics: Topics, comparisons: readonly Comparison[], report: Report): void {
   const { expect } = topics.rules
   for (const outputs of new Map(expect.map(({ outputs }) => [outputs.toSorted().join(), outputs])).values()) {
-    const related = expect.filter((other) => other.outputs.some((output) => outputs.includes(output)))
+    const related = comparisons.filter((other) => other.outputs.some((output) => outputs.includes(output)))
     const inputs = [...new Set(related.map(({ input }) => input))]
-    if (inputs.every((input) => topics.isKnown(input, true))) findRepeatedOutput(topics, inputs, outputs, report)
+    if (inputs.every((input) => topics.isKnown(input, true))) findRepeatedOutput(topics, related, outputs, report)
     else
-      report.note(
+      report.caveat(
         `Repeated keys in ${outputs.join(' and ')} were not checked, since not all records of its input are known.`,
       )
   }
@@ -41,33 +42,51 @@ export function findAborted(comparison: Comparison, report: Report): void {
   })
 }
 
+/** Returns a function that uses up one of the `count` outputs to which each input of a key is entitled. */
+function shareTaker(given: Results): (id: number, count: number) => boolean {
+  const take = given.taker()
+  const unused = new Map<number, number>()
+  return (id, count) => {
+    const left = unused.get(id) ?? (take(id) ? count : 0)
+    if (left > 1) unused.set(id, left - 1)
+    else unused.delete(id)
+    return left > 0
+  }
+}
+
 function findRepeatedOutput(
   topics: Topics,
-  inputs: readonly string[],
+  related: readonly Comparison[],
   outputs: readonly string[],
   report: Report,
 ): void {
   const { sends, failures } = topics.history
   const { exactlyOnce, eachRecord, match } = topics.rules
+  const inputs = [...new Set(related.map(({ input }) => input))]
   const given = topics.index(inputs, topics.inputId)
-  const take = given.taker()
+  const take = shareTaker(given)
   const countsKeyless = eachRecord && match === undefined && given.count(NO_KEY) > 0
   const idOf = (record: number) => (given.count(topics.outputId(record)) > 0 ? topics.outputId(record) : NO_KEY)
   const { groupId } = topics.consumerOf(topics.partitionsOf(inputs[0]!)[0]!)
   for (const partition of outputs.flatMap((output) => topics.partitionsOf(output))) {
+    const { topic } = partition
+    const usual = Math.max(...related.map((one) => one.countIn(topic) ?? 1))
+    // A program may also double each output by mistake, so only a stated number counts under exactly-once.
+    const count = exactlyOnce ? Math.max(...related.map(({ counts }) => counts.get(topic) ?? 1)) : usual
+    const ifSplit = `\nIf each input has ${usual} outputs on purpose, use --expect ${inputs[0]}:${topic}=${usual}.`
     topics.fates.eachRecord(partition, ALL_OFFSETS, (record, offset, send) => {
       const id = idOf(record)
-      if ((id === NO_KEY && !countsKeyless) || take(id) || offset < partition.earlierEnd!) return
+      if ((id === NO_KEY && !countsKeyless) || take(id, count) || offset < partition.earlierEnd!) return
       if (!exactlyOnce)
-        return report.note(
-          `${partition.topic} has {records} more than its input has for their keys, which is legal unless exactly-once is demanded.`,
+        return report.caveat(
+          `${topic} has {records} more than its input calls for, which is legal unless exactly-once is demanded.`,
         )
       const client = sends.clientOf(send)
       const atMs = sends.sentMs.get(send)
       const what = `that ${client === undefined ? 'a client' : nameOf(client)} wrote for input that had its output already`
       // With a repeated key, this record only stands for the surplus, so its time says nothing about the cause.
       const cause = given.count(id) === 1 ? failures.causeOf(atMs) : undefined
-      const remedy = remedyFor('transaction', client)
+      const remedy = remedyFor('transaction', client) + (usual > count ? ifSplit : '')
       report.add({ kind: 'twice', client, groupId, atMs, cause, what, remedy }, partition, record, offset)
     })
   }
@@ -91,7 +110,7 @@ function findRepeatedEffects(topics: Topics, topic: string, report: Report): voi
       if (extra <= 0) return
       reportedKeys.add(key)
       if (!topics.rules.exactlyOnce)
-        return report.note(
+        return report.caveat(
           `The application processed {records} of ${topic} more than once, which is legal unless exactly-once is demanded.`,
         )
       const sentMs = sends.sentMs.get(send)

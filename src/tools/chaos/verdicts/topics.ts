@@ -26,11 +26,16 @@ export class Topics {
   /** Returns the `inputId` of the record for which an output was written. */
   readonly outputId = (record: number): number => this.history.identities?.asOutput.get(record) ?? this.keyOf(record)
 
-  /** Indexes the records of some topics. Records in open transactions are included, since they may still be committed. */
-  index(topics: readonly string[], hashOf: (record: number) => number): Results {
+  /**
+   * Indexes the records of some topics that were sent by `untilMs`. Records in open transactions are included, since they
+   * may still be committed.
+   */
+  index(topics: readonly string[], hashOf: (record: number) => number, untilMs = Number.POSITIVE_INFINITY): Results {
     const list = new ResultList()
-    const add = (record: number, _: number, send: number) =>
-      list.add(hashOf(record), this.history.sends.sentMs.get(send))
+    const add = (record: number, _: number, send: number) => {
+      const sentMs = this.history.sends.sentMs.get(send)
+      if (sentMs <= untilMs) list.add(hashOf(record), sentMs)
+    }
     for (const partition of topics.flatMap((topic) => this.partitionsOf(topic)))
       this.fates.eachRecord(partition, ALL_OFFSETS, add, [Fate.STORED, Fate.IN_OPEN_TRANSACTION])
     return new Results(list)
@@ -38,6 +43,10 @@ export class Topics {
 
   partitionsOf(topic: string): PartitionHistory[] {
     return this.fates.partitions.filter((partition) => partition.topic === topic)
+  }
+
+  isConsumed(topic: string): boolean {
+    return this.history.readersOf(topic).length > 0
   }
 
   /**

@@ -92,8 +92,8 @@ export interface Judgement {
    */
   readonly provedNothing: boolean
   /**
-   * Remarks for the user that are not verdicts, such as skipped checks, inconclusive evidence, and harmless but notable
-   * behavior of the application.
+   * Remarks that bear on the outcome, such as inconclusive evidence. A run without a verdict also lists what it has not
+   * checked, and what it has accepted as legal.
    */
   readonly notes: readonly string[]
   readonly failures: readonly {
@@ -122,6 +122,8 @@ export interface Judgement {
 export interface Expectation {
   readonly input: string
   readonly outputs: readonly string[]
+  /** The number of records that each input needs in an output, for the outputs where the user has stated it. */
+  readonly counts?: ReadonlyMap<string, number>
 }
 
 export interface RecordPart {
