@@ -9,7 +9,7 @@ import { here, SMALL_JVM } from './applications.js'
 const feed = (file) => ['--feed', `orders=${here(`services/${file}`)}`, '--feed-rate', '4']
 const AT_LEAST_ONCE = [...feed('orders.jsonl'), '--allow', 'doubled']
 const SNAPPY = [...AT_LEAST_ONCE, '--set', 'compression.type=snappy']
-const NUMBERED = ['--feed', 'orders', '--feed-rate', '6', '--allow', 'doubled']
+const NUMBERED = ['--feed', 'orders', '--feed-rate', '6', '--allow', 'doubled,reordered']
 const AWAIT_IT = 'Await the processing and its send() inside eachMessage'
 const EARLY_RETURN = {
   verdict: 'missing',

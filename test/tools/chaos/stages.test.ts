@@ -62,6 +62,7 @@ t.test('if the number of outputs varies, a note says that only the first was che
   await work('abcdef', { invoices: `${'abcde'.repeat(3)}ff` })
   pass(4000)
   kill()
+  await work('g', { invoices: 'ggg' })
   const { summary, text } = await judged()
   t.same(summary, [])
   t.match(text, /no fixed number, so only the first was checked.*\n(.*\n)*Passed\. Nothing was found\.\n$/)
