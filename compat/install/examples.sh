@@ -32,6 +32,7 @@ for line in "${lines[@]}"; do
     'npm run release'*) ;;
     'npm test'*) [ -z "${ALL_EXAMPLES:-}" ] || (cd "$CLONE" && npm test -- test/docs.test.ts) ;;
     'npx odradek chaos'*) [ -z "${ALL_EXAMPLES:-}" ] || eval "$line" ;;
+    'npx odradek run'*) stop_server && eval "$line" ;;
     'npm start'*) cd "$CLONE" && serve "$line" ;;
     'npx odradek --'* | 'npx odradek start'*) serve "$line" ;;
     *'# prints '*) eval "$line" | tee /dev/stderr | grep -F -- "${line#*# prints }" >/dev/null ;;

@@ -20,6 +20,7 @@ set_up_by_the_manual() {
   new_project node
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
     npm pkg set scripts.worker='while sleep 0.1; do echo order; done | odradek produce orders -b $KAFKA_BOOTSTRAP_SERVERS'
+    npm pkg set scripts.test='echo order | odradek produce tested && odradek consume tested --exit | grep order'
     for page in README.md docs/{getting-started,schema-registry}.md; do check "the shell examples of $page" examples "$page"; done
   else
     skip 'the shell examples' 'needs the right to create a network namespace, and ip'

@@ -12,23 +12,32 @@ const recipes = new Map(
 )
 const unused = new Set(recipes.keys())
 
+/** The commands of the page's `sh` blocks, as arguments of node. */
+const commands = [...page.matchAll(/```sh\nnpx odradek (.*)\n```/g)].map(([, line]) => [
+  resolve('node_modules/odradek/bin/odradek.js'),
+  ...line.split(' '),
+])
+const [RUN_ON_9092, RUN_SHARED] = commands
+const OWN_NETWORK = ['unshare', '--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-']
+
 const VITEST = [resolve('node_modules/vitest/vitest.mjs'), 'run']
 const MOCHA = [resolve('node_modules/mocha/bin/mocha.js')]
 const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolve('node_modules/jest/bin/jest.js') }
 
 /**
- * Each check has a name, the recipes that it needs, and the arguments of node. Without recipes it runs the files of
- * `suite`.
+ * Each check has a name, the recipes that it needs, the arguments of node, and perhaps a command to run node with.
+ * Without recipes it runs the files of `suite`.
  */
 const CHECKS = [
   ['Vitest: a broker for a file', ['orders.test.ts'], [...VITEST, 'orders']],
+  ['Vitest: NestJS', ['nest.test.ts'], [...VITEST, 'nest']],
   ['Vitest: a shared broker', ['vitest.config.ts', 'global-setup.ts', 'shared.test.ts'], [...VITEST, 'shared']],
   ['Vitest: a retry under fake timers', ['retry.test.ts'], [...VITEST, 'retry']],
   ['Vitest: a retry by kafkajs under fake timers', [], [...VITEST, '--testTimeout=30000', 'kafkajs-retry']],
   ['Vitest: fake timers', [], [...VITEST, 'vitest.test']],
   ['Vitest: fake timers, in a thread', [], [...VITEST, '--pool=threads', 'vitest.test']],
   ...Object.entries(JESTS).flatMap(([release, jest]) => [
-    [`Jest ${release}: a broker for a file`, ['orders.test.js'], [jest, 'orders']],
+    [`Jest ${release}: a broker for a file`, ['moved.test.js'], [jest, 'moved']],
     [
       `Jest ${release}: a shared broker`,
       ['jest.config.js', 'global-setup.js', 'global-teardown.js', 'reset.js', 'shared.test.js'],
@@ -40,9 +49,10 @@ const CHECKS = [
   ['Mocha: a shared broker', ['hooks.js', 'orders.spec.js'], [...MOCHA, '--require', './hooks.js', 'orders.spec.js']],
   ['Mocha: fake timers', [], [...MOCHA, 'mocha.spec.js']],
   ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
-  ['node:test: a shared broker', ['run-tests.mjs', 'shared.test.mjs'], ['run-tests.mjs']],
+  ['node:test: a shared broker', ['shared.test.mjs'], RUN_SHARED],
   ['node:test: a cluster', ['cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
   ['node:test: fake timers', [], ['--test', 'node.test.mjs']],
+  ['odradek run: a suite that expects localhost:9092', [], RUN_ON_9092, OWN_NETWORK],
 ]
 
 /** These checks run in the copy of examples/orders. */
@@ -61,22 +71,31 @@ function report(name, isOk, output) {
   console.log(isOk ? `ok - ${name}` : `not ok - ${name}\n${output}`)
 }
 
-function run(name, args, cwd) {
+function run(name, args, cwd, wrapper = []) {
   const env = { ...process.env, KAFKAJS_NO_PARTITIONER_WARNING: '1' }
   // A runner that does not end by itself shows that the broker has left something open.
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, env, encoding: 'utf8', timeout: 120_000 })
+  const [program, ...rest] = [...wrapper, process.execPath, ...args]
+  const { status, stdout, stderr } = spawnSync(program, rest, { cwd, env, encoding: 'utf8', timeout: 120_000 })
   report(name, status === 0, stdout + stderr)
 }
 
-for (const [index, [name, files, args]] of CHECKS.entries()) {
+for (const [index, [name, files, args, wrapper]] of CHECKS.entries()) {
   for (const file of files) unused.delete(file)
   if (!isWanted(name)) continue
+  if (wrapper !== undefined && spawnSync(wrapper[0], [...wrapper.slice(1), 'true']).status !== 0) {
+    console.log(`ok - ${name} # SKIP needs the right to create a network namespace, and ip`)
+    continue
+  }
   const cwd = resolve(`check-${index}`)
   mkdirSync(cwd)
-  writeFileSync(join(cwd, 'package.json'), '{}')
+  writeFileSync(join(cwd, 'package.json'), '{ "scripts": { "test": "node --test existing.test.mjs" } }')
+  writeFileSync(
+    join(cwd, 'tsconfig.json'),
+    '{ "compilerOptions": { "experimentalDecorators": true, "target": "es2022" } }',
+  )
   if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
   for (const file of files) writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
-  run(name, args, cwd)
+  run(name, args, cwd, wrapper)
 }
 for (const [name, args] of EXAMPLE_CHECKS) if (isWanted(name)) run(name, args, resolve('example'))
 report('every recipe with a file name is run', unused.size === 0, [...unused].join(', '))
