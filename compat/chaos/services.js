@@ -21,7 +21,8 @@ const TIMER = {
   verdict: 'missing',
   remedy: AWAIT_IT,
   text: /went on to orders.retry, where group payments-retry committed them before a kill/,
-  changes: { 'await sleep(BACKOFF_MS)': 'void sleep(BACKOFF_MS)' },
+  // On a busy machine a kill can take longer than the backoff, and would then lose nothing.
+  changes: { 'await sleep(BACKOFF_MS)': 'void sleep(5 * BACKOFF_MS)' },
 }
 
 /**

@@ -9,6 +9,7 @@ log=$(mktemp)
 server=''
 stop_server() {
   [ -z "$server" ] || { kill -- "-$server" && wait "$server"; } || true
+  server=''
   while (: </dev/tcp/127.0.0.1/9092) 2>/dev/null; do sleep 0.1; done
 }
 trap 'stop_server; rm "$log"' EXIT
