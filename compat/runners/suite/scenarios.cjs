@@ -28,6 +28,7 @@ const EVERY_OPTION = [
     config: { 'num.partitions': 2 },
     topics: { orders: { seed: ['seeded'] } },
     nodeId: 7,
+    profile: 'production',
     asVersion: '4.0',
     controls: 0,
     logLevel: 'error',

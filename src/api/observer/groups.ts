@@ -7,7 +7,7 @@ import {
   STALL_MS,
 } from '../../../protocol/observations.ts'
 import type { ClientConnection } from '../../base/request.ts'
-import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { Right } from '../authorize.ts'
 import { BoundedMap, MAX_TEXT, pushBounded, shortened } from './bounded.ts'
 import type { ClientHistory } from './clients.ts'

@@ -13,7 +13,7 @@ import type { StoreEvidence, StoreTask } from '../../../protocol/store-observati
 import type { Logger } from '../../base/logger.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
-import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'

@@ -4,7 +4,8 @@ import type { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { Outcome, ShardTimers } from '../runtime/ports.ts'
 import type { GroupConfig } from './config.ts'
 import type { LargeSearches } from './consumer/large-searches.ts'
-import type { GroupEvent, TopicDirectory } from './ports.ts'
+import type { GroupEvent } from './group-event.ts'
+import type { TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 /**

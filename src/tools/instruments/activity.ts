@@ -1,6 +1,6 @@
 import { RequestLog } from '../../api/activity/request-log.ts'
 import { apiKeyOf } from '../../api/faults/faults.ts'
-import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { TransactionDescription } from '../../coordinator/transaction/ports.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'

@@ -1,6 +1,6 @@
 import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request.ts'
 import type { Faults } from '../../api/faults/fault.ts'
-import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { Finding, FindingKind } from '../findings/finding.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
