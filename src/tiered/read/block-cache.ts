@@ -6,7 +6,7 @@ const FAILURE_MS = 1000
 /** A block that was read ahead gives way to other read-ahead after this time. */
 const AHEAD_MS = 15_000
 /** The rest is left to the loads that readers wait for, so that those displace no block before its use. */
-const AHEAD_SHARE = 2 / 3
+export const AHEAD_SHARE: number = 2 / 3
 const IDLE_MS = 30_000
 /** Bounds the number of small blocks. */
 const MIN_BLOCK_BYTES = 4096

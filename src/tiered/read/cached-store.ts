@@ -1,6 +1,7 @@
 import { RecentMap } from '../../base/budgets/recent-map.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
+import { fitToMemory } from '../../base/system/memory.ts'
 import type { OffsetPosition } from '../../log/indexes/offset-index.ts'
 import { TXN_ENTRY_BYTES } from '../../log/indexes/txn-index.ts'
 import { isLoss } from '../failures.ts'
@@ -15,8 +16,9 @@ const MIB = 1024 * 1024
 export const BLOCK_BYTES = 2 * MIB
 const MIN_BLOCK_BYTES = 64 * 1024
 const MAX_SEGMENTS = 1024
-const RECORD_CACHE_BYTES = 48 * MIB
-const INDEX_CACHE_BYTES = 16 * MIB
+/** A smaller cache would drop blocks before their readers have used them. */
+export const RECORD_CACHE_BYTES: number = Math.max(6 * BLOCK_BYTES, fitToMemory(48 * MIB))
+const INDEX_CACHE_BYTES = fitToMemory(16 * MIB)
 /** No read-ahead begins while this many reads of the store are running. */
 const MAX_LOADS = 24
 /** Damage may have happened on the way, or be mended in the store, so it is read again after this time. */

@@ -12,7 +12,8 @@ import { forClient, isFailure, unavailable } from '../failures.ts'
 import { type Piece, pieceAt } from '../metadata/lineage.ts'
 import { ByteRate } from '../waits.ts'
 import { abortedIn } from './aborted.ts'
-import { BLOCK_BYTES, CachedStore } from './cached-store.ts'
+import { AHEAD_SHARE } from './block-cache.ts'
+import { BLOCK_BYTES, CachedStore, RECORD_CACHE_BYTES } from './cached-store.ts'
 import { ensureRetained, fromAnyCopy } from './find-piece.ts'
 import { ReadSlots } from './read-slots.ts'
 import { seekOffset } from './seek.ts'
@@ -20,8 +21,8 @@ import { TimestampSearch } from './timestamp-search.ts'
 
 /** A reader gets an error after this time, before the usual request timeout of clients. */
 const MAX_WAIT_MS = 20_000
-/** All sequential readers share this much read-ahead. At 50 ms for each answer of the store it allows 640 MB/s. */
-const AHEAD_BYTES = 32 * 1024 * 1024
+/** All sequential readers share this much read-ahead. At 50 ms for each answer of the store, 32 MiB allow 640 MB/s. */
+const AHEAD_BYTES = Math.floor(AHEAD_SHARE * RECORD_CACHE_BYTES)
 const AHEAD_SEGMENTS = 32
 /** A reader takes its share of the read-ahead for this long after its last read. */
 const ACTIVE_MS = 2000

@@ -1,11 +1,12 @@
 import { createHash, type Hash } from 'node:crypto'
 import { isMissingObject, type ObjectContent, type ObjectStoreError } from '../../object-store.ts'
+import { fitToMemory } from '../memory.ts'
 import { bodyOf, type S3Client, type S3Request } from './s3-client.ts'
 import { isPlainNotFound, notS3 } from './s3-errors.ts'
 import { elements, escaped, textOf } from './s3-xml.ts'
 import { Slots } from './slots.ts'
 
-const UPLOAD_MEMORY_BYTES = 32 * 1024 * 1024
+const UPLOAD_MEMORY_BYTES = fitToMemory(32 * 1024 * 1024)
 
 /** The buffers that all uploads of a store share. A part stays in its buffer so that it can be sent again. */
 export class PartBuffers {
