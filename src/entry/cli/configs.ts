@@ -136,6 +136,12 @@ async function alter({
   if (addConfig.length + deleteConfig.length === 0)
     throw new CommandError('Nothing to change: add --add-config or --delete-config.')
   const configs = [...addConfig.map(setting), ...deleteConfig.map((key) => ({ name: key, value: null }))]
+  const ofStore = configs.find(({ name, value }) => value !== null && name.startsWith('rsm.config.'))
+  if (entity === 'broker' && ofStore !== undefined)
+    throw new CommandError(
+      `${ofStore.name} is read only at the start: set it in each node's configuration, and restart. ` +
+        'To renew credentials without a restart, keep them in the file of rsm.config.storage.aws.credentials.file.',
+    )
   const changes = [{ resourceType: ENTITIES[entity], resourceName, configs }]
   checkAll(await withClient(bootstrapServer, (client) => alterConfigs(client, changes, { allowInternal })))
   const what =
