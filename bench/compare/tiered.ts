@@ -118,11 +118,6 @@ const ofManyPartitions: Row = {
       await untilServed(contender, run.topic, WIDE.partitions)
       await moveToStore(run, await fill(run, WIDE.partitions), WIDE.partitions)
       const stored = [...s3.objects].reduce((sum, [key, { length }]) => sum + (key.endsWith('.log') ? length : 0), 0)
-      let sent = 0
-      s3.intercept = ({ headers }) => {
-        const [first = 1, last = 0] = headers.range?.match(/\d+/g)?.map(Number) ?? []
-        sent += last + 1 - first
-      }
       const dump = join(contender.dir, 'dump')
       const limits = ['-X', 'max.partition.fetch.bytes=131072', '-X', 'fetch.max.bytes=1048576']
       const readers = [
@@ -130,11 +125,11 @@ const ofManyPartitions: Row = {
         { command: ['kcat'], args: ['-b', address, '-C', '-t', run.topic, '-e', '-q', '-f', '', ...limits] },
       ]
       return await inTurns(readers, clients.settings.rounds, async (reader) => {
-        sent = 0
+        s3.sentBytes = 0
         const program = new Program(reader)
         if ((await program.exited).code !== 0) throw new Error(program.stderr)
         rmSync(dump, { recursive: true, force: true })
-        return { 'downloaded/read': sent / stored }
+        return { 'downloaded/read': s3.sentBytes / stored }
       })
     } finally {
       contender.end()

@@ -22,6 +22,8 @@ export const sendError = (response: ServerResponse, status: number, code: string
 export class FakeS3 {
   readonly objects = new Map<string, Buffer>()
   readonly uploads = new Map<string, { key: string; parts: Buffer[] }>()
+  /** The bytes of objects that were downloaded. */
+  sentBytes = 0
   /** Sees each request first. If its result is truthy, the server does nothing more. */
   intercept: ((request: SeenRequest, response: ServerResponse) => unknown) | undefined
   readonly #server = createServer((request, response) => this.#receive(request, response))
@@ -85,9 +87,10 @@ export class FakeS3 {
   #get({ key, headers }: SeenRequest, response: ServerResponse): unknown {
     const object = this.objects.get(key)
     if (object === undefined) return sendError(response, 404, 'NoSuchKey')
-    if (headers.range === undefined) return response.end(object)
-    const [first = 0, last = 0] = headers.range.match(/\d+/g)!.map(Number)
+    const [first = 0, last = object.length] = headers.range?.match(/\d+/g)?.map(Number) ?? []
     const range = object.subarray(first, last + 1)
+    this.sentBytes += range.length
+    if (headers.range === undefined) return response.end(object)
     if (range.length === 0) return sendError(response, 416, 'InvalidRange')
     const place = `bytes ${first}-${first + range.length - 1}/${object.length}`
     return response.writeHead(206, { 'content-range': place, 'content-length': range.length }).end(range)
