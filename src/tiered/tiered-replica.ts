@@ -127,7 +127,7 @@ export class TieredReplica {
       isListed = true
       const asksStore = hasLost && metadata.id !== undefined
       // The metadata may have been on the lost disk too.
-      if (asksStore && storedBeyond(metadata.known(log), partition) === undefined) await this.storeCheck.run(log)
+      if (asksStore && storedBeyond(metadata.known(log), partition) === undefined) await this.storeCheck.run(partition)
       await resume(this.#context, partition, asksStore && isEmpty)
       isDone = true
     }
@@ -203,7 +203,7 @@ export class TieredReplica {
     const { log, replicas } = this.#partition
     if (!log.isTiered) return
     await this.#context.metadata.prepareFor(log, replicas.length)
-    await inQueue(uploads, () => this.storeCheck.run(log))
+    await inQueue(uploads, () => this.storeCheck.run(this.#partition))
     await resume(this.#context, this.#partition, false)
     abortLostTransactions(this.#context, this.#partition)
     // Each segment queues anew, so that the backlog of one partition does not hold up the others.

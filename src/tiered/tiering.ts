@@ -17,6 +17,7 @@ import { Job } from './job.ts'
 import { uploadedEnd } from './metadata/lineage.ts'
 import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { tieringMetrics } from './metrics.ts'
+import { otherOwners, topicsText } from './owner/claims.ts'
 import { Ownership } from './owner/ownership.ts'
 import type { TieringPorts } from './ports.ts'
 import { RemoteReader } from './read/remote-reader.ts'
@@ -88,6 +89,15 @@ export class Tiering implements RemoteLogs {
 
   restore(options: RestoreOptions): Promise<RestoredTopic[] | undefined> {
     return restore(this.#context, options)
+  }
+
+  /** Returns a hint for a cluster that has never tiered a topic, if the store has the topics of another. */
+  async restoreHint(): Promise<string | undefined> {
+    const { metadata, store } = this.#context
+    if (metadata.id !== undefined) return undefined
+    const [other] = (await otherOwners(store.objects, undefined).catch((error) => this.#ignoreFailure(error))) ?? []
+    if (other === undefined || other.claim.owner === metadata.id) return undefined
+    return `${store.name} has the topics of another cluster (${topicsText(other.content)}); if its disks are lost, start with --restore to bring them back`
   }
 
   async #briefly(work: Promise<unknown>): Promise<void> {

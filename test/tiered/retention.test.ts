@@ -6,7 +6,8 @@ import { encodeSegmentRecord, SEGMENT_STATE } from '../../protocol/tiered/index.
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
-import { recordOf } from '../../src/tiered/metadata/catalog.ts'
+import { obsoleteSegments } from '../../src/tiered/lead/expiry.ts'
+import { Catalog, recordOf } from '../../src/tiered/metadata/catalog.ts'
 import { newSegmentId } from '../../src/tiered/segment-ids.ts'
 import { SWEEP_ROUNDS } from '../../src/tiered/tiered-replica.ts'
 import { numbered, tiered } from './harness.ts'
@@ -206,3 +207,42 @@ t.test(
     t.match(topic.tiering.status(), [{ lastError: /would forget uploaded segments/ }])
   },
 )
+
+t.test(
+  'a segment whose records the log has replaced expires by its age, although it ends behind the log',
+  async (t) => {
+    const topic = await tiered(t, { topic: { 'retention.ms': '60000' } })
+    await topic.restart('stop')
+    await topic.fill(4)
+    const { time } = topic.cluster.world
+    const replica = topic.cluster.replica(1)
+    const isObsolete = (epoch: number, ageMs: number) => {
+      const catalog = new Catalog(topic.log)
+      const leaderEpochs = [{ epoch, startOffset: 0 }]
+      const extent = {
+        startOffset: 0,
+        endOffset: 99,
+        sizeBytes: 1,
+        maxTimestampMs: time.wallMs() - ageMs,
+        leaderEpochs,
+      }
+      const event = { segmentId: 'a', brokerId: 2, eventTimestampMs: 0, txnIndexEmpty: true, customMetadata: null }
+      catalog.assume({ ...catalog.partition, ...extent, ...event })
+      return obsoleteSegments(catalog, replica, time).length > 0
+    }
+    t.ok(isObsolete(0, 61_000))
+    t.notOk(isObsolete(0, 59_000))
+    t.notOk(isObsolete(replica.leaderEpoch + 1, 61_000), 'that of a later leader stays')
+  },
+)
+
+t.test('a segment that has left the disk is listed again if the metadata loses the end of its upload', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  const { log } = topic.cluster.components(1).broker!.replicas.partition(REMOTE_METADATA_TOPIC, 0)!
+  log.truncateTo(log.logEndOffset - 1)
+  await topic.restart('stop')
+  await topic.write(numbered(10, 16))
+  await topic.rounds(10)
+  t.same(await topic.read(), numbered(0, 16))
+})

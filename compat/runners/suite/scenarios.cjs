@@ -34,6 +34,7 @@ const EVERY_OPTION = [
     logLevel: 'error',
     schemaRegistry: true,
     console: true,
+    restore: false,
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')), tieredStorage: mkdtempSync(join(__dirname, 'store-')) },
   { load: process.env.DUMP, schemaRegistry: true },

@@ -299,9 +299,7 @@ function httpSettings({ metrics, controls }: StartArguments): Record<string, str
   }
 }
 
-function check({ port, brokers, processes, nodeId, dataDir, restore }: StartArguments): void {
-  if (restore !== undefined && (brokers > 1 || processes !== undefined))
-    throw new CommandError('--restore cannot be combined with --brokers or --processes: start each node by itself.')
+function check({ port, brokers, processes, nodeId, dataDir }: StartArguments): void {
   if (dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
   checkRange('port', port, 0, 65_535)
   checkRange('brokers', brokers, 1, MAX_BROKERS)

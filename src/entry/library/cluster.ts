@@ -71,6 +71,7 @@ export interface ClusterSetup {
   readonly schemas?: readonly StartSchema[] | undefined
   /** The data, exported by `odradek dump`, that the cluster imports when it starts. */
   readonly dump?: InitialData['dump']
+  readonly restore?: InitialData['restore']
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
   readonly logLevel: LogLevel
@@ -119,7 +120,8 @@ export class Cluster {
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
     this.#freshClusterId = commonClusterId(system.disk, this.dataDirs) ?? randomUuid(system.random)
     refuseUnfinishedLoad(this.dataDirs[0]!, setup.dump)
-    this.#initialData = { topics: [], schemas: setup.schemas ?? [], dump: setup.dump, dataDir: this.dataDirs[0] }
+    const { schemas = [], dump, restore } = setup
+    this.#initialData = { topics: [], schemas, dump, restore, dataDir: this.dataDirs[0] }
     const { values: common, given } = resolveConfig(setup.options)
     this.#common = common
     if (!common['odradek.auto.recover.enable']) refuseTooManyEmpty(system, setup.dataDir, this.dataDirs)

@@ -42,6 +42,12 @@ export interface CommonOptions {
    */
   tieredStorage?: string
   /**
+   * Makes a new cluster take over the tiered topics of `tieredStorage`, with their ids, configs and offsets. `clusterId`
+   * chooses among clusters that share the store, and `acceptLoss` gives up the segments that the store has lost. The
+   * store has the only copy of their records, so `reset` and snapshots are refused.
+   */
+  restore?: boolean | { clusterId?: string; acceptLoss?: boolean }
+  /**
    * Makes the broker offer the APIs, features and defaults of this Apache Kafka release, such as '3.9'. The default is
    * the newest release.
    */
@@ -84,6 +90,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'topics',
   'load',
   'tieredStorage',
+  'restore',
   'asVersion',
   'controls',
   'schemaRegistry',

@@ -4,6 +4,7 @@ import { nearestName } from '../../base/nearest-name.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
+import type { InitialData } from '../../tools/instruments/initial-data.ts'
 import { maybeOpenDump } from '../../tools/instruments/load-dump/start-load.ts'
 import { seededTopic } from '../../tools/instruments/seeds.ts'
 import type { CommonOptions } from './common.ts'
@@ -34,7 +35,17 @@ export async function commonSetup(options: CommonOptions) {
     ...registry?.flags,
     ...consoleSetting(options.console, config),
   }
-  return { flags, schemas: registry?.schemas, dump: await maybeOpenDump(options.load, { flags }), logLevel }
+  const restore = restoreOf(options.restore)
+  return { flags, schemas: registry?.schemas, dump: await maybeOpenDump(options.load, { flags }), restore, logLevel }
+}
+
+function restoreOf(option: CommonOptions['restore']): InitialData['restore'] {
+  if (option === undefined || option === false) return undefined
+  const given = option === true ? {} : option
+  if (typeof given !== 'object' || given === null || typeof (given.clusterId ?? '') !== 'string')
+    throw new ConfigError("restore must be true, or an object such as { clusterId: '...', acceptLoss: true }")
+  checkOptions('restore', given, ['clusterId', 'acceptLoss'])
+  return { owner: given.clusterId, acceptsLoss: given.acceptLoss === true }
 }
 
 /** Throws a ConfigError unless `level` is a known log level. */

@@ -32,7 +32,7 @@ export interface RunningBroker extends Running {
  */
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, dump, logLevel } = await commonSetup(options)
+  const { flags, schemas, dump, restore, logLevel } = await commonSetup(options)
   const { host, dataDir, config = {}, topics = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
@@ -58,7 +58,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   }
   const instrumented = instrumentedNode(
     createSystem(),
-    { ...withLoopbackAddress(setup), dump },
+    { ...withLoopbackAddress(setup), dump, restore },
     { logger, warnings, onFatal },
   )
   const { node: broker, controls } = instrumented

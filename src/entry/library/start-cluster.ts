@@ -31,7 +31,7 @@ export interface RunningCluster extends Running, ChaosControls {
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
-  const { flags: given, schemas, dump, logLevel } = await commonSetup(options)
+  const { flags: given, schemas, dump, restore, logLevel } = await commonSetup(options)
   const { brokers = 3, port = 0, racks, topics = {} } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
@@ -49,6 +49,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     options: { flags, ...security?.start },
     schemas,
     dump,
+    restore,
     controlsLogger: warningLogger,
     advertisesAddress: true,
     ...(racks === undefined ? {} : { racks }),

@@ -26,7 +26,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const end = new ProcessShutdown(options)
   const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
   const { first, others, unused } = machineNodes(withContainerDefaults(inProduction, false), count)
-  const { clientDir, dump } = options
+  const { clientDir, dump, restore } = options
   refuseUnfinishedLoad(first.dataDirs[0]!, dump)
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
@@ -37,7 +37,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   })
   end.beforeStop = () => children.stop()
   // A cluster with nodes on other machines may be in use, and its clients must not wait for the load.
-  const holdsClients = dump !== undefined && isWholeCluster(first)
+  const holdsClients = (dump ?? restore) !== undefined && isWholeCluster(first)
   const clientHold = holdsClients ? new ClientHold() : undefined
   const { node, openConsole } = await runNode({ ...first, topics: [], clientHold }, logger, end)
   const reports = await Promise.all(
@@ -47,7 +47,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     end.begin()
     throw error
   })
-  await loadWhileServing(node, { ...first, dump }, logger, end)
+  await loadWhileServing(node, { ...first, dump, restore }, logger, end)
   clientHold?.release()
   if (holdsClients) await children.releaseClients()
   noteListener(node, logger, clientDir)

@@ -175,6 +175,7 @@ export async function prepareCluster(
     clusterId,
     schemas: options.schemas,
     dump: options.dump,
+    restore: options.restore,
     maxTailBytes,
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),

@@ -5,7 +5,7 @@ import type { Log } from '../../log/log.ts'
 import { isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
-import { belongsTo, isReplaced, piecesFrom, uploadedEnd } from '../metadata/lineage.ts'
+import { belongsTo, fillsGap, isReplaced, piecesFrom, uploadedEnd } from '../metadata/lineage.ts'
 
 /** Returns the log start offset that `retention.ms` and `retention.bytes` ask for, up to the first local segment. */
 export function retainedStart(catalog: Catalog, log: Log, clock: Clock): number {
@@ -57,7 +57,8 @@ export function obsoleteSegments(catalog: Catalog, partition: Partition, clock: 
       const isExpired = maxAgeMs >= 0 && ageMs(clock, segment.maxTimestampMs) > maxAgeMs
       if (isExpired && state === SEGMENT_STATE.COPY_FINISHED) return isReplaced(segment, log)
       // Its writer may finish it at this moment, and replicas then rely on it. So other segments must have its records.
-      return state === SEGMENT_STATE.COPY_STARTED && segment.endOffset < uploaded && belongsTo(segment, log)
+      if (state !== SEGMENT_STATE.COPY_STARTED || segment.endOffset >= uploaded) return false
+      return belongsTo(segment, log) && !fillsGap(segment, catalog, log)
     })
     .map(({ segment }) => segment)
 }

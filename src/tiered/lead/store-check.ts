@@ -1,10 +1,13 @@
+import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import type { Log } from '../../log/log.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
+import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { isLoss, unavailable } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
-import { belongsTo } from '../metadata/lineage.ts'
+import { belongsTo, fillsGap } from '../metadata/lineage.ts'
 import { type ListedSegment, MANIFEST, problemOfListed } from '../store/segment-store.ts'
+import { contestedOffset, differsAt, isOfComingEpoch } from './clash.ts'
 
 /** Compares what the store has of a partition with the metadata, before its leader uploads. */
 export class StoreCheck {
@@ -13,6 +16,8 @@ export class StoreCheck {
   /** The end of the complete segments that the metadata lacks, and that this cluster may not take for its own. */
   foreignEnd = 0
   readonly #context: TieringContext
+  /** The ids of the segments that have other records than the log. Each is downloaded once. */
+  readonly #differing = new Set<string>()
   #hasPassed = false
 
   constructor(context: TieringContext) {
@@ -25,22 +30,28 @@ export class StoreCheck {
   }
 
   /** Lists the segments again whose records the metadata has lost. Throws if the store is another one. */
-  async run(log: Log): Promise<void> {
+  async run(partition: Partition): Promise<void> {
     if (this.#hasPassed) return
+    const { log } = partition
     const { store, metadata, ownership, logger } = this.#context
     const isOwner = await ownership.isOwner()
     const stored = await store.list(log)
     // In this order, a segment that is being deleted is either still in the catalog, or has lost its manifest.
     const catalog = await metadata.current(log)
-    const known = new Set([...catalog.entries().map(({ segment }) => segment), ...catalog.discarded].map(idOf))
+    // Records leave the disks only after their upload, so such an entry has lost the record that completed it.
+    const entries = catalog
+      .entries()
+      .filter(({ segment, state }) => state !== SEGMENT_STATE.COPY_STARTED || !fillsGap(segment, catalog, log))
+    const known = new Set([...entries.map(({ segment }) => segment), ...catalog.discarded].map(idOf))
     const unlisted = stored.filter((one) => !known.has(one.segmentId))
     if (!isOwner) {
       const [last] = await this.#described(unlisted.filter(({ sizes }) => sizes.has(MANIFEST)).slice(-1))
       this.foreignEnd = (last?.endOffset ?? -1) + 1
       return
     }
-    this.foreignEnd = 0
     const found = await this.#described(unlisted)
+    await this.#ensureNoClash(partition, found)
+    this.foreignEnd = 0
     await metadata.add(found)
     if (found.length > 0) {
       const fields = { topic: log.topic, partition: log.partition, segments: found.length }
@@ -64,6 +75,31 @@ export class StoreCheck {
       }
     }
     return found
+  }
+
+  /** Throws if a segment is of another copy, and could not be told from this log. */
+  async #ensureNoClash({ log, leaderEpoch }: Partition, found: readonly RemoteSegment[]): Promise<void> {
+    for (const segment of found) {
+      if (!isOfComingEpoch(segment, log, leaderEpoch) && !(await this.#differs(segment, log))) continue
+      this.foreignEnd = found.reduce((end, { endOffset }) => Math.max(end, endOffset + 1), 0)
+      throw unavailable(
+        `another copy of this cluster has stored the offsets ${segment.startOffset} to ${segment.endOffset}, and this log ` +
+          'cannot continue from them: keep its records with "odradek dump", or those of the store with "odradek start --restore"',
+      )
+    }
+  }
+
+  async #differs(segment: RemoteSegment, log: Log): Promise<boolean> {
+    const offset = contestedOffset(segment, log)
+    if (offset === undefined) return false
+    if (this.#differing.has(segment.segmentId)) return true
+    const differs = await differsAt(this.#context, segment, log, offset).catch((error: unknown) => {
+      if (!isLoss(error)) throw error
+      // A damaged segment fails its verification, so it replaces no local record.
+      return false
+    })
+    if (differs) this.#differing.add(segment.segmentId)
+    return differs
   }
 
   /** Keeps a mistyped address, or a volume that is not mounted, from splitting a log between two stores. */

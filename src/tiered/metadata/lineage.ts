@@ -132,6 +132,12 @@ export function gapsIn(catalog: Catalog, epochs: Epochs, from: number, to: numbe
   return gaps
 }
 
+/** Returns whether some offsets of a segment are neither on the disk nor in a complete segment. */
+export function fillsGap({ startOffset, endOffset }: RemoteSegment, catalog: Catalog, log: Log): boolean {
+  const [from, to] = [Math.max(startOffset, log.logStartOffset), Math.min(endOffset + 1, log.localLogStartOffset)]
+  return from < to && gapsIn(catalog, log.epochs.entries, from, to).length > 0
+}
+
 /** Returns the epochs of the offsets [start, end), as a segment lists them. */
 export const epochsIn = (epochs: Epochs, start: number, end: number): Epochs =>
   epochs

@@ -1,9 +1,11 @@
 // A claim is an object by which a cluster shows that it still uses the store, with all that a restore needs besides the
 // segments. Claims are never overwritten: the one with the highest counter holds, so that a late upload does no harm.
 import { crc32c } from '../../../protocol/checksum.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { type ObjectStore, ObjectStoreError } from '../../base/object-store.ts'
 import { type Random, randomUuid } from '../../base/random.ts'
 import { problemOfTopicName } from '../../metadata/topic-names.ts'
+import { isLoss, unavailable } from '../failures.ts'
 
 const FOLDER = 'odradek/owners/'
 const COUNTER_DIGITS = 12
@@ -41,6 +43,11 @@ export interface Claim {
   readonly topicsCrc: number
 }
 
+export interface Owner {
+  readonly claim: Claim
+  readonly content: ClaimContent
+}
+
 const keyOf = ({ owner, name, topicsCrc }: Claim): string => `${FOLDER}${owner}/${name}.${topicsCrc}.json`
 
 export const checksumOf = (value: unknown): number => crc32c(Buffer.from(JSON.stringify(value))) >>> 0
@@ -58,6 +65,11 @@ export async function listClaims(store: ObjectStore, of?: string): Promise<Claim
     if (owner !== undefined) claims.push({ owner, name: name!, topicsCrc: Number(crc) })
   }
   return claims.sort((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+/** Returns the newest claim of each cluster that uses the store. */
+export async function newestClaims(store: ObjectStore): Promise<Claim[]> {
+  return [...groupBy(await listClaims(store), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
 }
 
 export async function writeClaim(store: ObjectStore, owner: string, name: string, content: ClaimContent) {
@@ -81,3 +93,24 @@ export async function readClaim(store: ObjectStore, claim: Claim): Promise<Claim
 }
 
 export const deleteClaim = (store: ObjectStore, claim: Claim): Promise<void> => store.delete(keyOf(claim))
+
+/** Returns the clusters other than `own` that have topics in the store. It leaves out those whose claim is damaged. */
+export async function otherOwners(store: ObjectStore, own: string | undefined): Promise<Owner[]> {
+  const owners: Owner[] = []
+  for (const claim of await newestClaims(store)) {
+    if (claim.owner === own) continue
+    const content = await readClaim(store, claim).catch((error: unknown) => {
+      if (!isLoss(error)) throw error
+      if (error.code === 'missing') throw unavailable(`${keyOf(claim)} in ${store.name} was replaced while it was read`)
+      return undefined
+    })
+    if (content?.topics.length) owners.push({ claim, content })
+  }
+  return owners
+}
+
+/** Names the first topics of a claim. */
+export function topicsText({ topics }: ClaimContent): string {
+  const names = topics.map(({ name }) => name)
+  return (names.length > 3 ? [...names.slice(0, 3), '...'] : names).join(', ')
+}

@@ -13,6 +13,8 @@ import {
   deleteClaim,
   listClaims,
   nameAfter,
+  type Owner,
+  otherOwners,
   readClaim,
   writeClaim,
 } from './claims.ts'
@@ -76,6 +78,7 @@ export class Ownership {
     while (this.#checking !== undefined) await Promise.allSettled([this.#checking])
     await this.#alone(async () => {
       this.#attempted = undefined
+      await this.#displaceSharers(owner)
       await this.#renew(owner, await listClaims(this.#ports.store.objects, owner), { homes: {} }, content)
       this.#checked = undefined
     })
@@ -131,11 +134,33 @@ export class Ownership {
     const before = newest && (await this.#contentOf(newest))
     const formerHome = before?.homes[brokerId]
     if (formerHome !== undefined && home.isCopyOf(formerHome)) return `${rival}, in ${formerHome}`
+    if ((await this.#sharers(owner, before?.topics ?? [])).length > 0) return rival
     await this.#renew(owner, claims, before ?? { homes: {} })
     const after = await this.#ownClaims(owner)
     if (after === undefined) return rival
     await this.#tidy(after, before?.topics ?? [])
     return undefined
+  }
+
+  /**
+   * Returns the other owners of those topics that this cluster has not claimed yet. A copy from before the first tiered
+   * topic has another owner's name, but the same topic ids, and so the same folders in the store.
+   */
+  async #sharers(owner: string, claimed: readonly ClaimedTopic[]): Promise<Owner[]> {
+    const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
+    for (const { id } of claimed) ids.delete(id)
+    const others = ids.size === 0 ? [] : await otherOwners(this.#ports.store.objects, owner)
+    return others.filter(({ content }) => content.topics.some(({ id }) => ids.has(id)))
+  }
+
+  /** Bars the other owners of this cluster's topics, by a claim that they do not know and that lacks those topics. */
+  async #displaceSharers(owner: string): Promise<void> {
+    const { store, random } = this.#ports
+    const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
+    for (const { claim, content } of await this.#sharers(owner, [])) {
+      const topics = content.topics.filter(({ id }) => !ids.has(id))
+      await writeClaim(store.objects, claim.owner, nameAfter([claim.name], random), { ...content, topics })
+    }
   }
 
   /** Returns undefined if the newest claim is not this cluster's. */

@@ -7,11 +7,11 @@ import type { TieringContext } from '../context.ts'
 import { isFailure, unavailable } from '../failures.ts'
 import { inQueue } from '../job.ts'
 import { piecesFrom } from '../metadata/lineage.ts'
-import type { ClaimedTopic } from '../owner/claims.ts'
+import type { ClaimedTopic, Owner } from '../owner/claims.ts'
 import { CLAIM_NOTE, FORMER_IDS_NOTE, notesIn, RESTORING_NOTE } from '../owner/notes.ts'
 import { storeSalvage } from '../scrub/give-up.ts'
 import { salvage } from '../scrub/salvage.ts'
-import { chooseOwner, ensureAbandoned, type FoundPartition, type Owner, refusal, surveyTopics } from './survey.ts'
+import { chooseOwner, ensureAbandoned, type FoundPartition, refusal, surveyTopics } from './survey.ts'
 
 /** The lost cluster may have had elections after its last claim, and its clients ignore lower epochs than they know. */
 const EPOCH_MARGIN = 1000

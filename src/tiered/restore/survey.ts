@@ -1,6 +1,5 @@
 // The part of a restore that only reads the store.
 import type { Offsets } from '../../../protocol/observations.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { TieringContext } from '../context.ts'
@@ -8,7 +7,7 @@ import { isLoss } from '../failures.ts'
 import { inQueue } from '../job.ts'
 import { Catalog } from '../metadata/catalog.ts'
 import { type Epochs, gapsIn, type StoredLog, storedLog } from '../metadata/lineage.ts'
-import { type Claim, type ClaimContent, type ClaimedTopic, listClaims, readClaim } from '../owner/claims.ts'
+import { type ClaimedTopic, listClaims, newestClaims, type Owner, readClaim, topicsText } from '../owner/claims.ts'
 import { readLogStart } from '../owner/log-starts.ts'
 import { loadSnapshot } from '../scrub/verify.ts'
 import {
@@ -26,21 +25,11 @@ const LOOK_MS = 1000
 
 export const refusal = (reason: string): ObjectStoreError => new ObjectStoreError('refused', reason)
 
-export interface Owner {
-  readonly claim: Claim
-  readonly content: ClaimContent
-}
-
-/** Returns the newest claim of each cluster that uses the store. */
-async function newestClaims({ store }: TieringContext): Promise<Claim[]> {
-  return [...groupBy(await listClaims(store.objects), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
-}
-
 /** @param wanted the id of a cluster, or of its `__remote_log_metadata` */
 export async function chooseOwner(context: TieringContext, wanted: string | undefined): Promise<Owner> {
   const { store } = context
   const all: Owner[] = []
-  for (const claim of await newestClaims(context)) {
+  for (const claim of await newestClaims(store.objects)) {
     const content = await readClaim(store.objects, claim).catch(async (error: unknown) => {
       if (isLoss(error) && error.code === 'missing') throw stillRunning(context)
       if (isLoss(error) && wanted !== undefined && wanted !== claim.owner) return undefined
@@ -52,11 +41,10 @@ export async function chooseOwner(context: TieringContext, wanted: string | unde
     ({ claim, content }) => wanted === undefined || [claim.owner, content.clusterIds[0]].includes(wanted),
   )
   if (chosen.length === 1) return chosen[0]!
-  const choices = all.map(({ claim, content }) => {
-    const topics = content.topics.map(({ name }) => name)
-    const names = topics.length > 3 ? [...topics.slice(0, 3), '...'] : topics
-    return `--restore=${claim.owner} for ${names.join(', ')} as of ${new Date(content.atMs).toISOString()}`
-  })
+  const choices = all.map(
+    ({ claim, content }) =>
+      `--restore=${claim.owner} for ${topicsText(content)} as of ${new Date(content.atMs).toISOString()}`,
+  )
   if (all.length > 0)
     throw refusal(
       `${store.name} has ${chosen.length > 0 ? 'several clusters' : `no cluster ${wanted}`}; give ${choices.join(', or ')}`,

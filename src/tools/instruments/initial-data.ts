@@ -11,7 +11,7 @@ import { Waits } from './waits.ts'
  * The data that the user has configured for a new cluster: topics, schemas, and the files written by `odradek dump`.
  * The cluster is filled with this data at startup, and whenever a test calls `reset()`.
  */
-export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas'> {
+export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'clientHold'> {
   readonly dump?: Dump | undefined
   /** Brings the topics of tiered storage back, before the dump is loaded. */
   readonly restore?: { readonly owner: string | undefined; readonly acceptsLoss: boolean } | undefined
@@ -35,10 +35,16 @@ export async function writeInitialData(view: ClusterView, system: System, data: 
   const { topics, schemas, dump, restore, dataDir } = data
   const isRestored = restore !== undefined
   if (isRestored) await (await import('./load-dump/restore.ts')).restoreTopics(view, system, data, logger)
+  else if (data.clientHold === undefined) suggestRestore(view, logger)
   if (dump !== undefined)
     await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, isRestored, logger })
   if (schemas !== undefined) await prepareRegistry(view, schemas)
   await writeSeeds(view, topics, system.clock.wallMs(), logger)
+}
+
+/** Does not wait for the store. A node that holds its clients back may be part of a cluster that another node restores. */
+function suggestRestore({ brokers: [broker] }: ClusterView, logger: Logger): void {
+  if (!broker?.awaitsLoad) void broker?.tiering?.restoreHint().then((hint) => hint && logger.warn(hint))
 }
 
 /** Returns a view of the cluster that is used only to write its initial data. */

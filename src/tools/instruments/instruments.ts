@@ -181,6 +181,11 @@ export class Instruments {
 
   /** Queues the calls to `reset`, `snapshot` and `restore`, so that only one of them runs at a time. */
   #inTurn(change: () => Promise<void>): Promise<void> {
-    return this.#changes.run('all', change)
+    if (this.#options.initialData().restore === undefined) return this.#changes.run('all', change)
+    return Promise.reject(
+      new RangeError(
+        'a restored cluster has no resets and snapshots: they would delete its records from tiered storage',
+      ),
+    )
   }
 }

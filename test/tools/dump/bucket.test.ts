@@ -114,3 +114,18 @@ t.test('a broker with a store loads with its own S3 settings, and a tiered topic
   await until(() => readdirSync(path('data/cold-0')).every((name) => !/(?<!21)\.log$/.test(name)))
   t.same(await offsetsIn(broker, 'cold'), [7, 9, 20])
 })
+
+t.test('a load lifts the local retention of a read-only tiered topic together with the total one', async (t) => {
+  const limits = (unit: string, value: string) => ({ [`retention.${unit}`]: value, [`local.retention.${unit}`]: value })
+  const readOnly = { 'remote.storage.enable': 'true', 'remote.log.copy.disable': 'true' }
+  const topics = Object.entries({ ms: '600000', bytes: '1' }).map(([name, value]) => ({
+    name,
+    configs: { ...readOnly, ...limits(name, value) },
+    partitions: [[batchAt([7, 9], { timestamp: Date.now() - 1000 })]],
+  }))
+  const path = pathsOf(t)
+  const options = { load: makeDump(path('made'), topics), tieredStorage: path('store'), config: QUICK_TIERING }
+  const { broker } = await start(t, {}, { ...options, logLevel: 'error' })
+  await broker.clock.advance('1h')
+  for (const { name } of topics) t.same(await offsetsIn(broker, name), [7, 9], name)
+})

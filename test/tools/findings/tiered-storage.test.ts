@@ -32,10 +32,13 @@ t.test(
     t.match(stdout, 's3://bucket/tiered')
     t.notMatch(stdout + JSON.stringify(finding), /hush/)
 
+    const shown = async (path: string) => (await fetch(`${broker.consoleUrl}/api/${path}`)).json()
+    const { partitions } = (await shown('topics/cold')) as { partitions: { unstoredMs: number }[] }
+    t.ok(partitions[0]!.unstoredMs >= 3 * 60_000, 'the console has the age of the record that the store lacks')
+
     s3.intercept = undefined
     await until(async () => (await kindsOf(broker)).length === 0)
     const [, { length: remoteBytes }] = [...s3.objects].find(([key]) => key.endsWith('.log'))!
-    const shown = async (path: string) => (await fetch(`${broker.consoleUrl}/api/${path}`)).json()
     t.has(await shown('topics/cold'), { partitions: [{ remoteBytes, unstoredMs: 0 }] })
     t.hasStrict(((await shown('topics')) as object[]).slice(-2), [{ remoteBytes }, { remoteBytes: null }])
 

@@ -57,7 +57,7 @@ function storeAhead(all: readonly Led[]): Finding[] {
       ],
       advice:
         'If these disks are an earlier copy of a cluster that is gone, run "odradek storage take-over" before clients write: ' +
-        'the partitions then continue behind the stored records.',
+        'the partitions then continue behind the stored records. If this finding stays, start an empty cluster with --restore.',
       topic,
     }
   })
