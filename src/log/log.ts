@@ -41,9 +41,6 @@ import type { TopicConfig } from './topic-config.ts'
 import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
-/** With the default index interval, a log of this size has no entry in its offset index. */
-const TINY_LOG_BYTES = 4096
-
 export type { AppendInfo, LeaderAppend } from './append.ts'
 export type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 
@@ -728,20 +725,16 @@ export class Log {
     this.#state.writeQueued()
     const { segments, producers, epochs } = this.#state
     const { active } = segments
-    // A stop saves syncs on a tiny log. If a power failure takes its time index or its first list of epochs, the next
+    // A stop saves syncs on a tiny log. If a power failure takes its time index, its snapshot or its first epochs, the next
     // start notices that and reads the batches.
-    const isTiny =
-      segments.all.length === 1 &&
-      active.sizeBytes <= TINY_LOG_BYTES &&
-      active.txnIndex.entries().length === 0 &&
-      !this.#state.remoteRange
+    const isTiny = segments.isTiny && active.txnIndex.entries().length === 0 && !this.#state.remoteRange
     // If the active segment is empty, its indexes have no entries to lose, so they need no flush.
     if (active.close() && active.sizeBytes > 0 && !isTiny) this.#flusher.ended(active)
     if (isTiny && active.sizeBytes > 0) epochs.saveIfFirst(this.#state.writtenEndOffset)
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
-    // After a clean stop, a missing producer snapshot stands for an empty one.
-    const needsSnapshot = !isTiny || producers.producers.size > 0
+    // After a clean stop, a missing producer snapshot stands for an empty one, unless the start reads the batches.
+    const needsSnapshot = !isTiny || (active.sizeBytes === 0 && producers.producers.size > 0)
     if (producers.snapshots.latest() !== newest && needsSnapshot) this.#flusher.namesChanged()
   }
 

@@ -2,6 +2,9 @@ import { assert } from '../base/assert.ts'
 import { countWhile } from './indexes/index-file.ts'
 import type { Segment } from './segment.ts'
 
+/** With the default index interval, a log of this size has no entry in its offset index. */
+const TINY_LOG_BYTES = 4096
+
 const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().length > 0
 
 /**
@@ -30,6 +33,11 @@ export class Segments {
     const active = this.#segments.at(-1)
     assert(active !== undefined, 'the log has no segments')
     return active
+  }
+
+  /** True if reading all batches costs no more than reading a side file. */
+  get isTiny(): boolean {
+    return this.all.length === 1 && this.active.sizeBytes <= TINY_LOG_BYTES
   }
 
   get count(): number {

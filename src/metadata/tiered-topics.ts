@@ -11,5 +11,8 @@ export const tieredTopics = ({ topics, configs }: MetadataImage): TopicImage[] =
  */
 export const STORE_NOTE = 'odradek.store.note.'
 
+/** The time at which a start has rebuilt the metadata, which may have lost the notes of earlier claims. */
+export const RECOVERED_NOTE = `${STORE_NOTE}recovered.ms`
+
 /** In CreateTopics, a restore gives a topic its former id and a leader epoch as the value `ID:EPOCH` of this config. */
 export const RESTORED_AS = 'odradek.restored.as'

@@ -12,6 +12,7 @@ import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
 import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
+import { addressesOf, namesOtherControllers } from '../quorum/setup.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
@@ -493,7 +494,14 @@ export class Node {
     const loaded = this.loaded()
     const { dir, directoryId, logs } = loaded
     const config = this.#setup.config.values
-    if (voters === undefined && !this.hasOtherNodes) recoverIfNeeded(this.#system, [loaded], config, this.#logger)
+    const endpoints = (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised }))
+    const isCombined = this.#roles.controller && this.#roles.broker
+    if (
+      voters === undefined &&
+      isCombined &&
+      !namesOtherControllers({ nodeId: this.nodeId, endpoints }, addressesOf(config))
+    )
+      recoverIfNeeded(this.#system, [loaded], config, this.#logger)
     return MetadataQuorum.open({
       environment: {
         ...logs.environment,
@@ -512,7 +520,7 @@ export class Node {
         ...(voters && { 'controller.quorum.voters': voters }),
         ...(logs.wasShutDownCleanly && { 'odradek.quorum.start.wait.ms': 0 }),
       },
-      endpoints: (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised })),
+      endpoints,
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
       hasPartitions: !logs.all().next().done,
       peers,

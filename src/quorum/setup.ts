@@ -50,7 +50,7 @@ export function addressesOf(config: QuorumConfig): Addresses {
 
 /** Returns whether the configuration names a controller other than this node. */
 export const namesOtherControllers = (
-  { nodeId, endpoints }: QuorumOptions,
+  { nodeId, endpoints }: Pick<QuorumOptions, 'nodeId' | 'endpoints'>,
   { staticVoters, bootstrapServers }: Addresses,
 ): boolean =>
   staticVoters.length > 0 ? staticVoters.some(({ id }) => id !== nodeId) : !areAllLocal(bootstrapServers, endpoints)

@@ -7,7 +7,7 @@ const ABSENT = {
   OFFLINE: 'their log directory is offline',
   LOST:
     'their log directory is missing and no other replica leads: restore the disk, ' +
-    'or accept the loss of its records with odradek elect --unclean',
+    'or accept the loss of its records with odradek elect --unclean --all',
 } as const
 
 /** Returns the log directory assigned to a replica in the metadata, or DIRECTORY.UNASSIGNED. */

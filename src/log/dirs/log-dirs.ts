@@ -187,7 +187,7 @@ export class LogDirs {
   identify({ nodeId, clusterId, freshClusterId, storageArguments }: Identity, failed: Failed): void {
     const { random, clock } = this.#environment
     const known = this.#clusterOf(nodeId, clusterId) ?? freshClusterId ?? randomUuid(random)
-    if (!this.#options.config['odradek.auto.recover.enable']) this.#ensureNoneMissing(nodeId, known, storageArguments)
+    this.#ensureNoneMissing(nodeId, known, storageArguments)
     this.#clusterId = known
     for (const dir of this.online) {
       const { meta } = dir
@@ -217,6 +217,13 @@ export class LogDirs {
     const empty = unmarked.find((dir) => !dir.holdsAnything)
     const used = empty && this.online.find((dir) => dir.meta !== undefined && dir.holdsAnything)
     if (empty === undefined || used === undefined) return
+    if (this.#options.config['odradek.auto.recover.enable']) {
+      const dirs = unmarked.flatMap((dir) => (dir.holdsAnything ? [] : dir.path)).join()
+      this.#options.logger.warn('a log directory is empty; unless it is new, the records that only it had are gone', {
+        dirs,
+      })
+      return
+    }
     throw new LogDirError(
       `log directory ${empty.path} is empty, while ${used.path} is in use by node ${nodeId}: mount its disk, ` +
         'or, if the directory is new or its data is lost, accept it with ' +

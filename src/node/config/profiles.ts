@@ -21,6 +21,9 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.auto.recover.enable': true },
   // After a recovery, a topic that seems deleted may only have been forgotten.
   { 'odradek.tiered.unknown.topic.delay.ms': Number.MAX_SAFE_INTEGER },
+  // No operator saves these records in time. Only a lack of space removes them.
+  { 'odradek.set.aside.retention.ms': Number.MAX_SAFE_INTEGER },
+  { 'odradek.set.aside.retention.bytes': Number.MAX_SAFE_INTEGER },
   { 'odradek.disk.reserve.file.enable': false },
   // An idle cluster leaves the disk alone.
   { 'metadata.max.idle.interval.ms': 0 },

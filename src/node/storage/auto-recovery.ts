@@ -17,6 +17,7 @@ import type { BrokerConfig } from '../config/config.ts'
 import type { NodeSetup } from '../config/options.ts'
 import { metadataDirOf, storedIdentity } from './data-dirs.ts'
 import { firstFeatures } from './format-storage.ts'
+import { KEPT_RECORDS, keepingRecords } from './record-keeping.ts'
 
 /** This file recovers what `odradek.auto.recover.enable` allows before a quorum opens (ADR 30). */
 
@@ -116,9 +117,10 @@ export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], co
     logger.warn('no metadata is left, so the broker starts empty', fields)
   } else {
     const plan = quorum.plan({ ...recovery, epochJump: EPOCH_JUMP + epochsAhead(logs, found.image) })
-    const formerMetadata = quorum.rebuild(recovery, plan).join()
+    const survivors = { logs, hasStore: config['remote.log.storage.system.enable'], nowMs: system.clock.wallMs() }
+    const formerMetadata = quorum.rebuild(recovery, { ...plan, image: keepingRecords(plan.image, survivors) }).join()
     const fields = { reason, ...goneTopics(logs, plan.image), ...lostOffsets(plan), formerMetadata }
-    logger.warn('rebuilt the metadata from what is intact', fields)
+    logger.warn(`rebuilt the metadata from what is intact; ${KEPT_RECORDS}`, fields)
   }
   for (const { logs, dir } of nodes) logs.environment.setAside.reload(dir)
 }

@@ -16,6 +16,7 @@ import { LogDirError } from '../../log/dirs/log-dirs.ts'
 import { Volume } from '../../log/space/volume.ts'
 import { Volumes } from '../../log/space/volumes.ts'
 import { ProgressStore } from '../../quorum/damage/progress-store.ts'
+import { surveyLog } from '../../quorum/damage/survey.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
 import type { NodeSetup } from '../config/options.ts'
 
@@ -98,6 +99,16 @@ export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefi
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
     return undefined
+  }
+}
+
+/** Returns how many voters the metadata log in a data directory names, or 0 if it cannot be read. */
+export function storedVoters(disk: Disk, dir: string): number {
+  try {
+    return surveyLog(disk, metadataLogDir(dir), { epoch: 0, endOffset: 0 }).voters?.length ?? 0
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return 0
   }
 }
 

@@ -112,7 +112,7 @@ export class StoreCheck {
       !needsStore || finished.some(({ segmentId }) => ids.has(segmentId))
         ? undefined
         : `${store.name} has none of the uploaded segments: start the broker with the earlier store, ` +
-          `or give up the records below offset ${log.localLogStartOffset} with "odradek topics truncate"`
+          `or give up the records below offset ${log.localLogStartOffset} with "odradek topics truncate ${log.topic}:${log.partition} --to-offset ${log.localLogStartOffset}"`
     if (this.problem !== undefined) throw unavailable(this.problem)
   }
 

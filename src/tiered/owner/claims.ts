@@ -10,6 +10,8 @@ import { isLoss, unavailable } from '../failures.ts'
 const FOLDER = 'odradek/owners/'
 const COUNTER_DIGITS = 12
 const MAX_CLAIM_BYTES = 128 * 1024 * 1024
+/** A running cluster may be late with its claim by this many renewals. */
+export const PATIENCE = 2.5
 
 export interface ClaimedTopic {
   readonly name: string

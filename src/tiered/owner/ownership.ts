@@ -1,7 +1,7 @@
 import type { StoreProblem } from '../../../protocol/store-observations.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
-import { tieredTopics } from '../../metadata/tiered-topics.ts'
+import { RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
 import { isFailure, isLoss, unavailable } from '../failures.ts'
 import type { MetadataTopic } from '../metadata/metadata-topic.ts'
 import type { TieringPorts } from '../ports.ts'
@@ -15,6 +15,7 @@ import {
   nameAfter,
   type Owner,
   otherOwners,
+  PATIENCE,
   readClaim,
   writeClaim,
 } from './claims.ts'
@@ -127,14 +128,16 @@ export class Ownership {
   async #findRival(owner: string): Promise<string | undefined> {
     const { store, brokerId, home } = this.#ports
     const rival = `${store.name} belongs to another copy of this cluster`
-    const claims = await this.#ownClaims(owner)
+    const claims = (await this.#ownClaims(owner)) ?? (await this.#forgottenClaims(owner))
     if (claims === undefined) return rival
     const newest = claims.at(-1)
     if (!this.#isDue(owner, newest)) return undefined
     const before = newest && (await this.#contentOf(newest))
     const formerHome = before?.homes[brokerId]
     if (formerHome !== undefined && home.isCopyOf(formerHome)) return `${rival}, in ${formerHome}`
-    if ((await this.#sharers(owner, before?.topics ?? [])).length > 0) return rival
+    const sharers = await this.#sharers(owner, before?.topics ?? [])
+    if (!sharers.every(({ content }) => this.#isForgotten(content))) return rival
+    if (sharers.length > 0) await this.#displaceSharers(owner)
     await this.#renew(owner, claims, before ?? { homes: {} })
     const after = await this.#ownClaims(owner)
     if (after === undefined) return rival
@@ -177,6 +180,27 @@ export class Ownership {
       unknown = name
       await cluster.currentImage()
     }
+  }
+
+  async #forgottenClaims(owner: string): Promise<Claim[] | undefined> {
+    const { store, cluster } = this.#ports
+    if (!notesIn(cluster.image()).has(RECOVERED_NOTE)) return undefined
+    const claims = await listClaims(store.objects, owner)
+    const content = claims.length > 0 ? await this.#contentOf(claims.at(-1)!) : undefined
+    return content && this.#isForgotten(content) ? claims : undefined
+  }
+
+  /**
+   * Returns whether this directory has written a claim before its metadata was rebuilt. Throws until that claim has
+   * lapsed, since a copy that still runs on another machine may have the same path.
+   */
+  #isForgotten({ homes, atMs, renewalMs }: ClaimContent): boolean {
+    const { store, cluster, clock, brokerId, home } = this.#ports
+    const recoveredMs = notesIn(cluster.image()).get(RECOVERED_NOTE)
+    if (recoveredMs === undefined || homes[brokerId] !== home.dir || atMs > Number(recoveredMs)) return false
+    if (clock.wallMs() < atMs + PATIENCE * renewalMs)
+      throw unavailable(`the claim on ${store.name} from before the recovery has not lapsed yet; this ends by itself`)
+    return true
   }
 
   /** The broker that has written the newest claim is the first to find it due, so the others rarely write. */

@@ -7,7 +7,15 @@ import { isLoss } from '../failures.ts'
 import { inQueue } from '../job.ts'
 import { Catalog } from '../metadata/catalog.ts'
 import { type Epochs, gapsIn, type StoredLog, storedLog } from '../metadata/lineage.ts'
-import { type ClaimedTopic, listClaims, newestClaims, type Owner, readClaim, topicsText } from '../owner/claims.ts'
+import {
+  type ClaimedTopic,
+  listClaims,
+  newestClaims,
+  type Owner,
+  PATIENCE,
+  readClaim,
+  topicsText,
+} from '../owner/claims.ts'
 import { readLogStart } from '../owner/log-starts.ts'
 import { loadSnapshot } from '../scrub/verify.ts'
 import {
@@ -19,8 +27,6 @@ import {
 } from '../store/segment-store.ts'
 
 const READS_AT_A_TIME = 16
-/** A running cluster may be late with its claim by this many renewals. */
-const PATIENCE = 2.5
 const LOOK_MS = 1000
 
 export const refusal = (reason: string): ObjectStoreError => new ObjectStoreError('refused', reason)

@@ -488,7 +488,7 @@ t.test('a tiny log is closed with the sync of one file, and a power failure afte
     for (const clean of [true, false]) {
       const w = new LogWorld()
       await w.time.settle()
-      w.append(batch(), { leaderEpoch: 3 })
+      w.append(batch({ producerId: 7, producerEpoch: 0, baseSequence: 0 }), { leaderEpoch: 3 })
       const syncs: string[] = []
       w.disk.hook = ({ kind, path }) => void (kind === 'sync' && syncs.push(path))
       await w.log.close()
@@ -496,7 +496,7 @@ t.test('a tiny log is closed with the sync of one file, and a power failure afte
       for (const name of lost) w.disk.remove(`${DIR}/${name}`)
       const log = w.open({ clean, recoveryPoint: 1 })
       const found = [log.epochOf(0), log.segments[0]!.maxTimestamp.timestamp > 0]
-      t.strictSame([...found, log.wasIncomplete], [3, true, false], lost.join())
+      t.strictSame([...found, log.wasIncomplete, log.producers.producers.size], [3, true, false, 1], lost.join())
     }
   }
 })

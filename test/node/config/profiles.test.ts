@@ -29,3 +29,9 @@ t.test('a key that is set wins, and the keys that must fit it keep the defaults 
   t.equal(valuesOf({ [INTERVAL]: '6000' })[INTERVAL], 6000)
   t.equal(valuesOf({ 'group.consumer.min.heartbeat.interval.ms': '1000' })[INTERVAL], 5000)
 })
+
+t.test('in development, records that are set aside do not expire', async (t) => {
+  const values = valuesOf({})
+  t.ok(values['odradek.set.aside.retention.ms'] > Date.now())
+  t.ok(values['odradek.set.aside.retention.bytes'] > 2 ** 50)
+})

@@ -1,12 +1,13 @@
-import { readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
+import { doctor, findingOf } from '../../tools/findings/setup.ts'
 import { until } from '../../until.ts'
-import { run } from '../broker-process.ts'
+import { ROOT, run } from '../broker-process.ts'
 
 const home = temporaryDir()
 const topics = { orders: { config: { 'internal.segment.bytes': '100' } } }
@@ -19,10 +20,12 @@ async function filled(name: string, start: typeof startBroker | typeof startClus
   return options
 }
 
+const wordsOf = (command: string) => [...command.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
+
 /** Runs the command that a message quotes, as it is printed and then with --execute. */
 async function follow(t: Test, message: string): Promise<void> {
   const [, command = ''] = /"odradek (storage .*?)"/.exec(message) ?? []
-  const args = [...command.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
+  const args = wordsOf(command)
   t.match(await runCommand(args), { code: 0 }, command)
   if (args[1] !== 'format' && !args.includes('--execute'))
     t.match(await runCommand([...args, '--execute']), { code: 0 })
@@ -76,4 +79,29 @@ t.test('the advice for a new, empty log directory works', async (t) => {
   await follow(t, await refusalOf(startBroker({ ...options, config })))
   await using broker = await startBroker({ ...options, config })
   t.equal((await broker.messages('orders')).length, 3)
+})
+
+t.test('a command that doctor prints reaches a cluster on any port, and ends the finding', async (t) => {
+  await using cluster = await startCluster({ topics: { strict: { config: { 'min.insync.replicas': '3' } } } })
+  await findingOf(cluster, 'min-insync-replicas')
+  const [, command = ''] = /: odradek (.*)/.exec((await doctor(cluster.bootstrapServers)).stdout) ?? []
+  t.match(await runCommand(wordsOf(command)), { code: 0 }, command)
+  await until(async () => (await cluster.findings()).length === 0)
+})
+
+t.test('every option in a command that a message advises exists', async (t) => {
+  const files = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.ts'),
+  )
+  const source = files.map((name) => readFileSync(join(ROOT, 'src', name), 'utf8')).join('\n')
+  const commands = [
+    ...source.replace(/\$\{.*?\}/g, 'X').matchAll(/odradek ((?:[a-z][a-z-]* ){1,3})(?:[X:]+ )?(--[^"`'\n,;]*)/g),
+  ]
+  t.ok(commands.length > 20)
+  for (const [command, words, rest] of commands) {
+    const options = rest!.split(/ -- |\. /)[0]!.match(/--[a-z-]+/g) ?? []
+    // The last option keeps the command from running.
+    const { stderr } = await runCommand([...wordsOf(words!), ...options.map((name) => `${name}=1`), '--none'])
+    t.match(stderr, /^odradek: (Unknown option: --none\.|Missing)/, command)
+  }
 })

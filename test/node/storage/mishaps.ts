@@ -63,3 +63,15 @@ export function intactValues(dir: string, isWanted: (file: string) => boolean = 
   }
   return values
 }
+
+/** Replaces the metadata log of every node in `dir` by that of the earlier copy. */
+export function rollBackMetadata(dir: string, earlier: string): void {
+  for (const log of new Set(
+    filesIn(dir)
+      .map(dirname)
+      .filter((name) => basename(name) === '__cluster_metadata-0'),
+  )) {
+    rmSync(join(dir, log), { recursive: true })
+    cpSync(join(earlier, log), join(dir, log), { recursive: true })
+  }
+}

@@ -29,7 +29,7 @@ t.test('the health checks of a three-node cluster', async (t) => {
       const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
       await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
       await admin.disconnect()
-      const advice = 'Lower the limit: odradek topics alter strict --config min.insync.replicas=2'
+      const advice = 'Lower the limit: odradek configs alter topic strict --add-config min.insync.replicas=2'
       t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice })
     },
   )

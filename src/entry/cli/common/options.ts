@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-word.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
 import type { ClientSecurity } from '../../../net/connector.ts'
 import { readPropertiesFile } from '../../../node/config/config.ts'
@@ -5,6 +6,8 @@ import { clientSecurity } from '../../../node/connectors.ts'
 import type { ClientOptions } from '../../../tools/client/client.ts'
 import { CommandError } from './command-error.ts'
 import { parseDuration } from './times.ts'
+
+const defaultServers = (): string => process.env.ODRADEK_BOOTSTRAP_SERVER || 'localhost:9092'
 
 /**
  * The longest timeout allowed. Timers and the protocol's timeout fields store milliseconds as an int32, which is enough
@@ -17,7 +20,7 @@ export const bootstrapServer = {
   'bootstrap-server': {
     alias: ['b', 'bootstrap-servers', 'brokers'],
     type: 'string',
-    default: () => process.env.ODRADEK_BOOTSTRAP_SERVER || 'localhost:9092',
+    default: defaultServers,
     defaultDescription: '$ODRADEK_BOOTSTRAP_SERVER, or localhost:9092',
     describe: 'host:port of one or more brokers, comma-separated',
   },
@@ -104,4 +107,14 @@ function padded(header: readonly string[], rows: Rows): string[][] {
   const cells = [header, ...rows.map((row) => row.map(String))]
   const widths = header.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
   return cells.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)))
+}
+
+const CONNECTING_COMMANDS =
+  /odradek (?:scrub|elect|consume|storage take-over|(?:acls|configs|groups|quotas|topics|transactions) [a-z-]+)/g
+
+/** Gives the commands in a text the options with which they reach the same cluster as this run. */
+export function withConnection(text: string, servers: string, commandConfig: string | undefined): string {
+  const server = servers === defaultServers() ? '' : ` -b ${shellWord(servers)}`
+  const config = commandConfig === undefined ? '' : ` --command-config ${shellWord(commandConfig)}`
+  return text.replace(CONNECTING_COMMANDS, (command) => command + server + config)
 }

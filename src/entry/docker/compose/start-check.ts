@@ -17,6 +17,7 @@ const NEW_CONTAINER: Container = {
     isMountPoint: () => false,
     isWritable: () => true,
     list: () => [],
+    storedVoters: () => 0,
     read() {
       throw new Error('there is no such file')
     },

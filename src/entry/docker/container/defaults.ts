@@ -8,6 +8,7 @@ import { mergeSources } from '../../../node/config/config-sources.ts'
 import { isBroker, isController, nodeListeners } from '../../../node/config/listeners.ts'
 import { DEFAULT_PORT, type StartOptions, setUp } from '../../../node/config/options.ts'
 import { PROFILE_KEY } from '../../../node/config/profiles.ts'
+import { metadataDirOf } from '../../../node/storage/data-dirs.ts'
 import { imageCredentials } from './credentials.ts'
 import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
@@ -58,7 +59,7 @@ export function withContainerDefaults<T extends StartOptions>(
   const options = withFallbacks({ ...given, environment }, mounted === undefined ? {} : readPropertiesFile(mounted))
   const warned = { ...options, warnings: variableWarnings(environment, settingsOf(options)) }
   const bound = withListeners(withDataDir(warned, container), isCluster)
-  return withConsoleDefault(withRegistryDefaults(withAddresses(withProfile(withCredentials(bound, files)))))
+  return withConsoleDefault(withRegistryDefaults(withAddresses(withProfile(withCredentials(bound, files), files))))
 }
 
 function settingsOf({ flags = {}, environment = {}, file = {} }: StartOptions): Setting {
@@ -104,7 +105,7 @@ function withCredentials<T extends StartOptions>(options: T, files: ContainerFil
 }
 
 /** Compose files give even a single container a quorum configuration, since Apache Kafka needs one. */
-function withProfile<T extends StartOptions>(options: T): T {
+function withProfile<T extends StartOptions>(options: T, files: ContainerFiles): T {
   const { values } = resolveConfig(options)
   const ownHosts = [hostname(), ...(values['advertised.listeners'] ?? []).concat(values.listeners).map(hostOf)]
   const isOwn = (server: string) => isLoopback(hostOf(server)) || ownHosts.includes(hostOf(server))
@@ -113,7 +114,11 @@ function withProfile<T extends StartOptions>(options: T): T {
     isController(values) &&
     values['controller.quorum.voters'].length <= 1 &&
     values['controller.quorum.bootstrap.servers'].length <= 1 &&
-    values['controller.quorum.bootstrap.servers'].every(isOwn)
+    values['controller.quorum.bootstrap.servers'].every(isOwn) &&
+    // The first node of a dynamic quorum may name only itself.
+    !values['controller.quorum.auto.join.enable'] &&
+    (values['controller.quorum.bootstrap.servers'].length === 0 ||
+      files.storedVoters(metadataDirOf(setUp(options))) <= 1)
   return isSoleVoter ? withFallbacks(options, { [PROFILE_KEY]: 'development' }) : options
 }
 

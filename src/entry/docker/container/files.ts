@@ -1,5 +1,7 @@
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createSystemDisk } from '../../../base/system/disk.ts'
 import { readReferredFile } from '../../../node/config/config-files.ts'
+import { storedVoters } from '../../../node/storage/data-dirs.ts'
 
 /** A read-only view of a Docker container's file system. The broker uses it to choose default settings. */
 export interface ContainerFiles {
@@ -17,6 +19,8 @@ export interface ContainerFiles {
    * add the prefix "cannot be read: ".
    */
   read(path: string): string
+  /** Returns how many voters the metadata log in a data directory names, or 0 if it cannot be read. */
+  storedVoters(dir: string): number
 }
 
 const MOUNTS = '/proc/self/mounts'
@@ -35,6 +39,7 @@ export const containerFiles: ContainerFiles = {
     }
   },
   isWritable: (path) => accessError(path, constants.W_OK) === undefined,
+  storedVoters: (dir) => storedVoters(createSystemDisk(), dir),
 }
 
 function accessError(path: string, mode: number): string | undefined {

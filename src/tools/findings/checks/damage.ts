@@ -7,7 +7,7 @@ import { observationsOf } from '../../client/observations.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, offsetRange, sentence } from '../words.ts'
+import { count, duration, listed, offsetRange, sentence, shellWord } from '../words.ts'
 import { sickNodes } from './sick-nodes.ts'
 
 const MAX_EVIDENCE = 5
@@ -191,7 +191,7 @@ const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
     evidence: firstOf(
       entries.map(({ start, end, reason, dir }) => `${dir} has ${offsetRange(start, end)} (${reason}).`),
     ),
-    advice: `Read them with "odradek dump-log --records", and save what you need${entries.every(({ reason }) => reason === 'unidentified') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
+    advice: `Read them with "odradek dump-log --records ${shellWord(entries[0]!.dir)}", and save what you need${entries.every(({ reason }) => reason === 'unidentified') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
     nodeId,
     topic: entries[0]!.topic,
     partition: entries[0]!.partition,

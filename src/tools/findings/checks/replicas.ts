@@ -171,7 +171,7 @@ function noSpareReplica(
   // Warn about a replicated topic that would fall below min.insync.replicas if one replica failed. Internal topics with
   // two replicas are exempt, because the default settings would trigger this warning in every two-broker cluster.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
-  const lower = `odradek topics alter ${shellWord(topic)} --config ${MIN_ISR}=${factor - 1}`
+  const lower = `odradek configs alter topic ${shellWord(topic)} --add-config ${MIN_ISR}=${factor - 1}`
   return [
     {
       kind: 'min-insync-replicas',

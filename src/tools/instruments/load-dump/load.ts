@@ -24,7 +24,6 @@ import { applied } from '../cluster-admin.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { FillError, fillPartition } from '../fill-partition.ts'
 import { creationOf } from '../snapshots.ts'
-import { WaitTimeout } from '../waits.ts'
 import { clientOf, RETRY_FOR_MS, releaseClients } from './load-client.ts'
 import { LoadRecord } from './load-record.ts'
 import { loadedBatches } from './loaded-batches.ts'
@@ -88,7 +87,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     logger.info(`loaded ${load.contentText} from ${dump.dir}`)
     for (const warning of dump.manifest.warnings ?? []) logger.info(`odradek dump had warned: ${warning}`)
   } catch (cause) {
-    if (!(cause instanceof ExpectedError || cause instanceof FillError || cause instanceof WaitTimeout)) throw cause
+    if (!(cause instanceof ExpectedError || cause instanceof FillError)) throw cause
     throw new ConfigError(`The dump ${dump.dir} is not loaded: ${cause.message}`, { cause })
   } finally {
     await load.close()
