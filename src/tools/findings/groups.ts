@@ -51,6 +51,7 @@ export async function offsetsOf(
   const found: GroupOffset[] = []
   for await (const ids of inParts(client, groupIds))
     for (const { groupId, offsets } of await committedOffsets(coordinator, ids))
-      for (const offset of offsets) found.push({ groupId, ...offset })
+      for (const { topic, partition, offset, metadata } of offsets)
+        found.push({ groupId, topic, partition, offset, metadata })
   return found
 }

@@ -19,13 +19,13 @@ interface Gap extends TopicPartition {
 
 /** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
-  const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
+  const ahead = (await survey.offsets()).flatMap(({ groupId, topic, partition, offset }): Gap | [] => {
     // Trust the committed offset only for an empty group, because running consumers may have read past that offset. For
     // a group with members, use the brokers' fetch history instead. If that history is incomplete, fall back to the
     // committed offset.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
-    return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
+    return isEmpty && offset >= 0 && offset < start ? { groupId, topic, partition, from: offset, to: start } : []
   })
   const gaps = [...ahead, ...passedGaps(survey)].filter(({ from, to }) => to - from >= MIN_OFFSETS)
   const distinct = new Map(gaps.map((gap) => [`${partitionKey(gap)} ${gap.groupId}`, gap]))

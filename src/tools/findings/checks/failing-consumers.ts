@@ -62,7 +62,7 @@ function isDead({ groups, groupHistory, spans }: Survey, one: Attempts): boolean
 }
 
 async function attemptsOf(survey: Survey): Promise<Attempts[]> {
-  const suspects = (await placesOf(survey)).filter((place) => failuresAt(survey, place, place.offset).length > 0)
+  const suspects = await suspectsOf(survey)
   const all: Attempts[] = []
   for (const place of survey.firstOf(suspects, MAX_READ, 'uncommitted record')) {
     const span = survey.spans.get(partitionKey(place))
@@ -74,12 +74,18 @@ async function attemptsOf(survey: Survey): Promise<Attempts[]> {
   return all
 }
 
-/** Returns where each group that has lost a member would begin: at its commit, or where it has begun before. */
-async function placesOf(survey: Survey): Promise<(GroupOffset & { readonly isCommitted: boolean })[]> {
+/**
+ * Returns where a group would begin, at its commit or where it has begun before, if it has lost a member there. A broker
+ * can hold far more commits than receipts, so partitions without receipts are left out before anything is copied.
+ */
+async function suspectsOf(survey: Survey): Promise<(GroupOffset & { readonly isCommitted: boolean })[]> {
   const groups = [...survey.groupHistory.values()].filter(({ departures }) => departures?.length)
-  if (groups.length === 0) return []
-  const offsets = groupBy(await survey.offsets(), ({ groupId }) => groupId)
-  const received = groupBy([...survey.partitionHistory.values()], ({ topic }) => topic)
+  const partitions = [...survey.partitionHistory.values()].filter(({ receipts }) => receipts?.length)
+  if (groups.length === 0 || partitions.length === 0) return []
+  const keys = new Set(partitions.map(partitionKey))
+  const ofReceived = (await survey.offsets()).filter((one) => keys.has(partitionKey(one)))
+  const offsets = groupBy(ofReceived, ({ groupId }) => groupId)
+  const received = groupBy(partitions, ({ topic }) => topic)
   return groups.flatMap(({ groupId, newReaders }) => {
     const commits = offsets.get(groupId) ?? []
     const committed = new Set(commits.map(partitionKey))
@@ -90,7 +96,8 @@ async function placesOf(survey: Survey): Promise<(GroupOffset & { readonly isCom
         return offset === undefined || committed.has(partitionKey(place)) ? [] : { ...place, offset }
       }),
     )
-    return [...commits.map((one) => ({ ...one, isCommitted: true })), ...beginnings]
+    const places = [...commits.map((one) => ({ ...one, isCommitted: true })), ...beginnings]
+    return places.filter((place) => failuresAt(survey, place, place.offset).length > 0)
   })
 }
 

@@ -39,7 +39,9 @@ export async function undecidedGroups(
   )
   const failing = [...byRepeats].filter(([groupId]) => !stuck.has(groupId))
   if (stalls.length + failing.length === 0) return []
-  const commits = new Map((await survey.offsets()).map((one) => [placeOf(one), one.offset]))
+  const stalled = new Set(stalls.map(({ groupId }) => groupId))
+  const offsets = (await survey.offsets()).filter(({ groupId }) => stalled.has(groupId))
+  const commits = new Map(offsets.map((one) => [placeOf(one), one.offset]))
   const doubts = stalls
     .filter((stall) => stall.offset === (commits.get(placeOf(stall)) ?? -1))
     .flatMap((stall) => doubtOf(survey, stall) ?? [])
