@@ -1,10 +1,10 @@
 // Runs Apache Kafka and Odradek in turn as the same node, with the same data directories and server.properties.
 import { spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { freePortRow } from '../../dist/test/ports.js'
 
 const ODRADEK = [process.execPath, fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))]
 const LOG = '-Dorg.slf4j.simpleLogger'
@@ -190,14 +190,8 @@ function run([command, ...args]) {
   })
 }
 
+/** Returns ports that no outgoing connection can take while a node starts. */
 export async function freePorts(count) {
-  const servers = await Promise.all(
-    Array.from({ length: count }, () => {
-      const server = createServer()
-      return new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(server)))
-    }),
-  )
-  const ports = servers.map((server) => server.address().port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
+  const first = await freePortRow(count)
+  return Array.from({ length: count }, (_, at) => first + at)
 }
