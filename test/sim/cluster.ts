@@ -1,3 +1,4 @@
+import { PROFILE_KEY, type Profile } from '../../src/node/config/profiles.ts'
 import { REPLICA_SELECTOR } from '../../src/replica/serve/preferred-replica.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { CLEANUP_FLAGS } from './cleanup.ts'
@@ -34,6 +35,7 @@ export interface ClusterPlan {
    * such crashes, and the brokers are configured to change their files often.
    */
   readonly hasDiskCrashes: boolean
+  readonly profile: Profile
   readonly flags: readonly Readonly<Record<string, string>>[]
 }
 
@@ -44,7 +46,7 @@ export interface ClusterPlan {
 export function planCluster(
   random: SeededRandom,
   brokers: number,
-  { hasTransactions = false, hasCleanup = false, hasGroups = false, hasDiskCrashes = false }: Partial<ClusterPlan> = {},
+  { hasTransactions = false, hasCleanup = false, hasGroups = false, hasDiskCrashes = false, profile = 'production' }: Partial<ClusterPlan> = {},
 ): ClusterPlan {
   const ids = Array.from({ length: brokers }, (_, i) => i + 1)
   const voters = ids.slice(0, brokers >= 5 && random.below(2) === 0 ? 5 : Math.min(MAX_VOTERS, brokers))
@@ -60,6 +62,7 @@ export function planCluster(
           'controller.quorum.auto.join.enable': pick(false, false, false, true),
         }
       : { 'controller.quorum.voters': voters.map((id) => `${id}@n${id}:9093`).join(',') }),
+    [PROFILE_KEY]: profile,
     'controller.listener.names': 'CONTROLLER',
     'log.dirs': hasTwoDirs ? '/data,/more' : '/data',
     'log.flush.offset.checkpoint.interval.ms': pick(60_000, 2000),
@@ -100,7 +103,7 @@ export function planCluster(
       listeners: `PLAINTEXT://n${id}:9092${isController ? `,CONTROLLER://n${id}:9093` : ''}`,
     }
   })
-  return { brokers, voters, isDynamic, losesDisk, racks, hasTransactions, hasCleanup, hasGroups, hasDiskCrashes, flags }
+  return { brokers, voters, isDynamic, losesDisk, racks, hasTransactions, hasCleanup, hasGroups, hasDiskCrashes, profile, flags }
 }
 
 export function addNodes(world: World, { voters, isDynamic, hasDiskCrashes, flags }: ClusterPlan): void {

@@ -4,6 +4,7 @@ import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { DIR_FAULTS, INJECTED, isEmptying } from './dir-fault.ts'
 import { AIMS, crashAtDiskOperation, pickAim, RECOVERY } from './disk-crashes.ts'
 import { isFullyReplicated } from './fully-replicated.ts'
+import { passForOtherProgram } from './other-program.ts'
 import { type SimNode, STOP_LIMIT_MS } from './sim-node.ts'
 import type { World } from './world.ts'
 
@@ -180,6 +181,7 @@ export class Nemesis {
       { weight: weight(), begin: () => this.#slowNetwork() },
       { weight: skipsFaults ? random.below(2) : 1, begin: () => this.#failWrites(this.#node()) },
       { weight: weight(), begin: () => this.#breakDir(this.#node()) },
+      { weight: weight(), begin: () => this.#runOtherProgram(this.#node()) },
       { weight: skipsFaults ? random.below(2) : 1, begin: () => this.#startSecondProcess(this.#node()) },
       ...(this.#losesDisk ? [{ weight: 5 + weight(), begin: () => this.#loseDisk(this.#node()) }] : []),
     ]
@@ -299,6 +301,31 @@ export class Nemesis {
     if (this.#isDynamic) node.replaceDisk()
     else node.emptyMetadataDir()
     return () => node.boot()
+  }
+
+  /** Restarts a node twice. Its life in between stands for that of Apache Kafka, or of an earlier release. */
+  #runOtherProgram(node: SimNode): (() => void) | undefined {
+    if (node.beforeBoot !== undefined || node.state !== 'up' || node.hasBrokenDir) return undefined
+    const world = this.#world
+    const restart = (): void => {
+      const boot = this.#isPaused ? undefined : this.#random.below(2) === 0 ? this.#stop(node) : this.#kill(node)
+      const bootWhenDown = (): void => {
+        if (node.state === 'stopping') world.time.after(50, bootWhenDown)
+        else boot?.()
+      }
+      bootWhenDown()
+    }
+    node.beforeBoot = () => {
+      const before = node.disk.copy()
+      node.beforeBoot = () => {
+        if (node.hasBrokenDir) return
+        this.#note(`another program has written the directories of ${node.host}`)
+        world.count('starts after another program')
+        passForOtherProgram(node.disk, before)
+      }
+    }
+    restart()
+    return restart
   }
 
   #startSecondProcess(node: SimNode): undefined {

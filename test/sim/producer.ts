@@ -66,6 +66,8 @@ export class Producer {
   /** Number of records created so far. */
   #sent = 0
   #pending: Batch[] = []
+  /** The values that only a leader has acknowledged. */
+  readonly #unreplicated: string[] = []
 
   constructor(world: World, client: ClusterClient, history: History, options: ProducerOptions) {
     this.#world = world
@@ -168,7 +170,10 @@ export class Producer {
   }
 
   #acknowledged(topicId: string, { values, sentMs }: Batch, baseOffset: number): void {
-    if (this.options.acks !== -1) return
+    if (this.options.acks !== -1) {
+      this.#unreplicated.push(...values)
+      return
+    }
     const history = this.#history.of(topicId, this.options.topic, this.options.partition)
     for (const [index, value] of values.entries())
       history.acknowledge(baseOffset + index, this.#isTombstone(value) ? '' : value, sentMs)
@@ -194,12 +199,14 @@ export class Producer {
   }
 
   /**
-   * Checks that this producer's records appear in `values` in order and without duplicates. Does nothing if the
-   * producer is not idempotent.
+   * Checks that this producer's records appear in `values` in order and without duplicates. If the producer is
+   * not idempotent, it only counts what acks=1 has lost.
    *
    * @param values all records of the partition
    */
   verify(values: readonly string[]): void {
+    const kept = new Set(values)
+    for (const value of this.#unreplicated) if (!kept.has(value)) this.#world.count('legal: records that acks=1 has lost')
     if (!this.options.idempotent) return
     let last = -1
     for (const value of values.filter((other) => other.startsWith(`${this.#name}:`))) {

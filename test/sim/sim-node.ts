@@ -104,6 +104,8 @@ export class SimNode {
    * the kind of crash.
    */
   crashBefore: ((operation: DiskOperation) => Crash | undefined) | undefined
+  /** Called once, before the next boot. */
+  beforeBoot: (() => void) | undefined
   readonly #world: World
   readonly #clusterId: string
   readonly #features: ReadonlyMap<string, VersionRange>
@@ -280,6 +282,9 @@ export class SimNode {
       time.after(1, () => this.boot())
       return
     }
+    const { beforeBoot } = this
+    this.beforeBoot = undefined
+    beforeBoot?.()
     network.restoreHost(this.host)
     this.state = 'starting'
     this.bootCount++
@@ -487,7 +492,7 @@ export class SimNode {
     const log = (message: string, fields?: object) => {
       if (this.#calls.isHalted) return
       this.#note(message, { ...base, ...fields })
-      this.#world.countLogLine(message)
+      this.#world.readLogLine(this, message, { ...base, ...fields })
     }
     return { error: log, warn: log, info: log, debug: log, child: (fields) => this.#logger({ ...base, ...fields }) }
   }

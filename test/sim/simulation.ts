@@ -1,3 +1,4 @@
+import type { Profile } from '../../src/node/config/profiles.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { ImageChecker } from './checkers/image-checker.ts'
 import { PartitionChecker } from './checkers/partition-checker.ts'
@@ -7,6 +8,7 @@ import { CLEANUP_TOPICS } from './cleanup.ts'
 import { addNodes, type ClusterPlan, planCluster } from './cluster.ts'
 import { diskCrashTopics } from './disk-crashes.ts'
 import { runDiskDamage } from './disk-damage/run.ts'
+import { forbidAlarms } from './false-alarms.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
 import type { History } from './history.ts'
 import { Nemesis } from './nemesis.ts'
@@ -24,6 +26,8 @@ import { World } from './world.ts'
  * records to acknowledge.
  */
 const VERIFIED_WITHIN_MS = 300_000
+/** The seeds that are multiples of this run the development profile. */
+const DEVELOPMENT_EVERY = 4
 
 export interface SimulationOptions {
   readonly seed: number
@@ -81,8 +85,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const world = new World(seed, { keepAll })
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)
-  const runIncidents = options.tiered ? runTiered : options.diskDamage && runDiskDamage
-  const { partitions } = await (runIncidents ? runIncidents(world, options.minutes) : runFaults(world, options))
+  const { partitions } = await run(world, options)
   process.off('unhandledRejection', onUnhandled)
   let acknowledged = 0
   for (const history of partitions.values()) acknowledged += history.acknowledged.size
@@ -97,7 +100,14 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   }
 }
 
-async function runFaults(world: World, options: SimulationOptions): Promise<History> {
+function run(world: World, options: SimulationOptions): Promise<History> {
+  if (options.tiered) return runTiered(world, options.minutes)
+  const profile = options.seed % DEVELOPMENT_EVERY === 0 ? 'development' : 'production'
+  world.count(`profile: ${profile}`)
+  return options.diskDamage ? runDiskDamage(world, options.minutes, profile) : runFaults(world, options, profile)
+}
+
+async function runFaults(world: World, options: SimulationOptions, profile: Profile): Promise<History> {
   const { seed, brokers, groups: isLight = false, diskCrashes = false } = options
   const { random } = world
   const transactions = (random.below(2) === 0 && !isLight) || options.transactions === true || diskCrashes
@@ -107,9 +117,9 @@ async function runFaults(world: World, options: SimulationOptions): Promise<Hist
     hasCleanup: cleanup,
     hasGroups: isLight || (seed % 3 === 0 && !diskCrashes),
     hasDiskCrashes: diskCrashes,
+    profile,
   })
-  // A power failure that keeps only some of the unsynced bytes looks like damage.
-  world.mayHaveDamage = diskCrashes
+  forbidAlarms(world)
   addNodes(world, plan)
   world.checkers.push(
     new QuorumChecker(world),

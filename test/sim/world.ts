@@ -30,10 +30,6 @@ const COUNTED_LINES = [
   ['a log has a gap that compaction or retention', 'doubtful gaps'],
 ] as const
 
-/** Log lines that report damage, or that ask for an operator. */
-const ALARM =
-  /\b(are|is) damaged|damaged records|committed records are lost|no replica has the oldest|storage accept-loss/
-
 /** Verifies invariants of the cluster each time the simulation has advanced. */
 export interface Checker {
   /**
@@ -79,8 +75,8 @@ export class World {
   onDiskOperation: (node: SimNode, operation: DiskOperation) => void = () => {}
   /** Called when a node has exited by itself. Returns true if that is the right answer to an injected fault. */
   explainsExit: (node: SimNode, error: Error) => boolean = () => false
-  /** False in a run that damages no disk, where any report of damage is a false alarm. */
-  mayHaveDamage = true
+  /** Called for each log line of a node. */
+  readonly logReaders: ((node: SimNode, message: string, fields: Readonly<Record<string, unknown>>) => void)[] = []
   /** While true, producers send no new batches. */
   producersPaused = false
   /** The newest metadata image that any node has had, even if that node is down now. */
@@ -113,8 +109,8 @@ export class World {
     this.counts[event] = (this.counts[event] ?? 0) + 1
   }
 
-  countLogLine(message: string): void {
-    if (!this.mayHaveDamage && ALARM.test(message)) this.fail(new Violation('false alarm', message))
+  readLogLine(node: SimNode, message: string, fields: Readonly<Record<string, unknown>>): void {
+    for (const read of this.logReaders) read(node, message, fields)
     for (const [beginning, event] of COUNTED_LINES) if (message.startsWith(beginning)) this.count(event)
   }
 

@@ -1,7 +1,7 @@
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../src/api/internal-topics.ts'
 import { isCompacted } from '../cleanup.ts'
 import { ClientProcess } from '../client-process.ts'
-import type { History } from '../history.ts'
+import { History } from '../history.ts'
 import { Producer } from '../producer.ts'
 import { CommittedRecords } from '../transactions/committed-records.ts'
 import { CoordinatorChanges } from '../transactions/coordinator-changes.ts'
@@ -52,6 +52,15 @@ export class Clients {
     runs.push(this.#repeat(() => this.#offsets.commitNext()))
     if (this.#plan.hasTransactions) runs.push(this.#repeat(() => this.#transact()))
     this.#running.push(...runs.map((run) => run.catch(onError)))
+  }
+
+  /** Replaces the clients by one producer without a past, since the cluster has forgotten what it has told them. */
+  startAnew(): void {
+    void this.stop()
+    const options = { topic: PLAIN_TOPIC, partition: 0, acks: -1, idempotent: false, window: 3, pauseMs: 50 } as const
+    const producer = new Producer(this.#world, this.#workload.client('p-anew'), new History(), options)
+    this.#producers.push(producer)
+    producer.run().catch((error: unknown) => this.#world.fail(error))
   }
 
   /** Resolves when all writes have been answered. */

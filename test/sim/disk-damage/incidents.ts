@@ -12,6 +12,8 @@ import { DATA_DIR, logOfSegment, METADATA_LOG } from './stored-records.ts'
 const STOP_LIMIT_MS = 1500
 /** Matches the checkpoints of a log directory, and all files of the plain topic that hold no records. */
 const SIDE_FILE = new RegExp(`^${DATA_DIR}/([^/]+-checkpoint|${PLAIN_TOPIC}-0/(?!\\d+\\.log).+)$`)
+/** Matches the checkpoints of a log directory and of all its logs, their indexes, and their producer snapshots. */
+const ANY_SIDE_FILE = /(-checkpoint|index|\.snapshot)$/
 
 export interface Scene {
   readonly world: World
@@ -71,7 +73,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     const { random, damage } = scene
     const [keeper, ...others] = scene.nodes
     for (const node of scene.nodes) await takeDown(scene, node)
-    const segments = keeper.disk.paths().filter((path) => logOfSegment(path) === `${PLAIN_TOPIC}-0`)
+    const segments = segmentsOf(keeper)
     const segment = segments[random.below(segments.length || 1)]
     for (const node of others) damage.toFile(node, (path) => path === segment)
     for (const file of keeper.disk.paths().filter((path) => SIDE_FILE.test(path)))
@@ -97,26 +99,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     if (isStopped) await start(scene, leader)
   },
 
-  'accept-loss while the last copy is away': async (scene) => {
-    const { world, damage } = scene
-    const [keeper, impatient, other] = scene.nodes
-    await takeDown(scene, keeper)
-    const oldest = keeper.disk
-      .paths()
-      .filter((path) => logOfSegment(path) === `${PLAIN_TOPIC}-0`)
-      .sort()[0]
-    for (const node of [impatient, other]) damage.toFile(node, (path) => path === oldest)
-    void impatient.components?.scrubber.runNow()
-    await world.sleep(500 + scene.random.below(1500))
-    impatient.kill('written')
-    const config = resolveConfig({ flags: impatient.flags }).values
-    const options = { config, topic: PLAIN_TOPIC, execute: true, print: () => {} }
-    await acceptStorageLoss(impatient.commandSystem(), options).catch((error: unknown) => {
-      if (!(error instanceof ConfigError || error instanceof DiskError)) throw error
-      world.count('accept-loss: refused')
-    })
-    for (const node of [impatient, keeper]) await start(scene, node)
-  },
+  'accept-loss while the last copy is away': (scene) => acceptLossEarly(scene, { force: false }),
 
   'lost disks': async (scene) => {
     const [survivor, ...others] = scene.nodes
@@ -127,6 +110,44 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     await Promise.all(lost.map((node) => start(scene, node)))
   },
 }
+
+/** The only incident of a run in which no node may report damaged or lost records. */
+export async function damageSideFiles(scene: Scene): Promise<void> {
+  const { random, damage } = scene
+  const nodes = scene.nodes.slice(random.below(3))
+  for (const node of nodes) await takeDown(scene, node)
+  for (const node of nodes)
+    for (let left = 1 + random.below(10); left > 0; left--) damage.toFile(node, (path) => ANY_SIDE_FILE.test(path))
+  for (const node of nodes) await start(scene, node)
+}
+
+export async function acceptLossEarly(scene: Scene, { force }: { force: boolean }): Promise<void> {
+  const { world, damage } = scene
+  const [keeper, impatient, other] = scene.nodes
+  await takeDown(scene, keeper)
+  const [oldest] = segmentsOf(keeper)
+  for (const node of [impatient, other]) damage.toFile(node, (path) => path === oldest)
+  void impatient.components?.scrubber.runNow()
+  await world.sleep(500 + scene.random.below(1500))
+  impatient.kill('written')
+  const config = resolveConfig({ flags: impatient.flags }).values
+  const print = (line: string): void => {
+    if (line.endsWith('are given up')) world.count('accept-loss: gave up records that an absent replica has')
+  }
+  const options = { config, topic: PLAIN_TOPIC, execute: true, force, print }
+  await acceptStorageLoss(impatient.commandSystem(), options).catch((error: unknown) => {
+    if (!(error instanceof ConfigError || error instanceof DiskError)) throw error
+    world.count('accept-loss: refused')
+  })
+  for (const node of [impatient, keeper]) await start(scene, node)
+}
+
+/** The segment files of the plain topic, oldest first. */
+export const segmentsOf = ({ disk }: SimNode): string[] =>
+  disk
+    .paths()
+    .filter((path) => logOfSegment(path) === `${PLAIN_TOPIC}-0`)
+    .sort()
 
 function damageSome({ random, damage }: Scene, node: SimNode): void {
   for (let left = 1 + random.below(4); left > 0; left--) damage.any(node)

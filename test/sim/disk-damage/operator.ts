@@ -128,7 +128,18 @@ export class Operator {
   }
 
   #mend(node: SimNode, said: string): void {
-    if (WRONG_IDENTITY.test(said)) this.#restoreIdentity(node)
+    if (LOST_HISTORY.test(said)) this.moveMetadataAway(node)
+    else if (WRONG_IDENTITY.test(said)) this.#restoreIdentity(node)
+  }
+
+  /** Keeps the history of the quorum, and not that of this node. */
+  moveMetadataAway(node: SimNode): void {
+    const { disk, bootCount } = node
+    this.#note('moves a metadata log away')
+    this.#exits.delete(node)
+    this.#world.onNodeLog(node, `${METADATA_LOG} is moved aside`)
+    disk.mount(`/moved-${bootCount}/${METADATA_LOG}`, disk.unmount(`${DATA_DIR}/${METADATA_LOG}`))
+    disk.lose(`${DATA_DIR}/${METADATA_LOG}`)
   }
 
   #restoreIdentity({ id, disk }: SimNode): void {

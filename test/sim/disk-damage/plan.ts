@@ -1,3 +1,4 @@
+import type { Profile } from '../../../src/node/config/profiles.ts'
 import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { CLEANUP_TOPICS, isCompacted } from '../cleanup.ts'
 import { type ClusterPlan, planCluster } from '../cluster.ts'
@@ -37,13 +38,14 @@ export const QUICK_FLAGS = {
   'controller.quorum.request.timeout.ms': '1000',
   'controller.quorum.retry.backoff.ms': '100',
   'odradek.disk.reserve.bytes': String(RESERVE_BYTES),
+  'odradek.disk.reserve.file.enable': 'true',
   'odradek.step.back.delay.ms': '400',
   'odradek.unclean.recovery.wait.ms': String(ELECTION_WAIT_MS),
   'odradek.unclean.recovery.timeout.ms': String(2 * ELECTION_WAIT_MS),
 }
 
-export function planDamage(random: SeededRandom): DamagePlan {
-  const cluster = planCluster(random, NODES, { hasTransactions: random.below(3) === 0 })
+export function planDamage(random: SeededRandom, profile: Profile): DamagePlan {
+  const cluster = planCluster(random, NODES, { hasTransactions: random.below(3) === 0, profile })
   const compacted = random.below(3) === 0 ? CLEANUP_TOPICS.filter(({ name }) => isCompacted(name)) : []
   const flushing = random.below(3) === 0 && { 'log.flush.interval.messages': '1' }
   // Without frequent rounds, damage stays hidden and meets the next incident.

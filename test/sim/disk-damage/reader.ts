@@ -53,8 +53,9 @@ export class Reader {
       topics: [{ topic, topicId, partitions }],
       forgottenTopicsData: [],
     }
+    const wasAwaiting = this.log.awaitsComparison
     const response = await attempt(() => client.request(address, API_KEY.FETCH, body, { timeoutMs: 1000 }))
-    const answer = response?.responses[0]?.partitions[0]
+    const answer = wasAwaiting || this.log.awaitsComparison ? undefined : response?.responses[0]?.partitions[0]
     if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && fetchOffset < this.log.start) {
       this.seek(this.log.start)
       return true

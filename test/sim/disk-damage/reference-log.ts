@@ -16,6 +16,8 @@ export class ReferenceLog {
   readonly mayLackAborts = new Set<string>()
   /** True once a segment has come back as it was before a compaction. Its batches are valid, so no node can tell. */
   mayHaveDeletedValues = false
+  /** True while a replica may serve valid batches that are not the committed ones. Readers then use no answer. */
+  awaitsComparison = false
   readonly #byOffset = new Map<number, StoredRecord>()
   readonly isCompacted: boolean
   /** The offset of each key's newest record outside of open and aborted transactions. */

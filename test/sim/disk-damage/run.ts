@@ -1,4 +1,6 @@
+import type { Profile } from '../../../src/node/config/profiles.ts'
 import { addNodes } from '../cluster.ts'
+import { forbidAlarms } from '../false-alarms.ts'
 import type { History } from '../history.ts'
 import { finished, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
@@ -8,9 +10,13 @@ import { Clients } from './clients.ts'
 import { CommitChecker } from './commit-checker.ts'
 import { CopyChecker } from './copy-checker.ts'
 import { Damage } from './damage.ts'
-import { INCIDENTS } from './incidents.ts'
+import { findUnreported } from './equal-replicas.ts'
+import { damageSideFiles, INCIDENTS, type Scene } from './incidents.ts'
+import { restoreTwoNodes, VALID_BATCH_INCIDENTS } from './other-histories.ts'
+import { METADATA_LOG } from './stored-records.ts'
+import type { SimNode } from '../sim-node.ts'
 import { Operator } from './operator.ts'
-import { planDamage } from './plan.ts'
+import { PLAIN_TOPIC, planDamage } from './plan.ts'
 import { killDuringRepair } from './repair-kills.ts'
 import { scrubOnce } from './scrub-rounds.ts'
 import { Undecidable } from './undecidable.ts'
@@ -18,19 +24,22 @@ import { findUnhealed } from './wholeness.ts'
 
 const RECOVERED_WITHIN_MS = 40_000
 const WARM_UP_MS = 1200
-/** After an undecidable election, the nodes get this long to meet and to deal with the records that it has dropped. */
-const AFTERMATH_MS = 6000
+
+/** A run damages only side files, or damages any file and may then end with a rarer incident. */
+const KINDS = ['any', 'any', 'any', 'any', 'side files', 'valid batches', 'valid batches', 'restore'] as const
+type Kind = (typeof KINDS)[number]
 
 /**
  * Tests this promise: as long as one replica has a committed record intact, no node destroys it, and no reader is led
  * past it without an error. Incidents follow each other for `minutes`, and then every replica must become whole.
  */
-export async function runDiskDamage(world: World, minutes: number): Promise<History> {
-  const run = new DamageRun(world)
+export async function runDiskDamage(world: World, minutes: number, profile: Profile): Promise<History> {
+  const run = new DamageRun(world, profile)
   try {
     await run.start()
     const endMs = world.time.monotonicMs() + minutes * 60_000
     while (run.goesOn && world.time.monotonicMs() < endMs) await run.incident()
+    await run.lastIncident()
     await run.finish()
   } catch (error) {
     world.fail(error)
@@ -46,9 +55,10 @@ class DamageRun {
   readonly #copies: CopyChecker
   readonly #damage: Damage
   readonly #operator: Operator
+  readonly #kind: Kind
 
-  constructor(world: World) {
-    const plan = planDamage(world.random)
+  constructor(world: World, profile: Profile) {
+    const plan = planDamage(world.random, profile)
     addNodes(world, plan)
     world.trace.note('simulation', 'plan', { isDynamic: plan.isDynamic, hasTransactions: plan.hasTransactions })
     this.#world = world
@@ -59,6 +69,8 @@ class DamageRun {
     this.#damage = new Damage(world, this.#copies, this.#commits.logs, this.#undecidable)
     this.#operator = new Operator(world, this.#commits, this.#undecidable)
     this.clients = new Clients(world, plan, this.#commits)
+    this.#kind = world.random.pick(KINDS)
+    if (this.#kind === 'side files') forbidAlarms(world)
   }
 
   get goesOn(): boolean {
@@ -78,18 +90,54 @@ class DamageRun {
     const { random } = world
     for (const node of world.nodes) this.#damage.backUp(node)
     await world.run(random.below(800))
-    const [name, incident] = random.pick(Object.entries(INCIDENTS))
-    world.count(`incident: ${name}`)
-    world.trace.note('nemesis', `incident: ${name}`)
+    const incidents = this.#kind === 'side files' ? { 'side files only': damageSideFiles } : INCIDENTS
     if (random.below(2) === 0) killDuringRepair(world, random.pick(world.nodes))
-    const left = [...world.nodes]
-    const draw = () => left.splice(random.below(left.length), 1)[0]!
-    await finished(world, name, incident({ world, random, damage: this.#damage, nodes: [draw(), draw(), draw()] }))
+    await this.#happen(...random.pick(Object.entries(incidents)))
     await this.#attendUntil('recovery', () => [...findUnhealthy(world), ...this.#operator.complaints()])
     for (const log of this.#commits.logs.values()) {
       const missing = new Set(world.nodes.flatMap(({ disk }) => this.#copies.missing(log, [disk])))
       this.#undecidable.settle(log.records.filter((record) => !missing.has(record)))
     }
+  }
+
+  /** Gives whole replicas records that only a comparison with the others shows to be wrong. */
+  async lastIncident(): Promise<void> {
+    const world = this.#world
+    if (this.#kind !== 'valid batches' && this.#kind !== 'restore') return
+    await this.#heal()
+    if (!this.goesOn) return
+    for (const node of world.nodes) node.crashBefore = undefined
+    if (this.#kind === 'restore') return this.#happen('two nodes are restored', (scene) => this.#restore(scene))
+    const log = this.#commits.logOf(`${PLAIN_TOPIC}-0`)
+    log.awaitsComparison = true
+    await this.#happen(...world.random.pick(Object.entries(VALID_BATCH_INCIDENTS)))
+    await this.#attendUntil('recovery', () => findUnhealthy(world))
+    await this.#heal()
+    log.awaitsComparison = false
+  }
+
+  #restore(scene: Scene): Promise<void> {
+    const isComplete = ({ disk }: SimNode): boolean =>
+      [...this.#commits.logs.values()].every((log) =>
+        this.#copies.missing(log, [disk]).every((record) => !log.isNeeded(record)),
+      )
+    const onRestored = (): void => {
+      this.#undecidable.happens('two nodes are restored from backups')
+      this.clients.startAnew()
+    }
+    const moveMetadataAway = (node: SimNode): void => this.#operator.moveMetadataAway(node)
+    return restoreTwoNodes({ ...scene, isComplete, onRestored, moveMetadataAway })
+  }
+
+  async #happen(name: string, incident: (scene: Scene) => Promise<void>): Promise<void> {
+    const world = this.#world
+    const { random } = world
+    world.count(`incident: ${name}`)
+    world.trace.note('nemesis', `incident: ${name}`)
+    const left = [...world.nodes]
+    const draw = () => left.splice(random.below(left.length), 1)[0]!
+    const scene = { world, random, damage: this.#damage, nodes: [draw(), draw(), draw()] } as const
+    await finished(world, name, incident(scene))
   }
 
   async finish(): Promise<void> {
@@ -101,11 +149,24 @@ class DamageRun {
     })
     await this.#heal()
     await this.#attend('verification', () => this.clients.verify())
-    if (this.#undecidable.hasHappened) {
-      for (const node of world.nodes) node.boot()
-      await world.run(AFTERMATH_MS)
-    }
+    if (this.#undecidable.hasHappened) await this.#aftermath()
     this.#copies.checkAll()
+  }
+
+  /** Whichever history has won, a round of the scrubber must leave equal replicas, or a report that they differ. */
+  async #aftermath(): Promise<void> {
+    const world = this.#world
+    const hasScrubbed = scrubOnce()
+    const names = [...this.#commits.logs.keys()].filter((name) => name !== METADATA_LOG)
+    void this.clients.stop()
+    const look = (): string[] => {
+      this.#operator.attend()
+      const unhealthy = findUnhealthy(world)
+      if (unhealthy.length > 0) return [...unhealthy, ...this.#operator.complaints()]
+      if (world.nodes.map(hasScrubbed).includes(false)) return ['a scrubber is running']
+      return names.flatMap((name) => findUnreported(world.nodes, name))
+    }
+    await until(world, 'equal replicas', look, RECOVERED_WITHIN_MS)
   }
 
   /** Brings the next round of the scrubber forward, which alone must make all replicas whole and equal. */

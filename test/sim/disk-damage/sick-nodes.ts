@@ -77,11 +77,11 @@ async function writesGoOn(world: World): Promise<void> {
 }
 
 /** A node may still meet the damage of an earlier incident. This incident is then cut short for the operator. */
-const hasEnded = ({ nodes }: World): boolean => nodes.some(({ state }) => state === 'down')
+const hasEnded = ({ nodes }: Pick<World, 'nodes'>): boolean => nodes.some(({ state }) => state === 'down')
 
-async function waitUntil(world: World, what: string, holds: () => boolean): Promise<void> {
+export async function waitUntil(world: World, what: string, holds: () => boolean, nodes: readonly SimNode[] = world.nodes): Promise<void> {
   const limitMs = world.time.monotonicMs() + WITHIN_MS
-  while (!hasEnded(world) && !holds()) {
+  while (!hasEnded({ nodes }) && !holds()) {
     must(world.time.monotonicMs() < limitMs, 'no progress', () => `not within ${WITHIN_MS} ms: ${what}`)
     await world.sleep(50)
   }

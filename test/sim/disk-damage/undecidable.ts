@@ -7,7 +7,7 @@ import type { StoredRecord } from './stored-records.ts'
  * can know of them. The faults decide which records these are; what the nodes say has no influence.
  */
 export class Undecidable {
-  /** True once the cluster has gone on without such a record. The run then only checks that nothing is destroyed. */
+  /** True once the cluster has gone on without such a record. Nothing may be destroyed even then. */
   hasHappened = false
   readonly #world: World
   readonly #reasons = new Map<StoredRecord, string>()
@@ -30,9 +30,14 @@ export class Undecidable {
     if (this.hasHappened) return true
     const reasons = log.records.filter((record) => record.offset >= offset).map((record) => this.#reasons.get(record))
     if (reasons.includes(undefined)) return false
-    this.hasHappened = true
-    this.#world.count(`undecidable: ${reasons[0]}`)
-    this.#world.trace.note('checker', `${log.name} goes on at ${offset}: ${reasons[0]}`)
+    this.#world.trace.note('checker', `${log.name} goes on at ${offset}`)
+    this.happens(reasons[0] ?? 'no record')
     return true
+  }
+
+  happens(reason: string): void {
+    this.hasHappened = true
+    this.#world.count(`undecidable: ${reason}`)
+    this.#world.trace.note('checker', `undecidable: ${reason}`)
   }
 }
