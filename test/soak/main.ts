@@ -18,6 +18,7 @@ import { busySoak } from './busy.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
 import { damageSoak } from './damage/damage.ts'
+import { equalSoak } from './equal.ts'
 import { failoverSoak } from './failover.ts'
 import { fetchesSoak } from './fetches.ts'
 import { fourthSoak } from './fourth.ts'
@@ -67,6 +68,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
   damage: () => damageSoak(run(1), rest, { isShort: values.short, isApacheKafka: values['apache-kafka'] }),
+  equal: () => equalSoak(run(10), rest[0]),
   failover: () => failoverSoak(run(1), count),
   fetches: () => fetchesSoak(run(5)),
   fourth: () => fourthSoak(run(1)),

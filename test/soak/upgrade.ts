@@ -20,7 +20,7 @@ export async function upgradeSoak(run: SoakRun, commit: string | undefined): Pro
     return { passed: 0, failed: 1 }
   }
   const isApache = commit === 'apache-kafka'
-  const { earlier, remove } = isApache ? { earlier: programsOf([1])(1), remove() {} } : programOf(commit)
+  const { program: earlier, remove } = earlierProgram(commit)
   const upgrade = async (nodes: Nodes, checks: Checks) => {
     const restart = async (client: ClusterClient) => {
       for (const program of [ODRADEK, earlier, ODRADEK]) await restartOn(program, nodes, client)
@@ -44,11 +44,16 @@ export async function upgradeSoak(run: SoakRun, commit: string | undefined): Pro
   }
 }
 
-function programOf(commit: string): { earlier: NodeProgram; remove(): void } {
+/** Returns the program of a commit or of `apache-kafka`, and this program as it runs beside that one. */
+export function earlierProgram(commit: string): { program: NodeProgram; beside: NodeProgram; remove(): void } {
+  if (commit === 'apache-kafka') {
+    const programOf = programsOf([1])
+    return { program: programOf(1), beside: programOf(2), remove() {} }
+  }
   const { binary, remove } = buildCommit(commit)
   const start = (file: string) =>
     new Program({ command: [process.execPath, binary], args: ['start', '--config', file] })
-  return { earlier: { ...ODRADEK, start }, remove }
+  return { program: { ...ODRADEK, start }, beside: ODRADEK, remove }
 }
 
 async function restartOn(program: NodeProgram, nodes: Nodes, client: ClusterClient): Promise<void> {
