@@ -1,3 +1,4 @@
+import { decodeBrokerIds, encodeBrokerIds } from '../../protocol/checkpoint/broker-ids.ts'
 import {
   decodeLeaderEpochCheckpoint,
   type EpochEntry,
@@ -68,6 +69,14 @@ export const SIDE_FILES = {
     ifDamaged: 'the next start assumes that all earlier records are in tiered storage',
     onFullDisk: 'fail',
   }),
+  /** The brokers that have not said whether they have the damaged records. See `readUnanswered`. */
+  unanswered: {
+    name: 'unanswered-replicas',
+    encode: encodeBrokerIds,
+    decode: decodeBrokerIds,
+    ifDamaged: 'accept-loss refuses until the node has asked the other replicas again',
+    onFullDisk: 'keep',
+  } as SideFileKind<readonly number[]>,
   /** See `TruncatedBatches`. An outdated list could make intact batches count as damage. */
   truncations: {
     name: 'truncation-checkpoint',

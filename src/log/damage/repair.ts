@@ -1,7 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/observations.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { DiskError, isDiskFull } from '../../base/disk.ts'
+import { DiskError } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { AbortChecks } from '../indexes/abort-checks.ts'
 import type { Reading } from '../read/disk-reader.ts'
@@ -144,14 +144,10 @@ export class Repair {
       await examiner.examine(segment)
   }
 
-  /** Stores which replicas have not answered for the damage. A full disk must not keep a repair from being tried. */
+  /** Stores which replicas have not answered for the damage. */
   noteUnanswered(brokerIds: readonly number[]): void {
     const { environment, dir, isClosed } = this.#parts.log
-    try {
-      if (!isClosed) noteUnanswered(environment.disk, dir, brokerIds)
-    } catch (error) {
-      if (!isDiskFull(error)) throw error
-    }
+    if (!isClosed) noteUnanswered(environment.disk, dir, brokerIds)
   }
 
   /** Lists the gaps that may be the work of compaction as legal. */

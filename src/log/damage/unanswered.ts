@@ -1,25 +1,21 @@
 // Tells `odradek storage accept-loss`, which runs on a stopped node, who may still have the damaged records.
-import { type Disk, DiskError } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
+import type { Disk } from '../../base/disk.ts'
+import { SIDE_FILES } from '../file-names.ts'
+import { SideFile } from '../side-file.ts'
 
-const UNANSWERED_FILE = 'unanswered-replicas'
+function open(disk: Disk, dir: string) {
+  const file = new SideFile({ disk, dir, isClosed: false }, SIDE_FILES.unanswered)
+  return { file, ids: file.read(new Set(disk.exists(file.path) ? [SIDE_FILES.unanswered.name] : [])) }
+}
 
 /** Names the replicas that have not said whether they have the damaged records of the log in `dir`, if there are any. */
 export function readUnanswered(disk: Disk, dir: string): string | undefined {
-  const file = fileIn(dir, UNANSWERED_FILE)
-  try {
-    if (!disk.exists(file)) return undefined
-    const ids = disk.readFile(file).toString()
-    if (/^\d+(, \d+)*$/.test(ids)) return `broker ${ids}`
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-  }
-  return 'another replica'
+  const { file, ids } = open(disk, dir)
+  if (ids !== undefined) return `broker ${ids.join(', ')}`
+  return file.exists ? 'another replica' : undefined
 }
 
+/** A full disk keeps the former list, since it must not keep a repair from being tried. */
 export function noteUnanswered(disk: Disk, dir: string, brokerIds: readonly number[]): void {
-  const [file, ids] = [fileIn(dir, UNANSWERED_FILE), brokerIds.join(', ')]
-  if (readUnanswered(disk, dir) === (ids === '' ? undefined : `broker ${ids}`)) return
-  if (ids === '') disk.remove(file)
-  else disk.replaceFile(file, ids, { sync: true })
+  open(disk, dir).file.saveNow(brokerIds.length > 0 ? brokerIds : undefined)
 }

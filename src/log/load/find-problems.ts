@@ -55,7 +55,7 @@ const LEFTOVERS: readonly [suffix: string, what: string][] = [
 const sideFileNamed = (name: string) => Object.values(SIDE_FILES).find((kind) => kind.name === name)
 
 /** Files that may be in a log's directory although they belong to no segment. */
-const OTHERS = /^(quorum-(state|progress|abstain)|unanswered-replicas|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
+const OTHERS = /^(quorum-(state|progress|abstain)|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
 
 /** Checks all files of one log without changing them. The log must not be in use. */
 export function* findProblems(environment: LogEnvironment, dir: string): Generator<Problem> {
