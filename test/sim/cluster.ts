@@ -46,7 +46,13 @@ export interface ClusterPlan {
 export function planCluster(
   random: SeededRandom,
   brokers: number,
-  { hasTransactions = false, hasCleanup = false, hasGroups = false, hasDiskCrashes = false, profile = 'production' }: Partial<ClusterPlan> = {},
+  {
+    hasTransactions = false,
+    hasCleanup = false,
+    hasGroups = false,
+    hasDiskCrashes = false,
+    profile = 'production',
+  }: Partial<ClusterPlan> = {},
 ): ClusterPlan {
   const ids = Array.from({ length: brokers }, (_, i) => i + 1)
   const voters = ids.slice(0, brokers >= 5 && random.below(2) === 0 ? 5 : Math.min(MAX_VOTERS, brokers))
@@ -103,7 +109,19 @@ export function planCluster(
       listeners: `PLAINTEXT://n${id}:9092${isController ? `,CONTROLLER://n${id}:9093` : ''}`,
     }
   })
-  return { brokers, voters, isDynamic, losesDisk, racks, hasTransactions, hasCleanup, hasGroups, hasDiskCrashes, profile, flags }
+  return {
+    brokers,
+    voters,
+    isDynamic,
+    losesDisk,
+    racks,
+    hasTransactions,
+    hasCleanup,
+    hasGroups,
+    hasDiskCrashes,
+    profile,
+    flags,
+  }
 }
 
 export function addNodes(world: World, { voters, isDynamic, hasDiskCrashes, flags }: ClusterPlan): void {

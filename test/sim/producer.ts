@@ -206,7 +206,8 @@ export class Producer {
    */
   verify(values: readonly string[]): void {
     const kept = new Set(values)
-    for (const value of this.#unreplicated) if (!kept.has(value)) this.#world.count('legal: records that acks=1 has lost')
+    for (const value of this.#unreplicated)
+      if (!kept.has(value)) this.#world.count('legal: records that acks=1 has lost')
     if (!this.options.idempotent) return
     let last = -1
     for (const value of values.filter((other) => other.startsWith(`${this.#name}:`))) {

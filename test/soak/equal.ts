@@ -79,13 +79,17 @@ async function scrubUnderLoad({ random, minutes }: SoakRun, nodes: Nodes, checks
   ])
   await producers.disconnect()
   const rounds = reports.filter((report) => /^Checked .* on \d brokers?: /m.test(report))
-  say(`${rounds.length} scrubs beside ${writes} writes, ${transactions} transactions and ${reassignments} reassignments`)
+  say(
+    `${rounds.length} scrubs beside ${writes} writes, ${transactions} transactions and ${reassignments} reassignments`,
+  )
   const epochs = (await client.partitions(NAMES)).reduce((sum, { leaderEpoch }) => sum + leaderEpoch, 0)
   const [ofStore = 'nothing checked in the store'] = rounds.at(-1)?.match(/^Checked the names .*/m) ?? []
   say(`${epochs} leader epochs; ${ofStore}`)
   for (const reason of new Set(rounds.join('').match(/(?<=^Not compared .*: ).*/gm))) say(`not compared: ${reason}`)
   checks.check('all kinds of work were done', Math.min(rounds.length, writes, transactions, reassignments, epochs) > 0)
-  const wrong = rounds.filter((report) => !/brokers?: no damage\.$/m.test(report) || /lost or damaged|repaired/.test(report))
+  const wrong = rounds.filter(
+    (report) => !/brokers?: no damage\.$/m.test(report) || /lost or damaged|repaired/.test(report),
+  )
   checks.check('no scrub has found or repaired anything', wrong.length === 0, () => wrong.slice(0, 5).join('\n'))
   const alarms = nodes.all.flatMap(({ log }) => log.match(ALARM) ?? [])
   checks.check('no node has logged damage or a difference', alarms.length === 0, () => alarms.slice(0, 20).join('\n'))

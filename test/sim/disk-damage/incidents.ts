@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/observations.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { ConfigError, resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
@@ -99,7 +100,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     if (isStopped) await start(scene, leader)
   },
 
-  'accept-loss while the last copy is away': (scene) => acceptLossEarly(scene, { force: false }),
+  'accept-loss while the last copy is away': acceptLossEarly,
 
   'lost disks': async (scene) => {
     const [survivor, ...others] = scene.nodes
@@ -121,7 +122,8 @@ export async function damageSideFiles(scene: Scene): Promise<void> {
   for (const node of nodes) await start(scene, node)
 }
 
-export async function acceptLossEarly(scene: Scene, { force }: { force: boolean }): Promise<void> {
+/** Adds the offsets that the command gives up to `givenUp`. */
+export async function acceptLossEarly(scene: Scene, { force = false, givenUp = [] as Offsets[] } = {}): Promise<void> {
   const { world, damage } = scene
   const [keeper, impatient, other] = scene.nodes
   await takeDown(scene, keeper)
@@ -132,7 +134,10 @@ export async function acceptLossEarly(scene: Scene, { force }: { force: boolean 
   impatient.kill('written')
   const config = resolveConfig({ flags: impatient.flags }).values
   const print = (line: string): void => {
-    if (line.endsWith('are given up')) world.count('accept-loss: gave up records that an absent replica has')
+    const [, first, last] = /(\d+) to (\d+) are given up$/.exec(line) ?? []
+    if (first === undefined) return
+    givenUp.push({ start: Number(first), end: Number(last) + 1 })
+    world.count('accept-loss: gave up records that an absent replica has')
   }
   const options = { config, topic: PLAIN_TOPIC, execute: true, force, print }
   await acceptStorageLoss(impatient.commandSystem(), options).catch((error: unknown) => {

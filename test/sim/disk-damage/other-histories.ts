@@ -1,31 +1,43 @@
 import { crc32c } from '../../../protocol/checksum.ts'
-import { BatchField } from '../../../protocol/records/batch.ts'
+import type { Offsets } from '../../../protocol/observations.ts'
+import { BatchField, type BatchView } from '../../../protocol/records/batch.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import { findDifferences } from './equal-replicas.ts'
 import { acceptLossEarly, type Scene, segmentsOf } from './incidents.ts'
 import { PLAIN_TOPIC } from './plan.ts'
+import type { ReferenceLog } from './reference-log.ts'
 import { waitUntil } from './sick-nodes.ts'
-import { DATA_DIR, intactBatches } from './stored-records.ts'
+import { DATA_DIR, intactBatches, recordsOf } from './stored-records.ts'
 
 /**
  * These give a replica valid batches that are not the committed ones. It serves them until a round of the scrubber has
- * compared the replicas (ADR 31), so they begin with whole replicas, and readers wait for the end of that round.
+ * compared the replicas (ADR 31), so they begin with whole replicas, and name exactly those batches to the readers.
  */
-export const VALID_BATCH_INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
-  'a foreign segment': async ({ world, random, nodes: [node] }) => {
+export const VALID_BATCH_INCIDENTS: Readonly<Record<string, (scene: Scene, log: ReferenceLog) => Promise<void>>> = {
+  'a foreign segment': async ({ world, random, nodes: [node] }, log) => {
     const closed = segmentsOf(node).slice(0, -2)
     if (closed.length === 0) return
     const path = random.pick(closed)
     const isStopped = random.below(2) === 0
     if (isStopped) node.kill('written')
-    node.disk.tamper(path, withOtherValues(node.disk.peek(path)))
+    const bytes = withOtherValues(node.disk.peek(path))
+    const foreign = new Set(Array.from(intactBatches(bytes), ({ crc }) => crc))
+    log.injected = { kind: 'a foreign batch', has: (batch) => foreign.has(batch.crc) }
+    node.disk.tamper(path, bytes)
     node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
     world.trace.note('nemesis', `foreign segment: ${node.host}:${path}`)
     node.boot()
   },
 
-  'accept-loss is forced while the last copy is away': (scene) => acceptLossEarly(scene, { force: true }),
+  'accept-loss is forced while the last copy is away': (scene, log) => {
+    const givenUp: Offsets[] = []
+    const has = (batch: BatchView): boolean =>
+      recordsOf(batch).length === 0 &&
+      givenUp.some(({ start, end }) => start < batch.nextOffset && batch.nextOffset <= end)
+    log.injected = { kind: 'an empty batch of accept-loss --force', has }
+    return acceptLossEarly(scene, { force: true, givenUp })
+  },
 }
 
 /** Changes the last value of each batch, and gives the batch the checksum for that. */

@@ -6,7 +6,7 @@ import { attempt, type ClusterClient } from '../cluster-client.ts'
 import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
 import { must } from '../violation.ts'
 import type { World } from '../world.ts'
-import type { ReferenceLog } from './reference-log.ts'
+import type { InjectedBatches, ReferenceLog } from './reference-log.ts'
 import { intactBatches, recordsOf, type StoredRecord } from './stored-records.ts'
 
 const READ_COMMITTED = 1
@@ -53,9 +53,9 @@ export class Reader {
       topics: [{ topic, topicId, partitions }],
       forgottenTopicsData: [],
     }
-    const wasAwaiting = this.log.awaitsComparison
+    const { injected } = this.log
     const response = await attempt(() => client.request(address, API_KEY.FETCH, body, { timeoutMs: 1000 }))
-    const answer = wasAwaiting || this.log.awaitsComparison ? undefined : response?.responses[0]?.partitions[0]
+    const answer = response?.responses[0]?.partitions[0]
     if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && fetchOffset < this.log.start) {
       this.seek(this.log.start)
       return true
@@ -67,16 +67,20 @@ export class Reader {
       () => `${this.log.name}: ${address.host} refuses offset ${fetchOffset}`,
     )
     if (answer?.errorCode === ErrorCode.CORRUPT_MESSAGE) this.#world.count('readers: got CORRUPT_MESSAGE')
-    if (answer?.errorCode === ErrorCode.NONE) this.#read(answer, address.host)
+    if (answer?.errorCode === ErrorCode.NONE) this.#read(answer, address.host, injected ?? this.log.injected)
     else await client.refresh()
     return this.position > fetchOffset
   }
 
-  #read({ records, abortedTransactions }: Answer, host: string): void {
+  #read({ records, abortedTransactions }: Answer, host: string, injected: InjectedBatches | undefined): void {
     const aborted = new AbortedTransactions(abortedTransactions)
     let at = 0
     for (const batch of intactBatches(records ?? Buffer.alloc(0))) {
       if (batch.start !== at) break
+      if (injected?.has(batch)) {
+        this.#world.count(`legal: a reader got ${injected.kind} before the next round`)
+        return
+      }
       at = batch.end
       const isAborted = aborted.has(batch)
       for (const record of recordsOf(batch)) if (record.offset >= this.position) this.#take(record, isAborted, host)

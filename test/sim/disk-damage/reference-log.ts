@@ -1,7 +1,14 @@
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { ControlType } from '../../../protocol/records/control.ts'
 import { COMPACTED_TOPIC } from '../cleanup.ts'
 import { must } from '../violation.ts'
 import { METADATA_LOG, type StoredRecord } from './stored-records.ts'
+
+/** Batches with a valid checksum that an incident has put in the place of committed ones. */
+export interface InjectedBatches {
+  readonly kind: string
+  has(batch: BatchView): boolean
+}
 
 /** The committed records of one log, kept out of reach of any damage. */
 export class ReferenceLog {
@@ -16,8 +23,8 @@ export class ReferenceLog {
   readonly mayLackAborts = new Set<string>()
   /** True once a segment has come back as it was before a compaction. Its batches are valid, so no node can tell. */
   mayHaveDeletedValues = false
-  /** True while a replica may serve valid batches that are not the committed ones. Readers then use no answer. */
-  awaitsComparison = false
+  /** Set from the injection of valid batches that are not the committed ones, until a round has compared the replicas. */
+  injected: InjectedBatches | undefined
   readonly #byOffset = new Map<number, StoredRecord>()
   readonly isCompacted: boolean
   /** The offset of each key's newest record outside of open and aborted transactions. */

@@ -4,6 +4,7 @@ import { forbidAlarms } from '../false-alarms.ts'
 import type { History } from '../history.ts'
 import { finished, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
+import type { SimNode } from '../sim-node.ts'
 import { findOpenTransactions } from '../transactions/open-transactions.ts'
 import type { World } from '../world.ts'
 import { Clients } from './clients.ts'
@@ -12,13 +13,12 @@ import { CopyChecker } from './copy-checker.ts'
 import { Damage } from './damage.ts'
 import { findUnreported } from './equal-replicas.ts'
 import { damageSideFiles, INCIDENTS, type Scene } from './incidents.ts'
-import { restoreTwoNodes, VALID_BATCH_INCIDENTS } from './other-histories.ts'
-import { METADATA_LOG } from './stored-records.ts'
-import type { SimNode } from '../sim-node.ts'
 import { Operator } from './operator.ts'
+import { restoreTwoNodes, VALID_BATCH_INCIDENTS } from './other-histories.ts'
 import { PLAIN_TOPIC, planDamage } from './plan.ts'
 import { killDuringRepair } from './repair-kills.ts'
 import { scrubOnce } from './scrub-rounds.ts'
+import { METADATA_LOG } from './stored-records.ts'
 import { Undecidable } from './undecidable.ts'
 import { findUnhealed } from './wholeness.ts'
 
@@ -109,11 +109,11 @@ class DamageRun {
     for (const node of world.nodes) node.crashBefore = undefined
     if (this.#kind === 'restore') return this.#happen('two nodes are restored', (scene) => this.#restore(scene))
     const log = this.#commits.logOf(`${PLAIN_TOPIC}-0`)
-    log.awaitsComparison = true
-    await this.#happen(...world.random.pick(Object.entries(VALID_BATCH_INCIDENTS)))
+    const [name, incident] = world.random.pick(Object.entries(VALID_BATCH_INCIDENTS))
+    await this.#happen(name, (scene) => incident(scene, log))
     await this.#attendUntil('recovery', () => findUnhealthy(world))
     await this.#heal()
-    log.awaitsComparison = false
+    log.injected = undefined
   }
 
   #restore(scene: Scene): Promise<void> {

@@ -37,7 +37,7 @@ export const SICK_NODE_INCIDENTS: Readonly<Record<string, (scene: Scene) => Prom
       return explainsExit(node, error)
     }
     await fill(world, full, random.pick([0, RESERVE_BYTES / 2]))
-    if (random.below(2) === 0 && !hasEnded(world)) {
+    if (random.below(2) === 0 && !hasEnded(world.nodes)) {
       nodes[0].kill('written')
       await world.sleep(2)
       nodes[0].boot()
@@ -57,7 +57,7 @@ async function fill(world: World, nodes: readonly SimNode[], leftBytes: number):
   for (const { disk } of nodes) disk.capacityBytes = disk.usedBytes + 4 * RESERVE_BYTES
   const hasReserve = ({ disk, dirs }: SimNode) => disk.stat(`${dirs[0]}/.disk-reserve`)?.size === RESERVE_BYTES / 2
   await waitUntil(world, 'the reserve files are written', () => nodes.every(hasReserve))
-  if (hasEnded(world)) return
+  if (hasEnded(world.nodes)) return
   for (const { disk } of nodes) disk.capacityBytes = disk.usedBytes + leftBytes
   await waitUntil(world, 'the disks count as full', () => volumes().every((volume) => volume?.isFull))
 }
@@ -77,11 +77,16 @@ async function writesGoOn(world: World): Promise<void> {
 }
 
 /** A node may still meet the damage of an earlier incident. This incident is then cut short for the operator. */
-const hasEnded = ({ nodes }: Pick<World, 'nodes'>): boolean => nodes.some(({ state }) => state === 'down')
+const hasEnded = (nodes: readonly SimNode[]): boolean => nodes.some(({ state }) => state === 'down')
 
-export async function waitUntil(world: World, what: string, holds: () => boolean, nodes: readonly SimNode[] = world.nodes): Promise<void> {
+export async function waitUntil(
+  world: World,
+  what: string,
+  holds: () => boolean,
+  nodes: readonly SimNode[] = world.nodes,
+): Promise<void> {
   const limitMs = world.time.monotonicMs() + WITHIN_MS
-  while (!hasEnded({ nodes }) && !holds()) {
+  while (!hasEnded(nodes) && !holds()) {
     must(world.time.monotonicMs() < limitMs, 'no progress', () => `not within ${WITHIN_MS} ms: ${what}`)
     await world.sleep(50)
   }
