@@ -63,10 +63,17 @@ export class LeaderEpochs {
     return epoch === NO_EPOCH || (this.epochAt(offset) ?? epoch) === epoch
   }
 
-  /** Makes `epoch` the epoch of the offsets [from, to), and removes the entries that contradict it. */
+  /**
+   * Makes `epoch` the epoch of the offsets [from, to), and removes the entries that contradict it. A later epoch that was
+   * in force at `to` now begins there.
+   */
   correct(epoch: number, from: number, to: number): void {
     const before = this.#entries.filter((entry) => entry.startOffset < from && entry.epoch <= epoch)
-    const after = this.#entries.filter((entry) => entry.startOffset >= to && entry.epoch > epoch)
+    const rest = [
+      { epoch: this.epochAt(to) ?? NO_EPOCH, startOffset: to },
+      ...this.#entries.filter((entry) => entry.startOffset > to),
+    ]
+    const after = rest.filter((entry) => entry.epoch > epoch)
     const own = before.at(-1)?.epoch === epoch ? [] : [{ epoch, startOffset: from }]
     this.#entries = [...before, ...own, ...after]
     this.#changed = true

@@ -95,6 +95,12 @@ export class LogWorld {
   }
 }
 
+export function flipBit(disk: MemoryDisk, path: string, at: number, bit = 0): void {
+  const bytes = Buffer.from(disk.peek(path))
+  bytes[at]! ^= 1 << bit
+  disk.tamper(path, bytes)
+}
+
 export const holesOf = ({ damage }: Log) => damage.ranges.map(({ start, end }) => ({ from: start, to: end }))
 
 export interface BatchSpec extends Omit<Partial<BatchInput>, 'records'> {

@@ -1,4 +1,4 @@
-import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { rebuildEpochs } from '../load/epoch-recovery.ts'
 import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
@@ -76,11 +76,9 @@ export class Examiner {
     const log = this.#log
     const { truncations } = segment
     const isCurrent = () => !segment.isRemoved && segment.truncations === truncations
-    let epoch = NO_LEADER_EPOCH
     const visit = (batch: BatchView): void => {
       log.ensureOnline()
-      if (batch.partitionLeaderEpoch !== epoch && isCurrent()) this.#checkCache(segment, batch)
-      epoch = batch.partitionLeaderEpoch
+      if (isCurrent()) this.#checkCache(segment, batch)
     }
     yield* checkSegment(log, segment, { endOffset: log.writtenEndOffset, visit })
     if (log.isClosed || !isCurrent()) return

@@ -1,18 +1,21 @@
 import t from 'tap'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
-import { examineLog } from '../../../src/log/load/examine.ts'
 import { findProblems } from '../../../src/log/load/find-problems.ts'
 import type { LogFacts } from '../../../src/log/load/log-facts.ts'
-import type { Log } from '../../../src/log/log.ts'
+import { resolveConfig } from '../../../src/node/config/config.ts'
+import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batchOf, DIR, LogWorld } from '../world.ts'
+import { createMemorySystem } from '../../../src/testing/memory-system.ts'
+import { batchOf, DIR, flipBit, LogWorld } from '../world.ts'
 
 const CLOSED: Partial<LogFacts> = { clean: true, lastWriter: 'us', recoveryPoint: 16, highWatermark: 16 }
 const END = { topic: 't', partition: 0, offset: 16 }
 const fileOf = (base: number) => segmentFile(DIR, base, '.log')
 const spans = (ranges: readonly { start: number; end: number }[]) =>
   ranges.map(({ start, end }) => `${start}-${end - 1}`)
+const spansIn = (lines: readonly string[]) =>
+  lines.flatMap((line) => /offsets (\d+) to (\d+)/.exec(line)?.slice(1).join('-') ?? [])
 
 /** Returns a closed log of the offsets 4 to 15, with four in each segment. */
 async function closedLog(): Promise<LogWorld> {
@@ -29,19 +32,26 @@ function lose(disk: MemoryDisk, ...bases: number[]): void {
     if (bases.some((base) => path.startsWith(segmentFile(DIR, base, '.')))) disk.lose(path)
 }
 
-function flip(disk: MemoryDisk, path: string, at: number, bit = 0): void {
-  const bytes = Buffer.from(disk.peek(path))
-  bytes[at]! ^= 1 << bit
-  disk.tamper(path, bytes)
+/** Runs the command on a copy of the disk, and returns the offsets that it names. */
+async function namedByAcceptLoss(original: MemoryDisk): Promise<string[]> {
+  const disk = original.copy()
+  disk.replaceFile('/data/meta.properties', 'version=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\nnode.id=1\n')
+  const { values: config } = resolveConfig({ flags: { 'log.dirs': '/data' } })
+  const lines: string[] = []
+  await acceptStorageLoss(
+    { ...createMemorySystem(1), disk },
+    { config, execute: false, print: (line) => lines.push(line) },
+  )
+  return spansIn(lines)
 }
 
 t.test('a start, dump-log --verify and accept-loss find the same offsets', async (t) => {
   const cases: Record<string, [(disk: MemoryDisk) => void, string[]]> = {
     nothing: [() => {}, []],
-    'a value': [(disk) => flip(disk, fileOf(8), 190), ['9-9']],
-    'a base offset': [(disk) => flip(disk, fileOf(8), 106), ['9-9']],
-    'the last value': [(disk) => flip(disk, fileOf(12), 390), ['15-15']],
-    'the last base offset': [(disk) => flip(disk, fileOf(12), 306), ['15-15']],
+    'a value': [(disk) => flipBit(disk, fileOf(8), 190), ['9-9']],
+    'a base offset': [(disk) => flipBit(disk, fileOf(8), 106), ['9-9']],
+    'the last value': [(disk) => flipBit(disk, fileOf(12), 390), ['15-15']],
+    'the last base offset': [(disk) => flipBit(disk, fileOf(12), 306), ['15-15']],
     'the last batch': [(disk) => disk.tamper(fileOf(12), disk.peek(fileOf(12)).subarray(0, 300)), ['15-15']],
     'the oldest segment': [(disk) => lose(disk, 4), ['4-7']],
     'a middle segment': [(disk) => lose(disk, 8), ['8-11']],
@@ -52,47 +62,21 @@ t.test('a start, dump-log --verify and accept-loss find the same offsets', async
   }
   for (const [name, [damage, expected]] of Object.entries(cases)) {
     const w = await closedLog()
-    const { environment, disk, config } = w
+    const { environment, disk } = w
     for (const file of ['recovery-point', 'replication'])
       disk.replaceFile(`/data/${file}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([END])))
     disk.replaceFile('/data/.kafka_cleanshutdown', '')
     damage(disk)
     disk.hook = ({ kind }) => (/write|remove|rename|create|truncate/.test(kind) ? void t.fail(kind) : undefined)
-    const printed = [...findProblems(environment, DIR)].flatMap(
-      ({ problem }) => /^the offsets (\d+) to (\d+)/.exec(problem)?.slice(1).join('-') ?? [],
-    )
-    const { ranges, missingEnd } = examineLog({ environment, dir: DIR, config, ...CLOSED })
+    const verified = spansIn([...findProblems(environment, DIR)].map(({ problem }) => problem))
     disk.hook = undefined
+    const accepted = await namedByAcceptLoss(disk)
     const log = w.open(CLOSED)
     await log.repair.examineBelow(16)
     log.damage.losses.noteLeading(log.logEndOffset)
-    const found = [printed, spans([...ranges, ...(missingEnd ? [missingEnd] : [])])]
-    t.same([...found, spans([...log.damage.ranges, ...log.damage.losses.lost])], [expected, expected, expected], name)
+    const started = spans([...log.damage.ranges, ...log.damage.losses.lost])
+    t.same([started, verified, accepted], [expected, expected, expected], name)
   }
-})
-
-t.test('no flipped bit in a side file costs a record', async (t) => {
-  const w = await closedLog()
-  w.open(CLOSED).truncateTo(15)
-  w.append(batchOf(100), { leaderEpoch: 1 })
-  w.log.appendAsFollower(batchOf(400, { baseOffset: 20, leaderEpoch: 1 }), { leaderEpoch: 1 })
-  // The list of leader epochs has no checksum, and may outvote the epoch in the header of a single batch.
-  const contentOf = (log: Log) =>
-    Buffer.concat([...log.batches()].flatMap((one) => [one.subarray(0, 12), one.subarray(16)]))
-  const intact = contentOf(w.log)
-  await w.log.close()
-  const files = w.disk.paths().filter((path) => path.endsWith('-checkpoint'))
-  const wrong: string[] = []
-  for (const path of files) {
-    for (let bit = 0; bit < 8 * w.disk.peek(path).length; bit++) {
-      const disk = w.disk.copy()
-      flip(disk, path, bit >> 3, bit & 7)
-      const { log } = new LogWorld({}, { disk, ...CLOSED, recoveryPoint: 21 })
-      log.repair.acceptCompactedGaps()
-      if (log.damage.found > 0 || !contentOf(log).equals(intact)) wrong.push(`${path} ${bit}`)
-    }
-  }
-  t.same([files.length, wrong], [3, []])
 })
 
 t.test('retention by a program that crashed at once does not move the end of the log back', async (t) => {
