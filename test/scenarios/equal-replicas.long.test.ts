@@ -1,9 +1,9 @@
 import t from 'tap'
-import { crc32c } from '../../protocol/checksum.ts'
-import { BatchField, batches } from '../../protocol/records/batch.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
 import { resolveConfig } from '../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../src/node/storage/accept-storage-loss.ts'
+import { withOtherValues } from '../sim/disk-damage/stored-records.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
 
 const ALL = [1, 2, 3]
@@ -25,12 +25,7 @@ async function scrub(c: ScenarioCluster, ids = ALL): Promise<void> {
 
 /** Gives each batch of the first segment another value and the checksum for it, as another topic would have. */
 function makeForeign(c: ScenarioCluster, id: number): void {
-  const bytes = c.node(id).disk.peek(FIRST)
-  for (const { start, end } of batches(bytes)) {
-    bytes[end - 3] = 0x78
-    bytes.writeUInt32BE(crc32c(bytes.subarray(start + BatchField.ATTRIBUTES, end)) >>> 0, start + BatchField.CRC)
-  }
-  c.node(id).disk.tamper(FIRST, bytes)
+  c.node(id).disk.tamper(FIRST, withOtherValues(c.node(id).disk.peek(FIRST)))
   c.components(id).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
 }
 
@@ -57,6 +52,26 @@ for (const odd of [1, 3]) {
     )
   })
 }
+
+t.test('a comparison that meets a change of leader is repeated in the same round', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+  await write(c, 'a', 12)
+  await c.run(1000)
+  const right = c.bytes(1)
+  makeForeign(c, 3)
+  for (const id of [1, 2]) {
+    const replica = c.replica(id)
+    const check = replica.check.bind(replica)
+    let isRefused = false
+    replica.check = (epoch, needsLeader) => {
+      if (isRefused || needsLeader) return check(epoch, needsLeader)
+      isRefused = true
+      return ErrorCode.FENCED_LEADER_EPOCH
+    }
+  }
+  await scrub(c, [3])
+  t.same([c.bytes(3), c.replica(3).log.damage.comparison], [right, undefined])
+})
 
 t.test('two replicas that differ change nothing, and report it', async (t) => {
   const c = await scenario(t, { topics: topicOn([1, 2]), isChecked: false })

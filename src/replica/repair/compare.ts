@@ -21,6 +21,11 @@ import type { PeerReader } from './peer-reader.ts'
 /** One digest covers about this much of a segment. */
 const RANGE_BYTES = 4 * 1024 * 1024
 const MAX_DIFFERENCES = 100
+/**
+ * The pauses before a segment is tried again, for all segments of a log together. The rounds of the other nodes cause
+ * repairs and hand-overs just now, and the next round may be a week away.
+ */
+const RETRY_PAUSES_MS = [100, 200, 400, 800]
 const COMPACTED = 'compacted ranges'
 const UNSETTLED = 'ranges that were damaged or changing'
 
@@ -28,20 +33,21 @@ const UNSETTLED = 'ranges that were damaged or changing'
 export async function compareReplicas(partition: Partition, peers: PeerReader, pace: Pace): Promise<void> {
   const { log } = partition
   const comparison = new ReplicaComparison(partition, peers)
-  const { differences, omissions } = comparison
   if (partition.replicas.length > 1) await comparison.run(pace)
+  const { differences, omissions } = comparison
   log.damage.comparison =
     differences.length + omissions.size > 0 ? { differences, omissions: [...omissions] } : undefined
 }
 
 class ReplicaComparison {
-  readonly differences: { start: number; end: number; others: number[] }[] = []
+  differences: { start: number; end: number; others: number[] }[] = []
   readonly omissions = new Set<string>()
   readonly #partition: Partition
   readonly #log: Log
   readonly #peers: PeerReader
   readonly #asked: Set<number>
   #examined: Segment | undefined
+  #isSettled = true
 
   constructor(partition: Partition, peers: PeerReader) {
     this.#partition = partition
@@ -57,19 +63,33 @@ class ReplicaComparison {
     if (start >= end) return
     for (const id of this.#peers.othersOf(partition))
       if (!this.#asked.has(id)) this.omissions.add(`broker ${id} is absent`)
-    const segments = log.segments.slice()
-    for (const [index, segment] of segments.entries()) {
-      const range = {
-        start: Math.max(start, segment.baseOffset),
-        end: Math.min(end, segments[index + 1]?.baseOffset ?? end),
-      }
-      try {
-        if (range.start < range.end && partition.isInSync) await this.#compareSegment(segment, range, pace)
-      } catch (error) {
-        if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
-        this.omissions.add(UNSETTLED)
+    const pauses = [...RETRY_PAUSES_MS]
+    for (let from = start; from < end && !log.isClosed; ) {
+      const { segments } = log
+      const next = countWhile(segments.length, (index) => segments[index]!.baseOffset <= from)
+      const to = Math.min(end, segments[next]?.baseOffset ?? end)
+      const known = this.differences.map((one) => ({ ...one }))
+      const isSettled = next === 0 || (await this.#trySegment(segments[next - 1]!, { start: from, end: to }, pace))
+      if (isSettled || pauses.length === 0) {
+        if (!isSettled) this.omissions.add(UNSETTLED)
+        from = to
+      } else {
+        this.differences = known
+        await pace.pause(pauses.shift()!)
       }
     }
+  }
+
+  /** Returns false if damage, a repair or a change of leader was in the way. */
+  async #trySegment(segment: Segment, range: Offsets, pace: Pace): Promise<boolean> {
+    this.#isSettled = true
+    try {
+      if (this.#partition.isInSync) await this.#compareSegment(segment, range, pace)
+    } catch (error) {
+      if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
+      return false
+    }
+    return this.#isSettled
   }
 
   async #compareSegment(segment: Segment, { start, end }: Offsets, pace: Pace): Promise<void> {
@@ -86,7 +106,7 @@ class ReplicaComparison {
     }
     const isCurrent = this.#partition.leaderEpoch === leaderEpoch && this.#partition.truncations === truncations
     if (odd.length > 0 && isCurrent) this.#log.repair.disown(segment, odd)
-    else if (odd.length > 0) this.omissions.add(UNSETTLED)
+    else if (odd.length > 0) this.#isSettled = false
   }
 
   /** Returns the replicas that have answered, each with the offset up to which it vouches for its records. */
@@ -113,7 +133,7 @@ class ReplicaComparison {
       this.omissions.add(`broker ${id} runs Apache Kafka or an earlier release`)
     else if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.omissions.add(`broker ${id} is not in sync`)
     else {
-      this.omissions.add(UNSETTLED)
+      this.#isSettled = false
       return
     }
     this.#asked.delete(id)
@@ -146,7 +166,7 @@ class ReplicaComparison {
       const { batches = [], resumesAt = -1 } = (await this.#peers.read(id, this.#partition, offset)) ?? {}
       for (const batch of batches) if (batch.baseOffset < end) prints.push(fingerprintOf(batch, this.#log))
       const next = batches.at(-1)?.nextOffset ?? resumesAt
-      if (batches.length === 0) this.omissions.add(UNSETTLED)
+      if (batches.length === 0) this.#isSettled = false
       offset = next > offset ? next : end
     }
     return { id, prints }

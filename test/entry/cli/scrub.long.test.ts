@@ -6,6 +6,7 @@ import type { Disks } from '../../../src/tools/console/answers.ts'
 import { GuardedNode, onCluster, onTopic } from '../../api/authorization.ts'
 import { batch, NOW_MS } from '../../log/world.ts'
 import { run } from '../../node/broker-process.ts'
+import { withOtherValues } from '../../sim/disk-damage/stored-records.ts'
 import { damage, first, flippedValue } from '../../soak/damage/files.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { routesAt } from '../../tools/console/routes.ts'
@@ -32,6 +33,24 @@ t.test('scrub repairs replicas that are each damaged in another place, and names
       /^\S+\.index on broker 1: it is missing; repaired\nNot compared in .*\nNot checked: broker 3\. .*\n.* on 2 brokers: 1 file repaired/,
   })
   t.match(JSON.stringify(await cluster.findings()), 'Node 1 has repaired 1 file of its logs.')
+})
+
+t.test('scrub exits with 2, and changes nothing, if two replicas differ', async (t) => {
+  const dataDir = mkdtempSync(join(home, 'data-'))
+  const options = { dataDir, brokers: 2, topics: { orders: { partitions: 1, replicationFactor: 2 } } }
+  await using cluster = await startCluster(options)
+  await cluster.produce('orders', ['a', 'b'])
+  const files = [1, 2].map((id) => segmentIn(join(dataDir, `node-${id}`)))
+  writeFileSync(files[1]!, withOtherValues(readFileSync(files[1]!)))
+  const before = files.map((file) => readFileSync(file))
+  t.match(await scrub(cluster.bootstrapServers), {
+    code: 2,
+    stdout: /^orders-0 on broker \d: offsets 0 to 1 differ from broker \d; no majority decides/m,
+  })
+  t.same(
+    files.map((file) => readFileSync(file)),
+    before,
+  )
 })
 
 t.test('damage without a copy remains, and accept-loss gives it up only after a repair was tried', async (t) => {

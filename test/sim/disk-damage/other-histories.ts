@@ -1,6 +1,5 @@
-import { crc32c } from '../../../protocol/checksum.ts'
 import type { Offsets } from '../../../protocol/observations.ts'
-import { BatchField, type BatchView } from '../../../protocol/records/batch.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import { findDifferences } from './equal-replicas.ts'
@@ -8,7 +7,7 @@ import { acceptLossEarly, type Scene, segmentsOf } from './incidents.ts'
 import { PLAIN_TOPIC } from './plan.ts'
 import type { ReferenceLog } from './reference-log.ts'
 import { waitUntil } from './sick-nodes.ts'
-import { DATA_DIR, intactBatches, recordsOf } from './stored-records.ts'
+import { DATA_DIR, intactBatches, recordsOf, withOtherValues } from './stored-records.ts'
 
 /**
  * These give a replica valid batches that are not the committed ones. It serves them until a round of the scrubber has
@@ -40,16 +39,6 @@ export const VALID_BATCH_INCIDENTS: Readonly<Record<string, (scene: Scene, log: 
   },
 }
 
-/** Changes the last value of each batch, and gives the batch the checksum for that. */
-function withOtherValues(bytes: Buffer): Buffer {
-  for (const { start, end, isControl } of [...intactBatches(bytes)]) {
-    if (isControl) continue
-    bytes[end - 2]! ^= 0x40
-    bytes.writeUInt32BE(crc32c(bytes.subarray(start + BatchField.ATTRIBUTES, end)) >>> 0, start + BatchField.CRC)
-  }
-  return bytes
-}
-
 export interface RestoreScene extends Scene {
   /** Returns whether the node has all committed records that are still needed. */
   isComplete(node: SimNode): boolean
@@ -76,6 +65,13 @@ export async function restoreTwoNodes(scene: RestoreScene): Promise<void> {
     for (const node of some) node.boot()
     await waitUntil(world, 'the nodes are in sync', () => inSync(some), some)
   }
+  // Partitions would wait for a node that has died in their ISR.
+  third.kill('written')
+  const hasLeft = ({ components }: SimNode): boolean =>
+    [...(components?.loader.image.topics.byName.values() ?? [])].every(({ partitions }) =>
+      [...partitions.values()].every(({ isr }) => !isr.includes(third.id)),
+    )
+  await waitUntil(world, `${third.host} has left the ISRs`, () => restored.every(hasLeft), restored)
   killAll()
   const backups = restored.map(({ disk }) => disk.copy())
   await start(restored)

@@ -1,3 +1,4 @@
+import { crc32c } from '../../../protocol/checksum.ts'
 import { BATCH_OVERHEAD, BatchField, BatchView, LOG_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { ControlType, parseControlKey } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -48,6 +49,16 @@ export function* intactBatches(bytes: Buffer): Generator<BatchView> {
     yield batch
     at += size - 1
   }
+}
+
+/** Changes the last value of each batch, and gives the batch the checksum for that. */
+export function withOtherValues(bytes: Buffer): Buffer {
+  for (const { start, end, isControl } of [...intactBatches(bytes)]) {
+    if (isControl) continue
+    bytes[end - 2]! ^= 0x40
+    bytes.writeUInt32BE(crc32c(bytes.subarray(start + BatchField.ATTRIBUTES, end)) >>> 0, start + BatchField.CRC)
+  }
+  return bytes
 }
 
 export const recordsIn = (bytes: Buffer): StoredRecord[] => [...intactBatches(bytes)].flatMap(recordsOf)
