@@ -33,6 +33,7 @@ import type { Outcome, SoakRun } from './outcome.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
 import { stalledSoak } from './stalled.ts'
+import { takeoverSoak } from './takeover.ts'
 import { tightDiskSoak } from './tight-disk.ts'
 import { uncleanSoak } from './unclean.ts'
 import { upgradeSoak } from './upgrade.ts'
@@ -80,6 +81,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   registry: () => registrySoak(run(1), count),
   stalled: () => stalledSoak(run(1)),
   'tight-disk': () => tightDiskSoak(run(1)),
+  takeover: () => takeoverSoak(run(1), rest[0]),
   unclean: () => uncleanSoak(run(1)),
   upgrade: () => upgradeSoak(run(1), rest[0]),
 }

@@ -10,6 +10,8 @@ import { batchesIn, filesOf } from './files.ts'
 /** The values of a partition by offset. */
 export type Values = Map<number, string>
 
+const STRICT_KCAT = ['check.crcs=true', 'fetch.wait.max.ms=20', 'auto.offset.reset=error']
+
 const endOf = (values: Values): number => Math.max(-1, ...values.keys()) + 1
 
 /** Describes the acknowledged records that are missing or changed in `read`, or returns undefined if there are none. */
@@ -21,8 +23,14 @@ export function lacking(acknowledged: Values, read: Values): string | undefined 
 }
 
 /** Runs kcat once, up to the end of the partition or its first error. */
-export async function readWithKcat({ nodes }: DamagedCluster, topic: string, from = 0, withinMs: number = WITHIN_MS) {
-  const settings = ['check.crcs=true', 'fetch.wait.max.ms=20', 'auto.offset.reset=error'].flatMap((one) => ['-X', one])
+export async function readWithKcat(
+  { nodes }: DamagedCluster,
+  topic: string,
+  from = 0,
+  withinMs: number = WITHIN_MS,
+  properties: readonly string[] = STRICT_KCAT,
+) {
+  const settings = properties.flatMap((one) => ['-X', one])
   const args = [
     '-C',
     '-e',
@@ -83,6 +91,31 @@ export async function readWithKafkaJs({ nodes, acknowledged }: DamagedCluster): 
   } finally {
     await consumer.disconnect()
   }
+}
+
+/** Both clients at their defaults, with which they verify no checksums. Each reads up to the end or its first error. */
+export const DEFAULT_READERS = {
+  kcat: (cluster: DamagedCluster, topic: string) => readWithKcat(cluster, topic, 0, WITHIN_MS, []),
+  async kafkajs({ nodes, acknowledged }: DamagedCluster, topic: string) {
+    const read = { values: new Map() as Values, error: undefined as string | undefined }
+    const consumer = new Kafka({ brokers: nodes.bootstrap, logLevel: logLevel.NOTHING }).consumer({
+      groupId: 'defaults',
+    })
+    consumer.on(consumer.events.CRASH, ({ payload }) => {
+      read.error = payload.error.message
+    })
+    try {
+      await consumer.subscribe({ topic, fromBeginning: true })
+      await consumer.run({
+        eachMessage: async ({ message }) => void read.values.set(Number(message.offset), String(message.value)),
+      })
+      const hasEnded = async () => read.error !== undefined || endOf(read.values) >= endOf(acknowledged.get(topic)!)
+      await until(WITHIN_MS, 'kafkajs did not reach the end', hasEnded, Boolean)
+      return read
+    } finally {
+      await consumer.disconnect()
+    }
+  },
 }
 
 /** Reads segment files. @throws ProtocolError if a batch is damaged */

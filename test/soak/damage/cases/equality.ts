@@ -1,16 +1,26 @@
 // Damage that no replica can see in its own files, and that no reader's checksum would catch.
 
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { SIDE_FILES } from '../../../../src/log/file-names.ts'
 import { run } from '../../../node/broker-process.ts'
 import { BATCH_RECORDS, type DamageCase, type DamagedCluster } from '../damaged-cluster.ts'
 import { damage, dataDir, filesOf, flippedValue, METADATA, middle, partitionDir, remove } from '../files.ts'
-import { readWithKcat } from '../readers.ts'
+import { DEFAULT_READERS, lacking } from '../readers.ts'
 
 const TOPIC = 'orders'
 
 async function scrub({ nodes, checks }: DamagedCluster, what: string, expected: RegExp): Promise<void> {
   const { stdout, stderr } = await run(['scrub', '-b', nodes.bootstrap.join(',')])
   checks.check(what, expected.test(stdout), () => stdout + stderr)
+}
+
+async function readFromFirstBroker(cluster: DamagedCluster): Promise<void> {
+  await cluster.letFirstBrokerLead(TOPIC)
+  for (const [name, read] of Object.entries(DEFAULT_READERS)) {
+    const problem = lacking(cluster.acknowledged.get(TOPIC)!, (await read(cluster, TOPIC)).values)
+    cluster.checks.check(`${name} at its defaults gets the records from broker 1`, !problem, () => problem!)
+  }
 }
 
 /** Broker 1 keeps the records that the two others have lost by going back to a backup. */
@@ -42,7 +52,7 @@ async function restoredMajority(cluster: DamagedCluster): Promise<void> {
   await cluster.write(TOPIC, 200)
   remove(partitionDir(keeper!, METADATA))
   await keeper!.start()
-  await cluster.letFirstBrokerLead(TOPIC)
+  await readFromFirstBroker(cluster)
 }
 
 async function foreignSegment(cluster: DamagedCluster): Promise<void> {
@@ -54,7 +64,7 @@ async function foreignSegment(cluster: DamagedCluster): Promise<void> {
   await node.start()
   await cluster.client.waitForIsr(null)
   await scrub(cluster, 'scrub replaces the segment', /orders-0 on broker 1: offsets .* repaired from broker/)
-  await cluster.letFirstBrokerLead(TOPIC)
+  await readFromFirstBroker(cluster)
 }
 
 async function earlyAcceptLoss(cluster: DamagedCluster): Promise<void> {
@@ -77,7 +87,7 @@ async function earlyAcceptLoss(cluster: DamagedCluster): Promise<void> {
   await cluster.ready()
   await cluster.client.waitForIsr(null)
   await scrub(cluster, 'scrub brings the records back', /orders-0 on broker 1: offsets .* repaired from broker/)
-  await cluster.letFirstBrokerLead(TOPIC)
+  await readFromFirstBroker(cluster)
 }
 
 async function cachedDamage(cluster: DamagedCluster): Promise<void> {
@@ -87,13 +97,18 @@ async function cachedDamage(cluster: DamagedCluster): Promise<void> {
   await node.stop()
   const file = filesOf(node, TOPIC)[0]!
   const intact = readFileSync(file)
-  damage(file, middle, flippedValue)
-  await node.start()
-  const { values, error = '' } = await readWithKcat(cluster, TOPIC)
-  const wrong = [...values].filter(([offset, value]) => acknowledged.get(TOPIC)!.get(offset) !== value)
-  checks.check('kcat gets an error, and no changed value', wrong.length === 0 && error.includes('Invalid message'))
-  await node.stop()
-  writeFileSync(file, intact)
+  for (const [name, read] of Object.entries(DEFAULT_READERS)) {
+    damage(file, middle, flippedValue)
+    await node.start()
+    const { values, error = '' } = await read(cluster, TOPIC)
+    const wrong = [...values].filter(([offset, value]) => acknowledged.get(TOPIC)!.get(offset) !== value)
+    const isRefused = wrong.length === 0 && /Invalid message|CRC checksum/.test(error)
+    checks.check(`${name} gets an error, and no changed value`, isRefused, () => `${wrong.length} changed; ${error}`)
+    await node.stop()
+    writeFileSync(file, intact)
+    // The next reader, too, shall meet damage that the broker does not know.
+    remove(join(dirname(file), SIDE_FILES.damage.name))
+  }
   await node.start()
 }
 

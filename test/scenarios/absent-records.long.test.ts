@@ -1,0 +1,85 @@
+// Records that are gone on purpose are neither damage, nor kept in secret.
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { segmentFile } from '../../src/log/file-names.ts'
+import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { forbidAlarms } from '../sim/false-alarms.ts'
+import { passForOtherProgram } from '../sim/other-program.ts'
+import { type ScenarioCluster, scenario } from './cluster.ts'
+
+const ALL = [1, 2, 3]
+/** A segment has five records. */
+const topicOn = (replicas: number[]) => ({ t: { replicas: [replicas], configs: { 'internal.segment.bytes': '400' } } })
+
+async function write(c: ScenarioCluster, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) await c.outcome(c.produce(c.partition().leader, [`secret${index}`]))
+  await c.run(1000)
+}
+
+/** Stops all nodes cleanly, removes these segments with their indexes, and starts the nodes again. */
+async function restartWithout(c: ScenarioCluster, bases: number[], change = (_: MemoryDisk) => {}): Promise<void> {
+  for (const node of c.world.nodes) node.stop(300_000)
+  await c.until(() => c.world.nodes.every(({ state }) => state === 'down'), 'all have stopped', 300_000)
+  for (const { disk } of c.world.nodes) {
+    for (const path of disk.paths())
+      if (bases.some((base) => path.startsWith(segmentFile('/data/t-0', base, '.')))) disk.lose(path)
+    change(disk)
+  }
+  for (const node of c.world.nodes) node.boot()
+  await c.allInSync()
+  await c.run(3000)
+}
+
+const nodesWithSecrets = ({ world }: ScenarioCluster): number[] =>
+  world.nodes.filter(({ disk }) => disk.paths().some((path) => disk.peek(path).includes('secret'))).map(({ id }) => id)
+
+for (const replicas of [[1], ALL]) {
+  t.test(`a gap that another program has left on ${replicas.length} replicas is no damage`, async (t) => {
+    const c = await scenario(t, { topics: topicOn(replicas), isChecked: false })
+    forbidAlarms(c.world)
+    await write(c, 17)
+    await restartWithout(c, [5], (disk) => passForOtherProgram(disk, new MemoryDisk()))
+    const { errorCode, records } = await c.fetch(c.partition().leader, 5)
+    t.same([errorCode, records?.readBigInt64BE(0)], [ErrorCode.NONE, 10n])
+    for (const id of replicas) t.same(c.replica(id).log.damage.ranges, [])
+  })
+
+  t.test(`a log begins after the oldest segments that are gone on all its ${replicas.length} replicas`, async (t) => {
+    const c = await scenario(t, { topics: topicOn(replicas), isChecked: false })
+    await write(c, 17)
+    await restartWithout(c, [0, 5])
+    const { leader } = c.partition()
+    t.match(await c.fetch(leader, 0), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
+    t.match(await c.fetch(leader, 10), { errorCode: ErrorCode.NONE })
+    for (const id of replicas) t.same([c.replica(id).log.logStartOffset, c.replica(id).log.damage.ranges], [10, []])
+  })
+}
+
+t.test('a follower that has missed DeleteRecords does not set the deleted records aside', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL) })
+  await write(c, 3)
+  await c.stop(3)
+  await write(c, 12)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 15 }] }]
+  await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 10_000 })
+  await c.boot(3)
+  await c.allInSync()
+  t.same([c.replica(3).log.logStartOffset, c.components(3).logs.environment.setAside.list()], [15, []])
+})
+
+for (const isAway of [false, true]) {
+  t.test(`a deleted topic leaves no record on a former replica${isAway ? ' that was away' : ''}`, async (t) => {
+    const c = await scenario(t, { topics: topicOn(ALL), config: { 'log.segment.delete.delay.ms': '1000' } })
+    await write(c, 3)
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }]
+    await c.ask(1, API_KEY.ALTER_PARTITION_REASSIGNMENTS, { topics })
+    await c.run(5000)
+    t.same(nodesWithSecrets(c), ALL)
+    if (isAway) await c.stop(3)
+    await c.ask(1, API_KEY.DELETE_TOPICS, { topicNames: ['t'], timeoutMs: 10_000 }, { version: 5 })
+    if (isAway) await c.boot(3)
+    await c.run(5000)
+    t.same(nodesWithSecrets(c), [])
+  })
+}
