@@ -15,8 +15,10 @@ interface Line {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** The reports that a node cannot avoid, although no disk is damaged. Other checkers prove that nothing is lost. */
+/** The reports that a node cannot avoid, although no record of a partition is damaged. Other checkers prove that nothing is lost. */
 const LEGAL: Readonly<Record<string, (line: Line) => boolean>> = {
+  'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
+    node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
   'uncommitted records set aside after an election without a clean replica': ({ node, fields }) =>
     fields.reason === 'diverged' &&
     node.components?.broker?.replicas.partition(fields.topic as string, fields.partition as number)?.mayExceedLeader ===

@@ -29,7 +29,7 @@ export interface AssignedReplica {
 
 /**
  * Rewrites damaged partition.metadata files at a start, since their logs would otherwise be taken for those of deleted
- * topics. A node has two more copies of each id: in topic-id-checkpoint, and in its metadata log (ADR 25).
+ * topics. A node has two more copies of each id: in topic-id-checkpoint, and in its metadata log (ADR 26).
  */
 export class TopicIdRepair {
   /** True if a log could not be identified. The last shutdown then counts as unclean. */

@@ -37,7 +37,7 @@ export type ValidEnd = Omit<Scan, 'stretches'>
 const NONE = Number.POSITIVE_INFINITY
 
 /**
- * Judges a stored log, and changes no file (ADR 23): where it begins and ends, which gaps are holes, and which segments
+ * Judges a stored log, and changes no file (ADR 26): where it begins and ends, which gaps are holes, and which segments
  * must be read. A start acts on that, and `examineLog` passes it to the commands.
  */
 export class Survey {
