@@ -32,6 +32,7 @@ const MAX_REPORTED = 1000
 export interface PeerChecksOptions {
   readonly clock: Clock
   readonly logger: Logger
+  readonly nodeId: number
   clusterId(): string
 }
 
@@ -50,7 +51,7 @@ export class PeerChecks {
 
   /** Returns the check for one new connection. */
   of(address: NodeAddress): PeerCheck {
-    const { clock, clusterId } = this.#options
+    const { clock, clusterId, nodeId } = this.#options
     const where = formatHostPort(address)
     const key = keyOf(address)
     let isConfirmed = false
@@ -60,7 +61,9 @@ export class PeerChecks {
       greeted: (response, version) => {
         const error = wrongPeer(address, response)
         if (error !== undefined) return this.#report(key, 'warn', error)
-        isConfirmed = version >= 5 && response.nodeId >= 0
+        // A node that looks for the leader would never learn of it from itself.
+        const isOwnBootstrap = address.id < 0 && response.nodeId === nodeId
+        isConfirmed = version >= 5 && response.nodeId >= 0 && !isOwnBootstrap
         if (isConfirmed) this.#reported.delete(key)
         return undefined
       },

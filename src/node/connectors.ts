@@ -23,15 +23,16 @@ interface ConnectorParts {
   readonly sasl: NodeSasl
   readonly tls: NodeTls | undefined
   readonly logger: Logger
+  readonly nodeId: number
   clusterId(): string
 }
 
 export function nodeConnectors(
   system: System,
   { interBroker, controller }: NodeListeners,
-  { sasl, tls, logger, clusterId }: ConnectorParts,
+  { sasl, tls, logger, nodeId, clusterId }: ConnectorParts,
 ): NodeConnectors {
-  const checks = new PeerChecks({ clock: system.clock, logger: logger.child({}, 'odradek.net'), clusterId })
+  const checks = new PeerChecks({ clock: system.clock, logger: logger.child({}, 'odradek.net'), nodeId, clusterId })
   const connector = (listener: string | undefined, credentials: OwnCredentials | undefined): NodeConnector => {
     const unchecked = new Connector(system, {
       login: credentials && nodeLogin(system, credentials),

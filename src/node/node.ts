@@ -197,6 +197,7 @@ export class Node {
       sasl,
       tls: this.#tls,
       logger: this.#logger,
+      nodeId: this.nodeId,
       clusterId: () => this.clusterId,
     })
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)

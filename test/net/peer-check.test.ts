@@ -12,7 +12,7 @@ const { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } = ErrorCode
 
 /** Starts a peer that answers ApiVersions with `greeting`, and Fetch with a partition for each of `codes`. */
 async function world(greeting: { errorCode?: number; nodeId?: number }) {
-  const peer = { greeting, codes: [] as number[] }
+  const peer = { greeting, expectedId: 2, codes: [] as number[] }
   const lines: string[] = []
   const server = await memoryServer({
     dispatch: ({ header: { apiKey, apiVersion, correlationId } }): Reply => {
@@ -33,7 +33,7 @@ async function world(greeting: { errorCode?: number; nodeId?: number }) {
   })
   const note = (line: string) => void lines.push(line)
   const logger = Object.assign(Object.create(silentLogger), { info: note, warn: note })
-  const checks = new PeerChecks({ clock: server.time, logger, clusterId: () => 'ours' })
+  const checks = new PeerChecks({ clock: server.time, logger, nodeId: 1, clusterId: () => 'ours' })
   const settled = async <T>(work: Promise<T>) => {
     work.catch(() => {})
     await server.time.run(0)
@@ -45,7 +45,7 @@ async function world(greeting: { errorCode?: number; nodeId?: number }) {
   }
   /** Fetches once a second with each of `answers` in turn, and returns whether the connection has survived. */
   const survives = async (...answers: number[][]) => {
-    const connection = await open()
+    const connection = await open(peer.expectedId)
     for (const codes of answers) {
       peer.codes = codes
       await settled(connection.send(API_KEY.FETCH, { maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }))
@@ -71,6 +71,14 @@ t.test(
     t.equal(lines.length, 2)
   },
 )
+
+t.test('a bootstrap server that is this node itself loses the connection if it knows no leader', async (t) => {
+  const refusals = Array.from({ length: 4 }, () => [NOT_LEADER_OR_FOLLOWER])
+  const [own, other] = [await world({ nodeId: 1 }), await world({ nodeId: 2 })]
+  for (const { peer } of [own, other]) peer.expectedId = -3
+  await t.rejects(own.survives(...refusals), { code: 'EWRONGNODE' })
+  t.ok(await other.survives(...refusals))
+})
 
 t.test('a refusal of the expected ids fails the connection', async (t) => {
   const { peer, open } = await world({ errorCode: ErrorCode.REBOOTSTRAP_REQUIRED })
