@@ -51,7 +51,6 @@ export async function offsetsOf(
   const found: GroupOffset[] = []
   for await (const ids of inParts(client, groupIds))
     for (const { groupId, offsets } of await committedOffsets(coordinator, ids))
-      for (const { topic, partition, offset, metadata } of offsets)
-        found.push({ groupId, topic, partition, offset, metadata })
+      for (const { topic, partition, offset } of offsets) found.push({ groupId, topic, partition, offset })
   return found
 }
