@@ -73,6 +73,51 @@ t.test('a comparison that meets a change of leader is repeated in the same round
   t.same([c.bytes(3), c.replica(3).log.damage.comparison], [right, undefined])
 })
 
+/** Lets a replica take itself for outside the ISR, as with metadata that lags. Returns the function that ends this. */
+function hideIsr(c: ScenarioCluster, id: number): () => void {
+  const replica = c.replica(id)
+  Object.defineProperty(replica, 'isInSync', { value: false, configurable: true })
+  return () => void Reflect.deleteProperty(replica, 'isInSync')
+}
+
+for (const late of [2, 3]) {
+  t.test(`the round of broker 3 waits until broker ${late} has learned that it is in the ISR`, async (t) => {
+    const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+    await write(c, 'a', 12)
+    await c.run(1000)
+    const right = c.bytes(1)
+    makeForeign(c, 3)
+    const reveal = hideIsr(c, late)
+    const round = c.components(3).scrubber.runNow()
+    await c.run(500)
+    reveal()
+    await c.outcome(round)
+    await c.run(3000)
+    t.same([c.bytes(3), c.replica(3).log.damage.comparison], [right, undefined])
+  })
+}
+
+t.test('a replica that stays outside the ISR reports that it was not compared', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+  await write(c, 'a', 12)
+  hideIsr(c, 3)
+  await scrub(c, [3])
+  t.same(c.replica(3).log.damage.comparison, { differences: [], omissions: ['replicas outside the ISR'] })
+})
+
+t.test('a broker that has restarted since the last comparison does not count as absent', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+  await write(c, 'a', 12)
+  await c.run(1000)
+  await c.outcome(c.components(1).scrubber.runNow())
+  await c.stop(3)
+  c.node(3).boot()
+  await c.until(() => c.node(3).state === 'up' && c.partition().isr.length === 3, 'a full ISR')
+  await c.metadataApplied()
+  await c.outcome(c.components(1).scrubber.runNow())
+  t.equal(c.replica(1).log.damage.comparison, undefined)
+})
+
 t.test('two replicas that differ change nothing, and report it', async (t) => {
   const c = await scenario(t, { topics: topicOn([1, 2]), isChecked: false })
   await write(c, 'a', 12)

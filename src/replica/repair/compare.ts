@@ -15,6 +15,7 @@ import {
 } from '../../log/scrub/digest.ts'
 import type { Pace } from '../../log/scrub/pace.ts'
 import type { Segment } from '../../log/segment.ts'
+import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'
 
@@ -28,6 +29,7 @@ const MAX_DIFFERENCES = 100
 const RETRY_PAUSES_MS = [100, 200, 400, 800]
 const COMPACTED = 'compacted ranges'
 const UNSETTLED = 'ranges that were damaged or changing'
+const NOT_IN_SYNC = 'replicas outside the ISR'
 
 /** Has the batches repaired that a majority contradicts, and notes in `log.damage` what stays open. */
 export async function compareReplicas(partition: Partition, peers: PeerReader, pace: Pace): Promise<void> {
@@ -45,7 +47,7 @@ class ReplicaComparison {
   readonly #partition: Partition
   readonly #log: Log
   readonly #peers: PeerReader
-  readonly #asked: Set<number>
+  readonly #asked = new Set<number>()
   #examined: Segment | undefined
   #isSettled = true
 
@@ -53,17 +55,17 @@ class ReplicaComparison {
     this.#partition = partition
     this.#log = partition.log
     this.#peers = peers
-    this.#asked = new Set(peers.of(partition))
   }
 
   async run(pace: Pace): Promise<void> {
-    const [partition, log] = [this.#partition, this.#log]
-    const [start, end] = [Math.max(log.localLogStartOffset, log.compactedTo ?? 0), log.highWatermark]
+    const log = this.#log
+    const start = Math.max(log.localLogStartOffset, log.compactedTo ?? 0)
     if (start > log.localLogStartOffset) this.omissions.add(COMPACTED)
-    if (start >= end) return
-    for (const id of this.#peers.othersOf(partition))
-      if (!this.#asked.has(id)) this.omissions.add(`broker ${id} is absent`)
+    if (start >= log.logEndOffset) return
     const pauses = [...RETRY_PAUSES_MS]
+    if (!(await this.#awaitIsr(pace, pauses))) return
+    const end = log.highWatermark
+    if (start < end) this.#choosePeers()
     for (let from = start; from < end && !log.isClosed; ) {
       const { segments } = log
       const next = countWhile(segments.length, (index) => segments[index]!.baseOffset <= from)
@@ -80,11 +82,26 @@ class ReplicaComparison {
     }
   }
 
-  /** Returns false if damage, a repair or a change of leader was in the way. */
+  /** A replica may be the last to learn that it has joined the ISR. Returns false if it stays outside. */
+  async #awaitIsr(pace: Pace, pauses: number[]): Promise<boolean> {
+    const partition = this.#partition
+    while (!partition.isInSync && partition.leader !== NO_LEADER && pauses.length > 0) await pace.pause(pauses.shift()!)
+    if (!partition.isInSync) this.omissions.add(NOT_IN_SYNC)
+    return partition.isInSync
+  }
+
+  #choosePeers(): void {
+    for (const id of this.#peers.of(this.#partition)) this.#asked.add(id)
+    for (const id of this.#peers.othersOf(this.#partition))
+      if (!this.#asked.has(id)) this.omissions.add(`broker ${id} is absent`)
+  }
+
+  /** Returns false if damage, a repair, or a change of the leader or the ISR was in the way. */
   async #trySegment(segment: Segment, range: Offsets, pace: Pace): Promise<boolean> {
+    if (!this.#partition.isInSync) return false
     this.#isSettled = true
     try {
-      if (this.#partition.isInSync) await this.#compareSegment(segment, range, pace)
+      await this.#compareSegment(segment, range, pace)
     } catch (error) {
       if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
       return false
@@ -131,7 +148,8 @@ class ReplicaComparison {
     if (code === undefined) this.omissions.add(`broker ${id} is absent`)
     else if (code === ErrorCode.UNSUPPORTED_VERSION)
       this.omissions.add(`broker ${id} runs Apache Kafka or an earlier release`)
-    else if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.omissions.add(`broker ${id} is not in sync`)
+    else if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER && !this.#partition.isr.includes(id))
+      this.omissions.add(`broker ${id} is not in sync`)
     else {
       this.#isSettled = false
       return

@@ -83,14 +83,17 @@ export class PeerReader {
 
   #ask<T>(brokerId: number, partition: Partition, asked: Asked, take: (answer: Answer) => T): Promise<T | undefined> {
     return this.#requests.run(brokerId, async () => {
-      try {
-        const answer = this.#isClosed ? undefined : await this.#fetch(brokerId, partition, asked)
-        return answer && take(answer)
-      } catch (error) {
-        if (error instanceof AssertionFailure) throw error
-        this.#disconnect(brokerId)
-        return undefined
+      // An open link may lead to a process that has ended since, so its failure says nothing about the broker.
+      for (let attempts = this.#links.has(brokerId) ? 2 : 1; attempts > 0 && !this.#isClosed; attempts--) {
+        try {
+          const answer = await this.#fetch(brokerId, partition, asked)
+          return answer && take(answer)
+        } catch (error) {
+          if (error instanceof AssertionFailure) throw error
+          this.#disconnect(brokerId)
+        }
       }
+      return undefined
     })
   }
 
