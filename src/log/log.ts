@@ -703,6 +703,7 @@ export class Log {
     })
     state.advanceLogStart(other.logStartOffset)
     state.compactedTo = other.compactedTo
+    state.gaps.noteCompaction(other.compactedTo ?? 0)
     state.guard(() => state.damage.losses.inherit(other.damage.losses))
     state.highWatermark = other.highWatermark
     state.producers.verifications = other.producers.verifications

@@ -6,7 +6,8 @@ import { type LogHome, SideFile } from './side-file.ts'
 /**
  * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more
  * than one segment has `segment-gap-checkpoint` even without gaps. If that file is verified and up to date, any other
- * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell.
+ * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell. A last entry without
+ * offsets says where the last compaction has ended, so that `cleaner-offset-checkpoint` exposes an earlier copy.
  */
 export class SegmentGaps {
   /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
@@ -19,6 +20,7 @@ export class SegmentGaps {
   needsFile = true
   readonly #file: SideFile<GapList>
   #legal: readonly SegmentGap[] = []
+  #compactedTo = 0
   #isUnsaved = false
 
   constructor(home: LogHome) {
@@ -28,8 +30,21 @@ export class SegmentGaps {
   /** Returns whether the file is there, and has the right checksum. */
   load(names: ReadonlySet<string>): boolean {
     const list = this.#file.read(names)
-    this.#legal = list?.gaps ?? []
+    const entries = list?.gaps ?? []
+    this.#legal = entries.filter(({ from, to }) => from < to)
+    this.#compactedTo = entries.find(({ from, to }) => from === to)?.to ?? 0
     return list?.isVerified ?? false
+  }
+
+  /** Returns whether the file is from before the compaction that has ended at `offset`. */
+  predates(offset: number): boolean {
+    return this.#file.exists && this.#compactedTo < offset
+  }
+
+  /** Notes where a compaction has ended. The list must be saved before `cleaner-offset-checkpoint` gets that offset. */
+  noteCompaction(offset: number): void {
+    this.#isUnsaved ||= offset !== this.#compactedTo
+    this.#compactedTo = offset
   }
 
   get hasFile(): boolean {
@@ -105,7 +120,8 @@ export class SegmentGaps {
   }
 
   get #list(): GapList {
-    return { gaps: this.#legal, isVerified: this.doubtedTo === 0 }
+    const end = this.#compactedTo > 0 ? [{ from: this.#compactedTo, to: this.#compactedTo }] : []
+    return { gaps: [...this.#legal, ...end], isVerified: this.doubtedTo === 0 }
   }
 }
 

@@ -123,6 +123,7 @@ export class Compaction {
     const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
     this.#log.gaps.wasCompacted = true
     await this.#copy(reader, { keys, keysEnd, end: to }).catch(rethrow)
+    this.#log.gaps.noteCompaction(keysEnd)
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
     // tombstone but keep its old value.

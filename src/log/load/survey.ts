@@ -136,6 +136,8 @@ export class Survey {
     if (isMetadataLog) return
     if (lastWriter === 'others' || !isVerified) gaps.doubtedTo = NONE
     else if (isCompactedByOthers) gaps.doubtedTo = compactedTo
+    else if (gaps.predates(compactedTo)) gaps.doubtedTo = NONE
+    if (gaps.doubtedTo > 0) gaps.noteCompaction(compactedTo)
     // Replicas compact at different times, so a comparison would make each upgraded one copy the log anew.
     if (clean && lastWriter === 'others' && this.listed.length === 0) gaps.trustedTo = compactedTo
   }

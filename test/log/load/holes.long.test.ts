@@ -235,3 +235,29 @@ t.test('gaps that Apache Kafka has left since the list of gaps was written are n
   w.open({ clean: true, compactedTo: 9, isCompactedByOthers: true }).repair.acceptCompactedGaps()
   t.same([w.log.damage.found, offsetsOf(w)], [0, [0, 1, 3, 4, 6, 7, 8, 9]])
 })
+
+t.test('a list of gaps from before the last compaction makes no gap a hole', async (t) => {
+  const list = `${DIR}/segment-gap-checkpoint`
+  const w = await filled('abxcdxefxg')
+  const earlier = w.disk.peek(list)
+  await compact(w)
+  await w.log.close()
+  w.disk.tamper(list, earlier)
+  const inDoubt = { found: 0, ranges: [2, 5].map((start) => ({ start, end: start + 1, mayBeCompacted: true })) }
+  t.match(w.open({ clean: true, compactedTo: 9 }).damage, inDoubt)
+  t.match(w.reopenUnclean({ compactedTo: 9 }).damage, inDoubt, 'also after a restart')
+  w.log.repair.acceptCompactedGaps()
+  t.same(offsetsOf(w), [0, 1, 3, 4, 6, 7, 8, 9])
+  await w.log.close()
+  for (const file of w.disk.paths().filter((path) => path.startsWith(name(3, '.')))) w.disk.remove(file)
+  const { damage } = w.open({ clean: true, compactedTo: 9 })
+  t.match(damage, { found: 1, ranges: [{ end: 6, mayBeCompacted: false }] }, 'the new list shows a lost segment')
+})
+
+t.test('a compaction that leaves no gap keeps the list of gaps up to date', async (t) => {
+  const w = await filled()
+  await compact(w)
+  for (const file of w.disk.paths().filter((path) => path.startsWith(name(3, '.')))) w.disk.remove(file)
+  const { damage } = w.reopenUnclean({ recoveryPoint: 9, compactedTo: 9 })
+  t.match(damage, { found: 1, ranges: [{ start: 3, end: 6, mayBeCompacted: false }] })
+})
