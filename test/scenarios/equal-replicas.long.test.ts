@@ -128,6 +128,23 @@ t.test('two replicas that differ change nothing, and report it', async (t) => {
   t.same(c.replica(1).log.damage.comparison, { differences: [{ start: 0, end: 5, others: [2] }], omissions: [] })
 })
 
+for (const id of [1, 2]) {
+  t.test(`the round of broker ${id} waits until the follower has learned the high watermark`, async (t) => {
+    const c = await scenario(t, { topics: topicOn([1, 2]), isChecked: false })
+    await write(c, 'a', 12)
+    await c.run(1000)
+    makeForeign(c, 2)
+    const { log } = c.replica(2)
+    Object.defineProperty(log, 'highWatermark', { get: () => 0, set: () => {}, configurable: true })
+    const round = c.components(id).scrubber.runNow()
+    await c.run(500)
+    Reflect.deleteProperty(log, 'highWatermark')
+    await c.outcome(round)
+    const differences = [{ start: 0, end: 5, others: [3 - id] }]
+    t.same(c.replica(id).log.damage.comparison, { differences, omissions: [] })
+  })
+}
+
 t.test('equal replicas send no records, and an absent one is named', async (t) => {
   const c = await scenario(t, { topics: topicOn(ALL) })
   await write(c, 'a', 12)

@@ -64,12 +64,14 @@ class ReplicaComparison {
     if (start >= log.logEndOffset) return
     const pauses = [...RETRY_PAUSES_MS]
     if (!(await this.#awaitIsr(pace, pauses))) return
-    const end = log.highWatermark
+    // A follower learns later than its leader that records are committed.
+    const end = this.#partition.isLeader ? log.highWatermark : log.logEndOffset
     if (start < end) this.#choosePeers()
     for (let from = start; from < end && !log.isClosed; ) {
+      if (!(await waitFor(() => !log.isClosed && log.highWatermark > from, pace, pauses))) return
       const { segments } = log
       const next = countWhile(segments.length, (index) => segments[index]!.baseOffset <= from)
-      const to = Math.min(end, segments[next]?.baseOffset ?? end)
+      const to = Math.min(end, log.highWatermark, segments[next]?.baseOffset ?? end)
       const known = this.differences.map((one) => ({ ...one }))
       const isSettled = next === 0 || (await this.#trySegment(segments[next - 1]!, { start: from, end: to }, pace))
       if (isSettled || pauses.length === 0) {
@@ -85,7 +87,7 @@ class ReplicaComparison {
   /** A replica may be the last to learn that it has joined the ISR. Returns false if it stays outside. */
   async #awaitIsr(pace: Pace, pauses: number[]): Promise<boolean> {
     const partition = this.#partition
-    while (!partition.isInSync && partition.leader !== NO_LEADER && pauses.length > 0) await pace.pause(pauses.shift()!)
+    await waitFor(() => partition.isInSync || partition.leader === NO_LEADER, pace, pauses)
     if (!partition.isInSync) this.omissions.add(NOT_IN_SYNC)
     return partition.isInSync
   }
@@ -134,6 +136,7 @@ class ReplicaComparison {
     for (const id of this.#asked) {
       const theirs = await this.#peers.digest(id, this.#partition, range)
       if (typeof theirs !== 'object') this.#omit(id, theirs)
+      else if (theirs.end < whole.end) this.#isSettled = false
       if (typeof theirs !== 'object' || theirs.start >= theirs.end) continue
       const own = theirs.start === whole.start && theirs.end === whole.end ? whole : await digestOf(this.#log, theirs)
       voters.set(id, theirs.end)
@@ -195,6 +198,12 @@ class ReplicaComparison {
     if (last?.end === start) last.end = end
     else if (this.differences.length < MAX_DIFFERENCES) this.differences.push({ start, end, others })
   }
+}
+
+/** Uses up `pauses` until the condition holds, and returns whether it does. */
+async function waitFor(holds: () => boolean, pace: Pace, pauses: number[]): Promise<boolean> {
+  while (!holds() && pauses.length > 0) await pace.pause(pauses.shift()!)
+  return holds()
 }
 
 interface Copy {
