@@ -18,6 +18,8 @@ const MIN_FILES_PER_PROCESS = 12
 const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
 /** A hook of tap's root test runs for all tests of its process. */
 const HAS_ROOT_HOOK = /^t\.(?:before|after)Each\(/m
+/** A broker that another file has left running would lose the right to its directory. */
+const CHANGES_USER = /process\.seteuid/
 
 // A reader of the output, such as `head`, may end early.
 process.stdout.on('error', () => process.exit(1))
@@ -107,10 +109,11 @@ function isIn(folders, file) {
 /** Deals the files to the processes in turn, so that each process gets its share of every slow folder. */
 function grouped(files) {
   const withHooks = files.filter((file) => HAS_ROOT_HOOK.test(readFileSync(file, 'utf8')))
-  const others = files.filter((file) => !withHooks.includes(file))
+  const alone = files.filter((file) => !withHooks.includes(file) && CHANGES_USER.test(readFileSync(file, 'utf8')))
+  const others = files.filter((file) => !withHooks.includes(file) && !alone.includes(file))
   const count = Math.min(PROCESSES, Math.ceil(others.length / MIN_FILES_PER_PROCESS))
   const groups = Array.from({ length: count }, (_, index) => others.filter((_, at) => at % count === index))
-  return withHooks.length > 0 ? [...groups, withHooks] : groups
+  return [...groups, withHooks, ...alone.map((file) => [file])].filter((group) => group.length > 0)
 }
 
 function fail(message) {
