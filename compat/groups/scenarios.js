@@ -9,6 +9,7 @@ import { Wire } from '../../dist/test/api/harness.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
 import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
+import { PROFILE } from '../lib/broker.js'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { Members } from './members.js'
 import { moveLeader } from './move-leader.js'
@@ -21,6 +22,7 @@ const CLIENT_METRICS = 16
 const STEP_MS = 60_000
 const CONFIG = {
   ...SOAK_TIMES,
+  ...PROFILE,
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
   'group.initial.rebalance.delay.ms': '0',
   // The heartbeat interval must be long enough for a busy machine, because librdkafka abandons a heartbeat request that

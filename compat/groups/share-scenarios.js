@@ -6,6 +6,7 @@ import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
 import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
+import { PROFILE } from '../lib/broker.js'
 import { eventually, scenario } from '../lib/runner.js'
 import { moveLeader } from './move-leader.js'
 import { Workers } from './workers.js'
@@ -16,6 +17,7 @@ const STEP_MS = 60_000
 const HOLD_MS = 5000
 const CONFIG = {
   ...SOAK_TIMES,
+  ...PROFILE,
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
   'group.share.heartbeat.interval.ms': '500',
   'group.share.min.heartbeat.interval.ms': '500',

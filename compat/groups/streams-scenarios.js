@@ -13,6 +13,7 @@ import { Program, run } from '../../dist/test/node/broker-process.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
 import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
+import { PROFILE } from '../lib/broker.js'
 import { eventually, scenario } from '../lib/runner.js'
 import { moveLeader } from './move-leader.js'
 
@@ -23,6 +24,7 @@ const HEARTBEAT_MS = 500
 const STEP_MS = 180_000
 const CONFIG = {
   ...SOAK_TIMES,
+  ...PROFILE,
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
   'offsets.topic.num.partitions': '1',
   'transaction.state.log.num.partitions': '1',

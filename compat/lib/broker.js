@@ -3,6 +3,7 @@
 // - BOOTSTRAP_SERVERS: its address
 // - RESTART_COMMAND: a command that restarts it and keeps its data (for the restart scenarios)
 // - DATA_DIR: its log directory (for the checks of record batches on disk)
+// PROFILE=production or PROFILE=development gives the suite's own brokers that profile.
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,6 +15,8 @@ const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
 const START_DEADLINE_MS = 20_000
 const STOP_DEADLINE_MS = 5_000
 const LOG_LINES_KEPT = 40
+
+export const PROFILE = process.env.PROFILE ? { 'odradek.profile': process.env.PROFILE } : {}
 
 /**
  * Starts a broker, and returns an object with its address and the methods `restart` and `stop`. If BOOTSTRAP_SERVERS
@@ -88,7 +91,7 @@ async function ownBroker(config, scramUsers) {
 
   function launch(onPort) {
     const args = [BINARY, 'start', '--port', String(onPort), '--data-dir', dataDir]
-    for (const [key, value] of Object.entries(config)) args.push('-c', `${key}=${value}`)
+    for (const [key, value] of Object.entries({ ...PROFILE, ...config })) args.push('-c', `${key}=${value}`)
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] })
     const exited = new Promise((resolve) => child.once('exit', (code, signal) => resolve({ code, signal })))
     return new Promise((resolve, reject) => {

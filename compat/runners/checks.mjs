@@ -62,6 +62,7 @@ const EXAMPLE_CHECKS = [
   ['examples/orders: odradek chaos finds nothing', ['example-chaos.mjs']],
 ]
 
+const ROUNDS = Number(process.env.ROUNDS ?? 1)
 const wanted = process.argv.slice(2)
 const isWanted = (name) => wanted.length === 0 || wanted.some((part) => name.includes(part))
 const results = []
@@ -95,7 +96,7 @@ for (const [index, [name, files, args, wrapper]] of CHECKS.entries()) {
   )
   if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
   for (const file of files) writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
-  run(name, args, cwd, wrapper)
+  for (let round = 0; round < ROUNDS; round++) run(name, args, cwd, wrapper)
 }
 for (const [name, args] of EXAMPLE_CHECKS) if (isWanted(name)) run(name, args, resolve('example'))
 report('every recipe with a file name is run', unused.size === 0, [...unused].join(', '))

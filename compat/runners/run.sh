@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha and node:test: the recipes of
 # docs/testing.md, a broker with every option under fake timers, and examples/orders.
-# Arguments choose the checks by a part of their name.
+# Arguments choose the checks by a part of their name. ROUNDS=20 runs each recipe 20 times.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 project=$(mktemp -d)
