@@ -17,7 +17,7 @@ const TEST = `
     const ms = await timeOfTest(async () => {
       const { bootstrapServers, stop } = await require('odradek').startBroker()
       return { address: bootstrapServers, stop }
-    })
+    }, true)
     require('node:fs').writeFileSync('ms', String(ms))
   }, 60_000)`
 

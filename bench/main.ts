@@ -17,6 +17,7 @@ import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
+import { waits } from './waits/waits.ts'
 
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|reset|registry|transactions|tls-crowd|console|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
@@ -33,6 +34,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|res
        npm run bench -- cost [CASE ...] [--heap MB]
                     sends expensive input to a broker with a small heap (default: 256);
                     exits with 1 if the broker ends or stalls
+       npm run bench -- waits [PART OF A NAME ...]
+                    measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
                     without names, writes a new table in bench/results.md, row by row
@@ -70,8 +73,8 @@ export interface Settings {
   /** The commit to compare this build with. The benches `guard`, `start` and `console` use it. */
   commit: string | null
   /**
-   * The names of the workloads to run in the benchmarks `guard`, `compare`, `growth` and `cost`. An empty list selects
-   * all workloads.
+   * The names of the workloads to run in the benchmarks `guard`, `compare`, `growth`, `cost` and `waits`. An empty list
+   * selects all workloads.
    */
   workloads: readonly string[]
   /** These two fields say whether `--merge` and `--trial` were given. Only the `compare` benchmark uses them. */
@@ -92,8 +95,9 @@ const VERBS = {
   chaos,
   guard,
   compare,
+  waits,
 }
-const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost']
+const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits']
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({

@@ -9,10 +9,11 @@ export interface TestBroker {
   stop(): Promise<unknown>
 }
 
-async function consume(kafka: kafkajs.Kafka): Promise<number> {
-  // `maxWaitTimeInMs` is small, because a consumer disconnects only after its pending Fetch has returned. The default
-  // of 5 s would dominate the result.
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 10 })
+/** A consumer disconnects only after its pending Fetch has returned, which other brokers delay by the default of 5 s. */
+const TUNED = { maxWaitTimeInMs: 10 }
+
+async function consume(kafka: kafkajs.Kafka, isTuned: boolean): Promise<number> {
+  const consumer = kafka.consumer({ groupId: 'billing', ...(isTuned && TUNED) })
   await consumer.connect()
   await consumer.subscribe({ topic: TOPIC, fromBeginning: true })
   let read = 0
@@ -24,7 +25,7 @@ async function consume(kafka: kafkajs.Kafka): Promise<number> {
 }
 
 /** Starts a broker, creates a topic, writes records, reads them in a group, and stops. Returns the milliseconds. */
-export async function timeOfTest(start: () => Promise<TestBroker>): Promise<number> {
+export async function timeOfTest(start: () => Promise<TestBroker>, isTuned = false): Promise<number> {
   const startMs = performance.now()
   const broker = await start()
   const kafka = new kafkajs.Kafka({ brokers: [broker.address], logLevel: kafkajs.logLevel.NOTHING })
@@ -37,7 +38,7 @@ export async function timeOfTest(start: () => Promise<TestBroker>): Promise<numb
   const messages = Array.from({ length: RECORDS }, (_, id) => ({ key: `order-${id}`, value: JSON.stringify({ id }) }))
   await producer.send({ topic: TOPIC, messages })
   await producer.disconnect()
-  assert.equal(await consume(kafka), RECORDS)
+  assert.equal(await consume(kafka, isTuned), RECORDS)
   await broker.stop()
   return performance.now() - startMs
 }

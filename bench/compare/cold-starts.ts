@@ -49,11 +49,11 @@ async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> 
   return measured
 }
 
-function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
+function smallTestInTurns({ rounds }: Settings, variant: 'defaults' | 'tuned'): Promise<Figures[][]> {
   const program = fileURLToPath(new URL('small-test.js', import.meta.url))
   // The program runs with --no-warnings, because on Node 24 kafkajs causes a warning about a negative timeout.
   const timesOf = (args: readonly string[]): [number, number] =>
-    JSON.parse(execFileSync(process.execPath, ['--no-warnings', program, ...args], { encoding: 'utf8' }))
+    JSON.parse(execFileSync(process.execPath, ['--no-warnings', program, variant, ...args], { encoding: 'utf8' }))
   return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) => {
     removeBytecode(ROOT)
     const [afterInstall] = timesOf(args)
@@ -71,7 +71,10 @@ export const FIRST_REQUESTS_ROW: Row = {
   measure: ({ settings }) => firstRequestsInTurns(settings),
 }
 
-export const SMALL_TEST_ROW: Row = {
-  name: 'Beside kfake: a whole small test',
-  measure: ({ settings }) => smallTestInTurns(settings),
-}
+export const SMALL_TEST_ROWS: readonly Row[] = [
+  { name: 'Beside kfake: a whole small test', measure: ({ settings }) => smallTestInTurns(settings, 'defaults') },
+  {
+    name: 'Beside kfake: the small test with maxWaitTimeInMs: 10',
+    measure: ({ settings }) => smallTestInTurns(settings, 'tuned'),
+  },
+]

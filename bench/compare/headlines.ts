@@ -18,6 +18,11 @@ const HEADLINES = [
   ["The broker's CPU time when kcat catches up from the disk", `${CATCH_UP}, kcat, cold cache`, 'CPU s/GB'],
   ['Latency beside a Java catch-up, batches of 16 kB', `${CATCH_UP}, Java, batches of 16 kB`, 'p99 ms of the producer'],
   ['A whole small test, beside kfake', 'Beside kfake: a whole small test', 'ms, first after an install'],
+  [
+    'The same with `maxWaitTimeInMs: 10`',
+    'Beside kfake: the small test with maxWaitTimeInMs: 10',
+    'ms, first after an install',
+  ],
 ] as const
 
 /** Returns a table of medians. `rows` has the Markdown of each row of the full table, by its name. */

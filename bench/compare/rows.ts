@@ -4,7 +4,7 @@ import { Connection } from '../connection.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'
 import { batchOf, produceRequest } from '../workload.ts'
 import { CATCHING_UP } from './catch-up.ts'
-import { FIRST_REQUESTS_ROW, SMALL_TEST_ROW } from './cold-starts.ts'
+import { FIRST_REQUESTS_ROW, SMALL_TEST_ROWS } from './cold-starts.ts'
 import { type Contender, type Figures, memoryOf } from './contender.ts'
 import { inNewJvm, javaConsume, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
 import { newReplica } from './new-replica.ts'
@@ -144,7 +144,7 @@ const memoryRow = (name: string, pair: PairName): Row => ({
  * first, in case a run is cut short.
  */
 export const ROWS: readonly Row[] = [
-  SMALL_TEST_ROW,
+  ...SMALL_TEST_ROWS,
   ...rowsOn('one node', PRODUCING),
   ...rowsOn('one node', READING_OLD_RECORDS),
   ...rowsOn('one node', CATCHING_UP),

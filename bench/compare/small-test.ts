@@ -1,12 +1,13 @@
-// Runs a small kafkajs test twice, and prints the duration of each run. Usage: `node small-test.js [KFAKE]`. KFAKE is
-// the path of a program that runs franz-go's fake broker. If KFAKE is omitted, the test starts Odradek with
-// `startBroker`, and the duration of the first run includes loading the Odradek package.
+// Runs a small kafkajs test twice, and prints the duration of each run. Usage: `node small-test.js defaults|tuned
+// [KFAKE]`. KFAKE is the path of a program that runs franz-go's fake broker. If KFAKE is omitted, the test starts
+// Odradek with `startBroker`, and the duration of the first run includes loading the Odradek package.
 import { createRequire } from 'node:module'
 import type * as Odradek from '../../src/index.ts'
 import { type TestBroker, timeOfTest } from '../small-scenario.ts'
 import { startKfake } from './kfake.ts'
 
-const [kfake] = process.argv.slice(2)
+const [variant, kfake] = process.argv.slice(2)
+const isTuned = variant === 'tuned'
 
 async function start(): Promise<TestBroker> {
   if (kfake !== undefined) return startKfake(kfake)
@@ -15,4 +16,4 @@ async function start(): Promise<TestBroker> {
   return { address: bootstrapServers, stop }
 }
 
-process.stdout.write(JSON.stringify([await timeOfTest(start), await timeOfTest(start)]))
+process.stdout.write(JSON.stringify([await timeOfTest(start, isTuned), await timeOfTest(start, isTuned)]))

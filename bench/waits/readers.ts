@@ -1,0 +1,37 @@
+// A reader is a program with a client at its defaults. It joins the group NAME, subscribes to the topic NAME, and prints
+// the value of each record. compat/waits/install.sh builds the readers.
+import { delimiter, join } from 'node:path'
+import { ROOT } from '../../test/node/broker-process.ts'
+
+const path = (name: string): string => join(ROOT, 'compat', name)
+const CLASSES = [path('groups/target/streams-jars/*'), path('waits/target/classes')].join(delimiter)
+const JAVA = ['java', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', CLASSES, 'Reader']
+const NODE = [process.execPath, path('waits/reader.js')]
+const PYTHON = [path('python/target/bin/python'), path('waits/reader.py')]
+const GO = [path('waits/target/reader')]
+
+const reader =
+  (program: readonly string[], client: string) =>
+  (bootstrap: string, name: string): string[] => [...program, client, bootstrap, name]
+
+/** One reader for each client library. */
+export const LIBRARIES = {
+  kafkajs: reader(NODE, 'kafkajs'),
+  '@platformatic/kafka': reader(NODE, 'platformatic'),
+  kcat: (bootstrap: string, name: string): string[] => ['kcat', '-b', bootstrap, '-qu', '-G', name, name],
+  Java: reader(JAVA, 'consumer'),
+  'confluent-kafka': reader(PYTHON, 'classic'),
+  aiokafka: reader(PYTHON, 'aiokafka'),
+  'kafka-python': reader(PYTHON, 'kafka-python'),
+  'franz-go': reader(GO, 'franz-go'),
+  sarama: reader(GO, 'sarama'),
+}
+
+export const READERS = {
+  ...LIBRARIES,
+  'KIP-848': reader(PYTHON, 'consumer'),
+  Streams: reader(JAVA, 'streams/classic'),
+  'KIP-1071': reader(JAVA, 'streams/streams'),
+  share: reader(JAVA, 'share'),
+}
+export type Client = keyof typeof READERS

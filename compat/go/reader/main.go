@@ -1,0 +1,46 @@
+// A reader on a client for Go; see bench/waits/readers.ts.
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+type printer struct{}
+
+func (printer) Setup(sarama.ConsumerGroupSession) error   { return nil }
+func (printer) Cleanup(sarama.ConsumerGroupSession) error { return nil }
+func (printer) ConsumeClaim(_ sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
+	for message := range claim.Messages() {
+		fmt.Println(string(message.Value))
+	}
+	return nil
+}
+
+func readWithSarama(bootstrap, name string) error {
+	group, err := sarama.NewConsumerGroup([]string{bootstrap}, name, sarama.NewConfig())
+	for err == nil {
+		err = group.Consume(context.Background(), []string{name}, printer{})
+	}
+	return err
+}
+
+func readWithFranz(bootstrap, name string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.ConsumerGroup(name), kgo.ConsumeTopics(name))
+	for err == nil {
+		client.PollFetches(context.Background()).EachRecord(func(record *kgo.Record) { fmt.Println(string(record.Value)) })
+	}
+	return err
+}
+
+func main() {
+	read := readWithFranz
+	if os.Args[1] == "sarama" {
+		read = readWithSarama
+	}
+	panic(read(os.Args[2], os.Args[3]))
+}

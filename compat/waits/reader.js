@@ -1,0 +1,14 @@
+// A reader on a client for Node; see bench/waits/readers.ts.
+import { createRequire } from 'node:module'
+import { Kafka, logLevel } from 'kafkajs'
+
+const [client, bootstrap, name] = process.argv.slice(2)
+if (client === 'kafkajs') {
+  const consumer = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).consumer({ groupId: name })
+  await consumer.subscribe({ topic: name })
+  await consumer.run({ eachMessage: async ({ message }) => console.log(String(message.value)) })
+} else {
+  const { Consumer } = createRequire(new URL('../platformatic/', import.meta.url))('@platformatic/kafka')
+  const consumer = new Consumer({ clientId: 'reader', bootstrapBrokers: [bootstrap], groupId: name })
+  for await (const { value } of await consumer.consume({ topics: [name] })) console.log(String(value))
+}
