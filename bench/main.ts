@@ -8,6 +8,7 @@ import { cost } from './cost/cost.ts'
 import { dump } from './dump.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
+import { idle } from './idle.ts'
 import { latency } from './latency.ts'
 import { table } from './numbers.ts'
 import { registry } from './registry.ts'
@@ -19,7 +20,7 @@ import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|reset|registry|transactions|tls-crowd|console|chaos|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|registry|transactions|tls-crowd|console|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start, the idle memory and a small test under Jest with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -51,7 +52,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|res
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
-  --seconds N          latency, console, compare: seconds per round (default: 5; compare: 3)
+  --seconds N          latency, console, idle, compare: seconds per round (default: 5; idle: 60; compare: 3)
   --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
   --trial              compare: skip the warm-up and write no table, to try the rows
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
@@ -87,6 +88,7 @@ const OWN = { start, produce, fetch, latency, background, reset, registry, growt
 const VERBS = {
   ...OWN,
   scrub,
+  idle,
   dump,
   transactions,
   'tls-crowd': tlsCrowd,
@@ -98,6 +100,7 @@ const VERBS = {
   waits,
 }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits']
+const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({
@@ -134,7 +137,7 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     connections: Number(values.connections),
     inFlight: Number(values['in-flight']),
     perSecond: Number(values['per-second']),
-    seconds: Number(values.seconds ?? (verb === 'compare' ? 3 : 5)),
+    seconds: Number(values.seconds ?? SECONDS[verb] ?? 5),
     heapMb: Number(values.heap),
     bootstrap: values.bootstrap ?? null,
     pid: values.pid === undefined ? null : Number(values.pid),
