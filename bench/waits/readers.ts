@@ -14,7 +14,7 @@ const reader =
   (program: readonly string[], client: string) =>
   (bootstrap: string, name: string): string[] => [...program, client, bootstrap, name]
 
-/** One reader for each client library. */
+/** @public One reader for each client library, for compat/waits. */
 export const LIBRARIES = {
   kafkajs: reader(NODE, 'kafkajs'),
   '@platformatic/kafka': reader(NODE, 'platformatic'),
