@@ -19,7 +19,7 @@ const HEADLINES = [
   ['Latency beside a Java catch-up, batches of 16 kB', `${CATCH_UP}, Java, batches of 16 kB`, 'p99 ms of the producer'],
   ['A whole small test, beside kfake', 'Beside kfake: a whole small test', 'ms, first after an install'],
   [
-    'The same with `maxWaitTimeInMs: 10`',
+    'A small test with `maxWaitTimeInMs: 10`, beside kfake',
     'Beside kfake: the small test with maxWaitTimeInMs: 10',
     'ms, first after an install',
   ],
