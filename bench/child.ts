@@ -175,6 +175,13 @@ export function residentMiB(pid: number | null, { peak = false } = {}): number |
   return kib === undefined ? null : Number(kib) / 1024
 }
 
+/** The kernel counts a whole page each time that a write makes a clean one dirty. Throws without /proc. */
+export function writtenBytes(pid: number | null): number {
+  const bytes = /^write_bytes: (\d+)/m.exec(procFile(pid, 'io') ?? '')?.[1]
+  if (bytes === undefined) throw new Error(`/proc does not say what process ${pid} has written`)
+  return Number(bytes)
+}
+
 function procFile(pid: number | null, name: string): string | null {
   try {
     return pid === null ? null : readFileSync(`/proc/${pid}/${name}`, 'utf8')

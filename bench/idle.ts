@@ -1,7 +1,6 @@
 // Measures what an idle local cluster with a data directory writes. Needs Linux.
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withBroker } from './child.ts'
+import { withBroker, writtenBytes } from './child.ts'
 import type { Settings } from './main.ts'
 import { round } from './numbers.ts'
 
@@ -9,17 +8,13 @@ const MAX_KB_PER_SECOND = 5
 /** The first checkpoints after a start are no part of idling. */
 const SETTLE_MS = 10_000
 
-/** The kernel counts a whole page each time that a write makes a clean one dirty. */
-const writtenBytes = (pid: number): number =>
-  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1])
-
 export async function idle({ seconds }: Settings): Promise<object> {
   const kBPerSecond = await withBroker(
     async ({ pid }) => {
       await sleep(SETTLE_MS)
-      const before = writtenBytes(pid!)
+      const before = writtenBytes(pid)
       await sleep(seconds * 1000)
-      return (writtenBytes(pid!) - before) / 1000 / seconds
+      return (writtenBytes(pid) - before) / 1000 / seconds
     },
     ['--brokers', '3', '--topic', 'orders:3'],
   )
