@@ -36,8 +36,17 @@ function listeningInodes(table: string, port: number): string[] {
 function holds(pid: string, sockets: ReadonlySet<string>): boolean {
   const folder = `/proc/${pid}/fd`
   try {
-    return readdirSync(folder).some((fd) => sockets.has(readlinkSync(`${folder}/${fd}`)))
+    return readdirSync(folder).some((fd) => sockets.has(targetOf(`${folder}/${fd}`)))
   } catch {
     return false
+  }
+}
+
+/** A descriptor may be closed after it was listed, as the one of the listing itself is. */
+function targetOf(link: string): string {
+  try {
+    return readlinkSync(link)
+  } catch {
+    return ''
   }
 }
