@@ -430,6 +430,8 @@ export interface DamageEvidence {
   readonly metadata: readonly (Partial<Offsets> & { readonly file: string; readonly reason: string })[]
   /** Why this voter does not vote until it has copied the metadata log. */
   readonly abstention: string | undefined
+  /** The command that rebuilds the quorum from this node's directory. Earlier releases do not send it. */
+  readonly recoverCommand?: string
   /** The leaderless partitions for whose replicas the active controller waits. `leftMs` is null without a limit. */
   readonly waiting: readonly (OfPartition & { readonly absent: readonly number[]; readonly leftMs: number | null })[]
 }

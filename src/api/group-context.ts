@@ -1,3 +1,4 @@
+import { clusterCommands } from '../base/advice.ts'
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { RequestContext } from './handler.ts'
@@ -23,5 +24,5 @@ export function whyNoGroups({ config, image }: Services, protocol: keyof typeof 
   }
   const feature = FEATURE_OF[protocol]
   if (image().features.levels.has(feature)) return undefined
-  return `The ${protocol} protocol is switched off in this cluster: run \`odradek features set ${feature}=1\`.`
+  return `The ${protocol} protocol is switched off in this cluster: run \`${clusterCommands().setFeature(feature, 1)}\`.`
 }

@@ -1,6 +1,7 @@
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import { SESSION_LIMITS, TOO_MANY_PARTITIONS } from '../../protocol/share/limits.ts'
 import type { PartitionId } from '../../protocol/share/state.ts'
+import { clusterCommands } from '../base/advice.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { AcknowledgementBatch, Failure, ShareSession } from '../replica/share/share-partitions.ts'
 import { demand, rightTo } from './authorize.ts'
@@ -13,8 +14,7 @@ import { groupByTopic, nodeEndpoints } from './topics.ts'
  * (KIP-932).
  */
 
-export const SHARE_GROUPS_OFF =
-  'Share groups are switched off in this cluster: run `odradek features set share.version=2`.'
+export const SHARE_GROUPS_OFF = `Share groups are switched off in this cluster: run \`${clusterCommands().setFeature('share.version', 2)}\`.`
 
 export const hasShareGroups = ({ image }: Services): boolean => image().features.levels.has(FEATURE.SHARE_VERSION)
 

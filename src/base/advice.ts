@@ -1,5 +1,68 @@
+// The commands that messages advise. The tests named advice.long.test.ts run them.
 import { shellWord } from './shell-word.ts'
 
+interface Partition {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** The options with which a command reaches a cluster. Those that are missing keep their defaults. */
+export interface Reach {
+  readonly servers?: string | undefined
+  readonly commandConfig?: string | undefined
+}
+
+/** Returns the commands that connect to a cluster, each as a line for a shell. */
+export function clusterCommands({ servers, commandConfig }: Reach = {}) {
+  const reach = [...(servers ? ['-b', servers] : []), ...(commandConfig ? ['--command-config', commandConfig] : [])]
+  const line = (...words: readonly (string | number)[]): string => lineOf([...words, ...reach])
+  const reset = (group: string, topic: string, ...target: readonly (string | number)[]): string =>
+    line('groups', 'reset-offsets', group, '--topic', topic, ...target)
+  return {
+    abortTransaction: ({ topic, partition }: Partition, startOffset: number) =>
+      line('transactions', 'abort', '--topic', topic, '--partition', partition, '--start-offset', startOffset),
+    alterTopic: (topic: string, what: 'partitions' | 'replication-factor', count: number) =>
+      line('topics', 'alter', topic, `--${what}`, count),
+    cancelReassignment: (topic: string) => line('reassign', 'cancel', '--topic', topic),
+    configureTopic: (topic: string, settings: readonly string[]) =>
+      line('configs', 'alter', 'topic', topic, ...settings.flatMap((setting) => ['--add-config', setting])),
+    createTopic: (topic: string) => line('topics', 'create', topic),
+    drainBroker: (id: number) => line('reassign', 'start', '--drain', id),
+    electUnclean: () => line('elect', '--unclean', '--all'),
+    findHanging: (topic: string) => line('transactions', 'find-hanging', '--topic', topic),
+    giveUpStored: (topic: string) => line('storage', 'give-up', topic),
+    listQuotas: () => line('quotas', 'list'),
+    listTransactions: () => line('transactions', 'list'),
+    moveGroupToEnd: (group: string, at: Partition) => reset(group, placeOf(at), '--to-latest', '--execute'),
+    moveGroupToStart: (group: string, topic: string) => reset(group, topic, '--to-earliest', '--execute'),
+    scrub: () => line('scrub'),
+    setFeature: (feature: string, level: number) => line('features', 'set', `${feature}=${level}`),
+    showRecord: (at: Partition, offset: number) =>
+      line('consume', placeOf(at), '--offset', offset, '--max-messages', 1),
+    /** Without an offset, the record is the one at the group's committed offset. */
+    skipRecord: (group: string, at: Partition, offset: number | undefined) =>
+      reset(
+        group,
+        placeOf(at),
+        ...(offset === undefined ? ['--shift-by', 1] : ['--to-offset', offset + 1]),
+        '--execute',
+      ),
+    takeOverStore: () => line('storage', 'take-over'),
+    truncate: (at: Partition, offset: number) => line('topics', 'truncate', placeOf(at), '--to-offset', offset),
+  }
+}
+
+export type ClusterCommands = ReturnType<typeof clusterCommands>
+
 /** Returns the command that shows which records of a partition in the log directory `dir` would be given up. */
-export const acceptLossCommand = (dir: string, { topic, partition }: { topic: string; partition: number }): string =>
-  `odradek storage accept-loss --data-dir ${shellWord(dir)} --topic ${shellWord(topic)} --partition ${partition}`
+export const acceptLossCommand = (dir: string, { topic, partition }: Partition): string =>
+  lineOf(['storage', 'accept-loss', '--data-dir', dir, '--topic', topic, '--partition', partition])
+
+export const dumpLogCommand = (dir: string): string => lineOf(['dump-log', '--records', dir])
+
+const placeOf = ({ topic, partition }: Partition): string => `${topic}:${partition}`
+
+const isPlain = (word: string): boolean => /^(--?[a-z][a-z-]*|[a-z.]+=[\w.-]+)$/.test(word)
+
+const lineOf = (words: readonly (string | number)[]): string =>
+  ['odradek', ...words.map(String).map((word) => (isPlain(word) ? word : shellWord(word)))].join(' ')

@@ -1,4 +1,5 @@
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { clusterCommands } from '../base/advice.ts'
 import type { Logger } from '../base/logger.ts'
 import { type BrokerImage, isActive, type MetadataImage, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 import { isAcceptable } from './leadership.ts'
@@ -168,7 +169,7 @@ function electionLine({ leader, absent, awaitsClean }: Choice): string {
 function waitLine({ absent, waitMs, awaitsClean }: Choice): string {
   if (!awaitsClean)
     return `no replica is known to be clean; waiting up to ${waitMs} ms for the log of ${brokers(absent)}`
-  const remedy = 'odradek elect --unclean --all ends the wait, and may lose records'
+  const remedy = `${clusterCommands().electUnclean()} ends the wait, and may lose records`
   const limit = waitMs < Infinity ? ` up to ${waitMs} ms` : ''
   return `waiting${limit} for ${brokers(absent)}: no other replica is known to have all committed records; ${remedy}`
 }

@@ -48,6 +48,7 @@ export function damageOf(
     setAside: logs.environment.setAside.list().filter(({ isLoss }) => isLoss),
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,
+    recoverCommand: quorum.recoverCommand,
     waiting: (controller?.role.waitingPartitions ?? []).map(({ leftMs, ...partition }) => {
       return { ...partition, leftMs: Number.isFinite(leftMs) ? leftMs : null }
     }),

@@ -260,8 +260,12 @@ export class MetadataQuorum {
     return this.#log.progress.abstention
   }
 
+  get recoverCommand(): string {
+    return this.#log.recoverCommand
+  }
+
   get abstentionRemedy(): string {
-    return `all controllers must run; if most of them have lost data, stop them and run "${this.#log.recoverCommand}", or the same on the one with the newest log`
+    return `all controllers must run; if most of them have lost data, stop them and run "${this.recoverCommand}", or the same on the one with the newest log`
   }
 
   /** The latest damage that this node has found since its start, in its own files or in what the leader sent. */

@@ -1,3 +1,4 @@
+import { clusterCommands } from '../base/advice.ts'
 import type { LogManager } from '../log/dirs/log-manager.ts'
 import { DIRECTORY } from '../metadata/directory-id.ts'
 import { NO_LEADER, type PartitionImage } from '../metadata/image.ts'
@@ -7,7 +8,7 @@ const ABSENT = {
   OFFLINE: 'their log directory is offline',
   LOST:
     'their log directory is missing and no other replica leads: restore the disk, ' +
-    'or accept the loss of its records with odradek elect --unclean --all',
+    `or accept the loss of its records with ${clusterCommands().electUnclean()}`,
 } as const
 
 /** Returns the log directory assigned to a replica in the metadata, or DIRECTORY.UNASSIGNED. */

@@ -3,7 +3,7 @@ import { FINDING_KINDS, type Finding } from '../../tools/findings/finding.ts'
 import type { Report } from '../../tools/findings/report.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
-import { type BootstrapArguments, bootstrapServer, withConnection } from './common/options.ts'
+import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
 import { parseDuration } from './common/times.ts'
 import { DOCTOR_ID, withClient } from './common/with-client.ts'
 
@@ -14,7 +14,6 @@ import { DOCTOR_ID, withClient } from './common/with-client.ts'
 const WATCH_MS = { least: 1, most: 5 * 60_000 }
 
 interface DoctorArguments extends BootstrapArguments {
-  commandConfig: string | undefined
   json: boolean
   watch: string | undefined
   ignore: Finding['kind'][]
@@ -42,7 +41,7 @@ export const doctorCommand: CommandModule = {
         describe: 'leave out the findings of this kind; may be repeated',
       }),
   handler: async (args) => {
-    const { bootstrapServer, commandConfig, json, watch, ignore } = args as unknown as DoctorArguments
+    const { bootstrapServer, json, watch, ignore } = args as unknown as DoctorArguments
     const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
     if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
       throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
@@ -53,8 +52,7 @@ export const doctorCommand: CommandModule = {
       DOCTOR_ID,
     )
     const { findings, unchecked, failures, undecided, refused } = report
-    const text = withConnection(reportText(report), bootstrapServer.servers, commandConfig)
-    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : text)
+    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
     if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
     else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
   },

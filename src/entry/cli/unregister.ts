@@ -31,7 +31,7 @@ async function removeBroker({ bootstrapServer, id }: UnregisterArguments): Promi
     if (broker === undefined) throw new CommandError(`Broker ${id} is not registered.`)
     const partitions = (await topicInfos(client, null)).flatMap((topic) => topic.partitions)
     const held = partitions.filter(({ replicaNodes }) => replicaNodes.includes(id)).length
-    const drain = held === 0 ? '' : `move its ${held} replicas with "odradek reassign start --drain ${id}"`
+    const drain = held === 0 ? '' : `move its ${held} replicas with "${client.commands.drainBroker(id)}"`
     if (!broker.isFenced)
       throw new CommandError(`Broker ${id} is alive: ${drain === '' ? '' : `${drain}, `}stop it, then unregister it.`)
     if (held > 0) throw new CommandError(`Broker ${id} still has replicas: ${drain}, then unregister it.`)

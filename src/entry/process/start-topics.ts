@@ -1,5 +1,7 @@
+import { type ClusterCommands, clusterCommands } from '../../base/advice.ts'
 import type { Logger } from '../../base/logger.ts'
 import { createSystem } from '../../base/system/create-system.ts'
+import { formatHostPort } from '../../net/listener.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import type { Node } from '../../node/node.ts'
@@ -51,14 +53,22 @@ export function refuseRemoteSeeds(setup: NodeSetup): void {
  * factor.
  */
 export function warnOfOtherTopics(node: Node, topics: readonly TopicToCreate[], logger: Logger): void {
+  const [listener] = node.listeners
+  const commands = clusterCommands({ servers: listener && formatHostPort(listener.advertised) })
   for (const wanted of topics) {
     const partitions = node.components?.quorum.loader.image.topics.byName.get(wanted.name)?.partitions
     if (partitions === undefined) continue
-    for (const text of differences(wanted, partitions.size, partitions.get(0)?.replicas.length)) logger.warn(text)
+    const replicas = partitions.get(0)?.replicas.length
+    for (const text of differences(wanted, partitions.size, replicas, commands)) logger.warn(text)
   }
 }
 
-function differences(wanted: TopicToCreate, partitions: number, replicas: number | undefined): string[] {
+function differences(
+  wanted: TopicToCreate,
+  partitions: number,
+  replicas: number | undefined,
+  commands: ClusterCommands,
+): string[] {
   const counts = [
     ['partitions', wanted.partitions, partitions],
     ['replication-factor', wanted.replicationFactor, replicas],
@@ -71,7 +81,7 @@ function differences(wanted: TopicToCreate, partitions: number, replicas: number
     const remedy =
       option === 'partitions' && asked < found
         ? 'partitions cannot be removed'
-        : `to change it, run: odradek topics alter ${wanted.name} --${option} ${asked}`
+        : `to change it, run: ${commands.alterTopic(wanted.name, option, asked)}`
     return [`topic ${wanted.name} exists and keeps its ${what} of ${found}, not ${asked}; ${remedy}`]
   })
 }

@@ -1,4 +1,5 @@
 import { basename, join, resolve } from 'node:path'
+import { clusterCommands } from '../../base/advice.ts'
 import type { Disk } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
@@ -135,6 +136,7 @@ const planLines = ({ sources, snapshot, voters }: RecoveryPlan, id: number): str
   voters
     ? `- Make node ${id} the only voter.`
     : `- Let node ${id} lead alone until a majority of controller.quorum.voters has copied its log.`,
+  '- Delete and compact records by the topic configurations of this metadata. To repeat a lost change first, start the brokers with log.initial.task.delay.ms=3600000 and log.cleaner.enable=false.',
   `- Skip ${EPOCH_JUMP} leader epochs of each partition, and ${PRODUCER_ID_JUMP} producer ids.`,
-  '- Let each partition elect its most complete replica. odradek elect --unclean --all ends the wait for absent brokers.',
+  `- Let each partition elect its most complete replica. ${clusterCommands().electUnclean()} ends the wait for absent brokers.`,
 ]

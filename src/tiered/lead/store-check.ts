@@ -1,4 +1,5 @@
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { clusterCommands } from '../../base/advice.ts'
 import type { Log } from '../../log/log.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -112,7 +113,7 @@ export class StoreCheck {
       !needsStore || finished.some(({ segmentId }) => ids.has(segmentId))
         ? undefined
         : `${store.name} has none of the uploaded segments: start the broker with the earlier store, ` +
-          `or give up the records below offset ${log.localLogStartOffset} with "odradek topics truncate ${log.topic}:${log.partition} --to-offset ${log.localLogStartOffset}"`
+          `or give up the records below offset ${log.localLogStartOffset} with "${clusterCommands().truncate(log, log.localLogStartOffset)}"`
     if (this.problem !== undefined) throw unavailable(this.problem)
   }
 

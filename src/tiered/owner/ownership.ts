@@ -1,4 +1,5 @@
 import type { StoreProblem } from '../../../protocol/store-observations.ts'
+import { clusterCommands } from '../../base/advice.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
@@ -25,7 +26,7 @@ import { CLAIM_NOTE, clusterIdsOf, notedClaims, notesIn, RESTORING_NOTE } from '
 const MIN_RENEWAL_MS = 1000
 /** A note stays without its claim if its broker dies between the two, or has used another store. */
 const MAX_NOTES = 32
-const TAKE_OVER = 'if this cluster replaces that one, run "odradek storage take-over"'
+const TAKE_OVER = `if this cluster replaces that one, run "${clusterCommands().takeOverStore()}"`
 
 /**
  * Tells a cluster from its copies (ADR 28). In each round one of its brokers notes a new claim in the metadata, and then

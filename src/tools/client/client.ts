@@ -1,11 +1,13 @@
 import { API_KEY, type ApiKey, type ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, errorName } from '../../../protocol/errors.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
+import { type ClusterCommands, clusterCommands, type Reach } from '../../base/advice.ts'
 import type { HostPort } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import type { SlabPool } from '../../base/slabs.ts'
 import { pause } from '../../base/time.ts'
 import type { ClientSecurity } from '../../net/connector.ts'
+import { formatHostPort } from '../../net/listener.ts'
 import { type Peer, PeerError, type SendOptions } from '../../net/peer.ts'
 import { ClientError } from './client-error.ts'
 import { COORDINATOR_PENDING, isCoordinatorPending, retrying } from './retry.ts'
@@ -50,6 +52,8 @@ export interface ClientOptions {
   readonly retry?: { readonly forMs: number; onFirst(reason: string): void } | undefined
   /** Lets clients of one cluster share the brokers' addresses, so that a new client can connect through any of them. */
   readonly knownBrokers?: Map<number, HostPort>
+  /** How the commands that messages advise reach this cluster. The default is the address of a live broker. */
+  readonly reach?: Reach | undefined
   /** Called for each request, with its pending response. */
   readonly onRequest?: ((response: Promise<unknown>) => void) | undefined
   /** Called once when an operation has failed for some seconds, and is still being retried. */
@@ -103,7 +107,7 @@ export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 type Open = (nodeId: number, address: HostPort) => Promise<Transport>
 type Settings = Pick<
   ClientOptions,
-  'software' | 'timeoutMs' | 'closedHint' | 'isBesideBroker' | 'onStalled' | 'onRequest'
+  'software' | 'timeoutMs' | 'closedHint' | 'isBesideBroker' | 'onStalled' | 'onRequest' | 'reach'
 > & {
   /** Without this, the client cannot replace its bootstrap connection. */
   readonly servers?: Servers
@@ -236,6 +240,12 @@ export class Client {
   /** The addresses of the live brokers in the most recent Metadata response, by node id. */
   get brokers(): ReadonlyMap<number, HostPort> {
     return this.#brokers
+  }
+
+  /** The commands to advise, with the options that lead to this cluster. */
+  get commands(): ClusterCommands {
+    const [broker] = this.#brokers.values()
+    return clusterCommands(this.#options.reach ?? { servers: broker && formatHostPort(broker) })
   }
 
   /** Calls `hook` when the connection to the present bootstrap server has closed. */

@@ -2,7 +2,6 @@ import { CRASH_PAUSE_MS, type GroupEvidence, type ReaderPosition, STALL_MS } fro
 import { partitionKey } from '../client/topic-partitions.ts'
 import type { GroupOffset } from './groups.ts'
 import type { Survey } from './survey.ts'
-import { shellWord } from './words.ts'
 
 /** The check for stuck groups reads unconsumed records from at most this many partitions. */
 export const MAX_READ = 200
@@ -89,7 +88,5 @@ export function isBeginning(survey: Survey, stall: Stall, reader: ReaderPosition
   return offset === from && Math.abs(beganAtEndMs - (survey.nowMs - stall.forMs)) <= FIRST_FETCH_MS
 }
 
-export function skipCommand({ groupId, topic, partition, offset, isFetched }: Omit<Stall, 'forMs' | 'end'>): string {
-  const target = isFetched ? `--to-offset ${offset + 1}` : '--shift-by 1'
-  return `odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic}:${partition} ${target} --execute`
-}
+export const skipCommand = ({ client }: Survey, stall: Omit<Stall, 'forMs' | 'end'>): string =>
+  client.commands.skipRecord(stall.groupId, stall, stall.isFetched ? stall.offset : undefined)

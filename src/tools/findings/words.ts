@@ -33,8 +33,6 @@ export function listed(names: Iterable<string | number>): string {
   return `${all.slice(0, MAX_LISTED).join(', ')}${all.length > MAX_LISTED ? ` and ${all.length - MAX_LISTED} more` : ''}`
 }
 
-export { shellWord } from '../../base/shell-word.ts'
-
 /** Turns a message into a sentence, which begins with a capital letter and has one punctuation mark at its end. */
 export const sentence = (message: string): string =>
   `${message.replace(/^[a-z]+(?= )/, (word) => word[0]!.toUpperCase() + word.slice(1))}${/[.?!]$/.test(message) ? '' : '.'}`

@@ -161,11 +161,17 @@ t.test('commands for clusters', async (t) => {
   t.test('cluster unregister refuses a broker that is live or has replicas', async (t) => {
     const refused = async (id: string, stderr: RegExp) =>
       t.match(await runCommand(['cluster', 'unregister', id, ...server]), { code: 1, stdout: '', stderr })
-    await refused('3', /Broker 3 is alive: move its 4 replicas with "odradek reassign start --drain 3", stop it, then/)
+    await refused(
+      '3',
+      /Broker 3 is alive: move its 4 replicas with "odradek reassign start --drain 3 -b \S+", stop it, then/,
+    )
     await refused('9', /Broker 9 is not registered\./)
     await cluster.node(3).stop()
     for (let shown = ''; !/\n3 .*fenced/.test(shown); shown = await odradek('cluster'));
-    await refused('3', /Broker 3 still has replicas: move its 4 replicas with "odradek reassign start --drain 3", then/)
+    await refused(
+      '3',
+      /Broker 3 still has replicas: move its 4 replicas with "odradek reassign start --drain 3 -b \S+", then/,
+    )
     await odradek('reassign', 'start', '--drain', '3')
     t.equal(await odradek('cluster', 'unregister', '3'), 'Broker 3 is unregistered.\n')
     t.equal(await odradek('cluster', 'unregister', '--controller', '3'), 'Controller 3 is unregistered.\n')

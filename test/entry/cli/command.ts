@@ -52,3 +52,7 @@ export async function runCommand(
   const succeeded = await current.run(streams, () => runProgram(args))
   return { code: succeeded ? 0 : 1, stdout: streams.stdout.text, stderr: streams.stderr.text }
 }
+
+/** Splits a command line into its arguments, and removes single quotes as a shell does. */
+export const wordsOf = (line: string): string[] =>
+  [...line.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)

@@ -3,9 +3,8 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
-import { runCommand } from '../../entry/cli/command.ts'
+import { runCommand, wordsOf } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
-import { doctor, findingOf } from '../../tools/findings/setup.ts'
 import { until } from '../../until.ts'
 import { ROOT, run } from '../broker-process.ts'
 
@@ -19,8 +18,6 @@ async function filled(name: string, start: typeof startBroker | typeof startClus
   for (const value of ['a', 'b', 'c']) await first.produce('orders', [value])
   return options
 }
-
-const wordsOf = (command: string) => [...command.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
 
 /** Runs the command that a message quotes, as it is printed and then with --execute. */
 async function follow(t: Test, message: string): Promise<void> {
@@ -81,14 +78,6 @@ t.test('the advice for a new, empty log directory works', async (t) => {
   t.equal((await broker.messages('orders')).length, 3)
 })
 
-t.test('a command that doctor prints reaches a cluster on any port, and ends the finding', async (t) => {
-  await using cluster = await startCluster({ topics: { strict: { config: { 'min.insync.replicas': '3' } } } })
-  await findingOf(cluster, 'min-insync-replicas')
-  const [, command = ''] = /: odradek (.*)/.exec((await doctor(cluster.bootstrapServers)).stdout) ?? []
-  t.match(await runCommand(wordsOf(command)), { code: 0 }, command)
-  await until(async () => (await cluster.findings()).length === 0)
-})
-
 t.test('every option in a command that a message advises exists', async (t) => {
   const files = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.ts'),
@@ -97,7 +86,7 @@ t.test('every option in a command that a message advises exists', async (t) => {
   const commands = [
     ...source.replace(/\$\{.*?\}/g, 'X').matchAll(/odradek ((?:[a-z][a-z-]* ){1,3})(?:[X:]+ )?(--[^"`'\n,;]*)/g),
   ]
-  t.ok(commands.length > 20)
+  t.ok(commands.length > 10)
   for (const [command, words, rest] of commands) {
     const options = rest!.split(/ -- |\. /)[0]!.match(/--[a-z-]+/g) ?? []
     // The last option keeps the command from running.

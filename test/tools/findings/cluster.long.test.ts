@@ -37,7 +37,7 @@ t.test('health check results, clients and rebalances are collected from all node
   t.match(await onlyFinding(t, cluster), {
     kind: 'min-insync-replicas',
     topic: 'strict',
-    advice: /^Lower the limit: .*replicas=2$/,
+    advice: /^Lower the limit: .*replicas=2 -b \S+$/,
   })
   await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment: [{ partition: 0, replicas: [3] }] }] })
   await admin.createTopics({ topics: [{ topic: 'strict' }] })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { type DamageEvidence, observationKey, type SilentVoter } from '../../../protocol/observations.ts'
+import { clusterCommands } from '../../../src/base/advice.ts'
 import { damagedDisks } from '../../../src/tools/findings/checks/damage.ts'
 import { Unchecked } from '../../../src/tools/findings/report.ts'
 import { Survey } from '../../../src/tools/findings/survey.ts'
@@ -28,7 +29,7 @@ async function examine(nodes: Record<number, Partial<DamageEvidence | SilentVote
   })
   const answering = [1, 2, 3].filter((id) => !down.includes(id))
   const survey = {
-    client: { broker },
+    client: { broker, commands: clusterCommands() },
     reporting: answering,
     state: { answering, down, voters: [4], controllerId: 4 },
     topics: new Map([['orders', { partitions: [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2] }] }]]),

@@ -56,7 +56,11 @@ t.test('a subscription to a topic that does not exist is reported until the topi
   }
   await consume(t, kafka, 'orders', { partitionAssigners: [assigner] })
   await broker.clock.advance('15s', KEEP_SESSIONS)
-  t.match(await onlyFinding(t, broker), { kind: 'missing-topic', groupId: 'billing', advice: /topics create refunds$/ })
+  t.match(await onlyFinding(t, broker), {
+    kind: 'missing-topic',
+    groupId: 'billing',
+    advice: /topics create refunds -b \S+$/,
+  })
   await broker.produce('refunds', ['a'])
   t.same(await kindsOf(broker), [])
 })

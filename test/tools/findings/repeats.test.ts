@@ -29,7 +29,7 @@ t.test('a consumer that crashes at one record for the third time is named at onc
     kind: 'group-stuck',
     summary: 'Group billing keeps coming back to offset 2 of orders-0.',
     evidence: [/gone without committing it 3 times/, 'That record has the key "k" and the value "oops".'],
-    advice: /reset-offsets billing --topic orders:0 --to-offset 3 --execute$/,
+    advice: /reset-offsets billing --topic orders:0 --to-offset 3 --execute -b \S+$/,
   })
 })
 

@@ -26,7 +26,7 @@ t.test('a transaction that no coordinator knows is reported as hanging once it i
     kind: 'open-transaction',
     topic: 'old',
     summary: /producer 8 hangs/,
-    advice: 'Abort it: odradek transactions abort --topic old --partition 0 --start-offset 0',
+    advice: `Abort it: odradek transactions abort --topic old --partition 0 --start-offset 0 -b ${broker.bootstrapServers}`,
   })
 })
 

@@ -1,4 +1,3 @@
-import { shellWord } from '../../../base/shell-word.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
 import type { ClientSecurity } from '../../../net/connector.ts'
 import { readPropertiesFile } from '../../../node/config/config.ts'
@@ -49,6 +48,7 @@ export interface Bootstrap {
   readonly security: ClientSecurity
   /** The time limit for connecting and for each response. If it is undefined, the defaults of Client apply. */
   readonly timeoutMs: number | undefined
+  readonly reach?: ClientOptions['reach']
   readonly retry?: ClientOptions['retry']
   readonly slabs?: ClientOptions['slabs']
 }
@@ -64,9 +64,10 @@ export interface BootstrapArguments {
 export async function readBootstrap(args: Record<string, unknown>): Promise<void> {
   const { bootstrapServer: servers, commandConfig, timeout } = args
   if (typeof servers !== 'string') return
-  const file = typeof commandConfig === 'string' ? readPropertiesFile(commandConfig) : {}
-  const security = await clientSecurity(createSystem(), file)
-  args.bootstrapServer = { servers, security, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
+  const file = typeof commandConfig === 'string' ? commandConfig : undefined
+  const security = await clientSecurity(createSystem(), file === undefined ? {} : readPropertiesFile(file))
+  const reach = { servers: servers === defaultServers() ? undefined : servers, commandConfig: file }
+  args.bootstrapServer = { servers, security, reach, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
 }
 
 function timeoutOf(text: unknown): number | undefined {
@@ -107,14 +108,4 @@ function padded(header: readonly string[], rows: Rows): string[][] {
   const cells = [header, ...rows.map((row) => row.map(String))]
   const widths = header.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
   return cells.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)))
-}
-
-const CONNECTING_COMMANDS =
-  /odradek (?:scrub|elect|consume|storage take-over|(?:acls|configs|groups|quotas|topics|transactions) [a-z-]+)/g
-
-/** Gives the commands in a text the options with which they reach the same cluster as this run. */
-export function withConnection(text: string, servers: string, commandConfig: string | undefined): string {
-  const server = servers === defaultServers() ? '' : ` -b ${shellWord(servers)}`
-  const config = commandConfig === undefined ? '' : ` --command-config ${shellWord(commandConfig)}`
-  return text.replace(CONNECTING_COMMANDS, (command) => command + server + config)
 }

@@ -29,7 +29,7 @@ const watches = new WeakMap<Client, ControllerWatch>()
 
 /** Runs `use` with a connected client, and closes the client even if `use` fails. */
 export async function withClient<T>(
-  { servers, security, timeoutMs, retry, slabs }: Bootstrap,
+  { servers, security, timeoutMs, reach, retry, slabs }: Bootstrap,
   use: (client: Client) => Promise<T>,
   clientId = CLIENT_ID,
 ): Promise<T> {
@@ -45,7 +45,7 @@ export async function withClient<T>(
     void watch.watch()
   }
   const onRequest = clientId === DOCTOR_ID ? undefined : watch.onRequest
-  const options = { ...shared, clientId, timeoutMs, retry, slabs, closedHint, onStalled, onRequest }
+  const options = { ...shared, clientId, timeoutMs, reach, retry, slabs, closedHint, onStalled, onRequest }
   // The client's own timers do not keep the process running. Without this interval, the process would exit while the
   // client waits for a retry and has no open connection.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)

@@ -68,7 +68,7 @@ export async function consumeInGroup(
       const continued = assigned.find((one) => one.committed !== undefined)
       if (!isWarned && positions.length === 0 && options.isStartNamed && continued !== undefined) {
         isWarned = true
-        process.stderr.write(`${startIgnored(group, continued.topic)}\n`)
+        process.stderr.write(`${startIgnored(client, group, continued.topic)}\n`)
       }
       await commit(keepPositions(positions, committed))
       positions = await startPositions(client, partitions, range, committed)
@@ -110,7 +110,7 @@ async function consumeInShareGroup(client: Client, range: Range, printer: Printe
     throw notForShareGroup('--until with a past time', group)
   if (!options.commits) throw notForShareGroup('enable.auto.commit=false', group)
   if (range.isolationLevel === ISOLATION.READ_COMMITTED) process.stderr.write(`${isolationIgnored(group)}\n`)
-  if (options.isStartNamed) process.stderr.write(`${startIgnored(group, topics[0]!)}\n`)
+  if (options.isStartNamed) process.stderr.write(`${startIgnored(client, group, topics[0]!)}\n`)
   const member = new ShareConsumer(client, group, [...new Set(topics)])
   const stop = stopSignal()
   try {
@@ -133,9 +133,9 @@ const readerOptions = ({ isolationLevel }: Range) => ({
   onNote: (text: string) => void process.stderr.write(`${text}\n`),
 })
 
-const startIgnored = (group: string, topic: string): string =>
+const startIgnored = ({ commands }: Client, group: string, topic: string): string =>
   `Group ${group} has offsets in ${topic} and continues from them. To read from elsewhere, move them first: ` +
-  `odradek groups reset-offsets ${group} --topic ${topic} --to-earliest --execute`
+  commands.moveGroupToStart(group, topic)
 
 const isolationIgnored = (group: string): string =>
   `Group ${group} is a share group: it leaves out aborted records only if its config share.isolation.level is ` +

@@ -22,7 +22,9 @@ export const scrubCommand: CommandModule = {
     const reports = await withClient((args as unknown as BootstrapArguments).bootstrapServer, async (client) => {
       const ofDisks = scrubReport(await scrubCluster(client, (nodes) => progress(progressText(nodes))))
       const store = await scrubStore(client, { kind: 'scrub', reads }, (rounds) => progress(storeProgress(rounds)))
-      return store !== undefined && hasTieredPartitions(store) ? [ofDisks, storeReport(store, reads)] : [ofDisks]
+      return store !== undefined && hasTieredPartitions(store)
+        ? [ofDisks, storeReport(store, reads, client.commands)]
+        : [ofDisks]
     }).finally(() => progress(''))
     const lines = reports.flatMap((report) => report.lines)
     process.stdout.write(`${lines.join('\n')}\n`)

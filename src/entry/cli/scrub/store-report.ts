@@ -1,8 +1,9 @@
 import type { RemoteLoss, StoreScrubRound } from '../../../../protocol/store-observations.ts'
+import type { ClusterCommands } from '../../../base/advice.ts'
 import { byteSize } from '../../../base/byte-size.ts'
 import type { ClusterStoreScrub } from '../../../tools/client/tiering.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
-import { count, offsetRange, shellWord, withCommas } from '../../../tools/findings/words.ts'
+import { count, offsetRange, withCommas } from '../../../tools/findings/words.ts'
 
 type Figure = 'segments' | 'bytes' | 'readBytes' | 'repaired' | 'moreLosses'
 
@@ -30,7 +31,7 @@ export function lossLine(scrub: ClusterStoreScrub, loss: RemoteLoss): string {
   return `${partitionKey(loss)} in ${scrub.name}: ${what}: ${reason}; ${isGivenUp ? 'given up' : fate}`
 }
 
-export function storeReport(scrub: ClusterStoreScrub, hasRead: boolean) {
+export function storeReport(scrub: ClusterStoreScrub, hasRead: boolean, commands: ClusterCommands) {
   const figure = (name: Figure) => total(scrub.rounds.values(), name)
   const losses = lossesIn(scrub)
   const damaged = losses.length + figure('moreLosses')
@@ -44,7 +45,7 @@ export function storeReport(scrub: ClusterStoreScrub, hasRead: boolean) {
     ...losses.map((loss) => lossLine(scrub, loss)),
     ...Array.from(
       hopeless,
-      (topic) => `Put the objects back, or give up just these records: odradek storage give-up ${shellWord(topic)}`,
+      (topic) => `Put the objects back, or give up just these records: ${commands.giveUpStored(topic)}`,
     ),
     ...scrub.unchecked.map((text) => `Not checked: ${text}`),
     `${hasRead ? 'Read' : 'Checked the names and sizes of'} ${segments}: ${results.join(', ') || (hasRead ? 'no damage' : 'none is missing')}.`,

@@ -72,7 +72,7 @@ async function changeFactor(
   if (conflicting !== undefined)
     throw new CommandError(
       `Partition ${topic}-${conflicting.index} is being reassigned with another replication factor. ` +
-        `Wait until that has finished, or run: odradek reassign cancel --topic ${topic}`,
+        `Wait until that has finished, or run: ${client.commands.cancelReassignment(topic)}`,
     )
   const moves = planFactor(view, topic, factor, (index, id) => inSync.get(index)?.includes(id) ?? false)
   if (moves === undefined)

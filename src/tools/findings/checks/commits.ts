@@ -4,7 +4,7 @@ import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { offsetKey } from '../groups.ts'
 import type { Survey } from '../survey.ts'
-import { count, shellWord } from '../words.ts'
+import { count } from '../words.ts'
 
 /** Seeks and rebalances set offsets back now and then. */
 const MIN_SETBACKS = 10
@@ -57,7 +57,7 @@ export async function offsetsBeyondEnd(survey: Survey): Promise<Finding[]> {
           ),
         advice:
           'The log has lost records, or the offset is of another partition or cluster. At its next start the consumer may skip ' +
-          `records. Stop it, and choose an offset with: odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic}:${partition}`,
+          `records. Stop it, and give it an offset that exists, such as the end: ${survey.client.commands.moveGroupToEnd(groupId, { topic, partition })}`,
         groupId,
         topic,
         partition,

@@ -1,4 +1,5 @@
 import type { CompactionObstacle } from '../../../../protocol/observations.ts'
+import type { ClusterCommands } from '../../../base/advice.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -10,14 +11,16 @@ import { count, duration } from '../words.ts'
  */
 const UNEXPLAINED_MS = 60 * 60_000
 
-const CAUSES: Record<CompactionObstacle | 'unknown', { readonly evidence: string; readonly advice: string }> = {
+type Causes = Record<CompactionObstacle | 'unknown', { readonly evidence: string; readonly advice: string }>
+
+const causes = (commands: ClusterCommands, topic: string): Causes => ({
   disabled: {
     evidence: 'Its broker has log.cleaner.enable=false.',
     advice: 'Start the broker with log.cleaner.enable=true.',
   },
   transaction: {
     evidence: 'Compaction stops at an open transaction.',
-    advice: 'Find the transaction with "odradek transactions list" or "odradek transactions find-hanging", and end it.',
+    advice: `Find the transaction with "${commands.listTransactions()}" or "${commands.findHanging(topic)}", and end it.`,
   },
   unknown: {
     evidence: 'The cleaner of its broker is on.',
@@ -25,10 +28,10 @@ const CAUSES: Record<CompactionObstacle | 'unknown', { readonly evidence: string
       "Look in the broker's log for a damaged record or a full disk. Otherwise raise " +
       'log.cleaner.io.max.bytes.per.second or log.cleaner.dedupe.buffer.size.',
   },
-}
+})
 
 /** Finds compacted topics whose closed segments have been due for compaction for a long time. */
-export function compactionBehind({ partitionHistory, nowMs }: Survey): Finding[] {
+export function compactionBehind({ client, partitionHistory, nowMs }: Survey): Finding[] {
   const behind = [...partitionHistory.values()].flatMap(({ topic, partition, compaction }) =>
     compaction && (compaction.obstacle !== null || nowMs - compaction.dueSinceMs >= UNEXPLAINED_MS)
       ? { topic, partition, ...compaction }
@@ -36,7 +39,7 @@ export function compactionBehind({ partitionHistory, nowMs }: Survey): Finding[]
   )
   return [...groupBy(behind, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { partition, dueSinceMs, dirtyBytes, obstacle } = partitions[0]!
-    const { evidence, advice } = CAUSES[obstacle ?? 'unknown']
+    const { evidence, advice } = causes(client.commands, topic)[obstacle ?? 'unknown']
     return {
       kind: 'compaction-behind',
       severity: 'warning',

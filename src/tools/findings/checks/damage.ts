@@ -1,5 +1,5 @@
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
-import { acceptLossCommand } from '../../../base/advice.ts'
+import { acceptLossCommand, type ClusterCommands, dumpLogCommand } from '../../../base/advice.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { NO_DAMAGE_REPORT, silenceOf } from '../../client/damage.ts'
@@ -7,26 +7,27 @@ import { observationsOf } from '../../client/observations.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, offsetRange, sentence, shellWord } from '../words.ts'
+import { count, duration, listed, offsetRange, sentence } from '../words.ts'
 import { sickNodes } from './sick-nodes.ts'
 
 const MAX_EVIDENCE = 5
 const MANUAL = 'See docs/recovery.md.'
-const checkDisk = (nodeId: number, until = 'the node restarts'): string =>
-  `Check the disk of node ${nodeId}: "odradek scrub" reads all its files. The finding ends when ${until}.`
+const checkDisk = (commands: ClusterCommands, nodeId: number, until = 'the node restarts'): string =>
+  `Check the disk of node ${nodeId}: "${commands.scrub()}" reads all its files. The finding ends when ${until}.`
 
 /** Finds damaged logs, and what follows from damaged or lost disks. */
 export async function damagedDisks(survey: Survey): Promise<Finding[]> {
   const nodes = await gather(survey)
+  const { commands } = survey.client
   const damage = nodes.flatMap((node) => [
     ...damagedLogs(node, survey),
-    ...lostEnds(node),
-    ...differingReplicas(node),
-    ...repairedLogs(node),
-    ...damagedFiles(node),
+    ...lostEnds(node, commands),
+    ...differingReplicas(node, commands),
+    ...repairedLogs(node, commands),
+    ...damagedFiles(node, commands),
     ...stuckReplicas(node),
     ...setAsideRecords(node),
-    ...damagedMetadata(node),
+    ...damagedMetadata(node, commands),
     ...abstainingVoter(node),
     ...waitingPartitions(node, survey),
   ])
@@ -96,7 +97,7 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
     }
   })
 
-const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence): Finding[] =>
+const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   comparisons
     .filter(({ differences }) => differences.length > 0)
     .map(({ topic, partition, differences }) => ({
@@ -106,25 +107,25 @@ const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence): Findin
       evidence: firstOf(
         differences.map(({ start, end, others }) => sentence(`${offsetRange(start, end)} on broker ${listed(others)}`)),
       ),
-      advice: `No majority decides. Start all replicas and run "odradek scrub", or choose one yourself. ${MANUAL}`,
+      advice: `No majority decides. Start all replicas and run "${commands.scrub()}", or choose one yourself. ${MANUAL}`,
       nodeId,
       topic,
       partition,
     }))
 
-const lostEnds = ({ nodeId, lost = [] }: DamageEvidence): Finding[] =>
+const lostEnds = ({ nodeId, lost = [] }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   lost.map(({ topic, partition, start, end, file }) => ({
     kind: 'records-lost',
     severity: 'error',
     summary: `Partition ${topic}-${partition} has lost its committed records at ${offsetRange(start, end)}.`,
     evidence: [`They were gone when broker ${nodeId} started, and it became the leader without them.`],
-    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(nodeId, file && `you remove ${file}`)} ${MANUAL}`,
+    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(commands, nodeId, file && `you remove ${file}`)} ${MANUAL}`,
     nodeId,
     topic,
     partition,
   }))
 
-function repairedLogs({ nodeId, logs, scrub }: DamageEvidence): Finding[] {
+function repairedLogs({ nodeId, logs, scrub }: DamageEvidence, commands: ClusterCommands): Finding[] {
   const repaired = logs.filter(({ ranges }) => ranges.length === 0)
   if (repaired.length === 0) return []
   const repairs = repaired.flatMap((log) =>
@@ -144,7 +145,7 @@ function repairedLogs({ nodeId, logs, scrub }: DamageEvidence): Finding[] {
         ...firstOf(repairs),
         lastRound(scrub),
       ],
-      advice: checkDisk(nodeId),
+      advice: checkDisk(commands, nodeId),
       nodeId,
     },
   ]
@@ -155,7 +156,7 @@ const lastRound = ({ last }: DamageEvidence['scrub']): string =>
     ? `The last scrub of the node ended at ${new Date(last.endedMs).toJSON()}.`
     : 'No scrub of the node has ended yet.'
 
-const damagedFiles = ({ nodeId, scrub, metadata }: DamageEvidence): Finding[] =>
+const damagedFiles = ({ nodeId, scrub, metadata }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   Array.from(
     groupBy(
       scrub.flaws.filter(({ file }) => !metadata.some((one) => one.file === file)),
@@ -166,7 +167,7 @@ const damagedFiles = ({ nodeId, scrub, metadata }: DamageEvidence): Finding[] =>
       severity: isRepaired ? 'warning' : 'error',
       summary: `Node ${nodeId} ${isRepaired ? 'has repaired' : 'cannot check or repair'} ${count(flaws.length, 'file')} of its logs.`,
       evidence: [...firstOf(flaws.map(({ file, reason }) => sentence(`${file}: ${reason}`))), lastRound(scrub)],
-      advice: isRepaired ? checkDisk(nodeId) : `Remove the cause, and run "odradek scrub". ${MANUAL}`,
+      advice: isRepaired ? checkDisk(commands, nodeId) : `Remove the cause, and run "${commands.scrub()}". ${MANUAL}`,
       nodeId,
     }),
   )
@@ -191,24 +192,26 @@ const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
     evidence: firstOf(
       entries.map(({ start, end, reason, dir }) => `${dir} has ${offsetRange(start, end)} (${reason}).`),
     ),
-    advice: `Read them with "odradek dump-log --records ${shellWord(entries[0]!.dir)}", and save what you need${entries.every(({ reason }) => reason === 'unidentified') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
+    advice: `Read them with "${dumpLogCommand(entries[0]!.dir)}", and save what you need${entries.every(({ reason }) => reason === 'unidentified') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
     nodeId,
     topic: entries[0]!.topic,
     partition: entries[0]!.partition,
   }))
 
-function damagedMetadata({ nodeId, metadata }: DamageEvidence): Finding[] {
+function damagedMetadata({ nodeId, metadata }: DamageEvidence, commands: ClusterCommands): Finding[] {
   if (metadata.length === 0) return []
   const lines = metadata.map(({ file, reason, start, end }) =>
     sentence(`${file}${start === undefined || end === undefined ? '' : `, ${offsetRange(start, end)}`}: ${reason}`),
   )
   const summary = `Node ${nodeId} has found damage in the metadata log.`
-  const advice = `A node replaces damaged metadata by itself. ${checkDisk(nodeId)}`
+  const advice = `A node replaces damaged metadata by itself. ${checkDisk(commands, nodeId)}`
   return [{ kind: 'metadata-damaged', severity: 'warning', summary, evidence: firstOf(lines), advice, nodeId }]
 }
 
-function abstainingVoter({ nodeId, abstention }: DamageEvidence): Finding[] {
+function abstainingVoter({ nodeId, abstention, recoverCommand }: DamageEvidence): Finding[] {
   if (abstention === undefined) return []
+  const how =
+    recoverCommand === undefined ? '' : ` with "${recoverCommand}", or the same on the one with the newest log`
   return [
     {
       kind: 'voter-abstains',
@@ -217,7 +220,7 @@ function abstainingVoter({ nodeId, abstention }: DamageEvidence): Finding[] {
       evidence: [sentence(abstention)],
       advice:
         'Check that its volume is mounted, and start the other controllers. If most of them have lost their disks, ' +
-        `rebuild the quorum with "odradek storage recover". ${MANUAL}`,
+        `stop them and rebuild the quorum${how}. ${MANUAL}`,
       nodeId,
     },
   ]
@@ -242,7 +245,7 @@ function waitingPartitions({ waiting }: DamageEvidence, survey: Survey): Finding
           return `Partition ${partition} waits for broker ${listed(absent)}, ${limit}.`
         }),
       ),
-      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: odradek elect --unclean --all`,
+      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: ${survey.client.commands.electUnclean()}`,
       topic,
     }),
   )

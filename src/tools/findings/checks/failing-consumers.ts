@@ -41,7 +41,7 @@ export async function failingConsumers(survey: Survey): Promise<FailingConsumers
       (one) => one.isCommitted && one.failures.filter(({ hasLeft }) => hasLeft).length >= FAILURES,
     )
     const dead = ofGroup.find((one) => isDead(survey, one))
-    if (certain) findings.push(findingOf(certain))
+    if (certain) findings.push(findingOf(survey, certain))
     else if (loops[0]) undecided.set(groupId, doubtOfLoop(loops[0]))
     else if (dead) undecided.set(groupId, doubtOfEnd(survey, dead))
   }
@@ -131,7 +131,7 @@ function recordText({ record: { key, value } }: Attempts): string {
 const loopText = (one: Attempts): string =>
   `has received ${placeText(one)} and gone without committing it ${count(one.failures.length, 'time')}`
 
-function findingOf(one: Attempts): Finding {
+function findingOf(survey: Survey, one: Attempts): Finding {
   const { groupId, topic, partition, record } = one
   return {
     kind: 'group-stuck',
@@ -140,7 +140,7 @@ function findingOf(one: Attempts): Finding {
     evidence: [`Its consumer ${loopText(one)}.`, recordText(one)],
     advice:
       'The consumer fails at this record, or at a later one before it commits: see its log. ' +
-      `To skip the record, stop the consumers and run: ${skipCommand({ ...one, offset: record.offset, isFetched: true })}`,
+      `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`,
     groupId,
     topic,
     partition,

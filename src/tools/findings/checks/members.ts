@@ -4,7 +4,7 @@ import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, shellWord } from '../words.ts'
+import { count, duration, listed } from '../words.ts'
 
 const MIN_DROPOUTS = 3
 /**
@@ -59,7 +59,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
     if (topics.length === 0 || topics.some((topic) => !survey.topics.has(topic))) return []
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []
-    const add = `odradek topics alter ${shellWord(topics[0]!)} --partitions ${members.length}`
+    const add = survey.client.commands.alterTopic(topics[0]!, 'partitions', members.length)
     return {
       kind: 'idle-members',
       severity: 'warning',

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, shellWord } from '../words.ts'
+import { count, duration, listed } from '../words.ts'
 
 /**
  * Records that a new consumer skips are reported only if they were at most this old when skipped. A consumer that skips
@@ -47,7 +47,7 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
     if (first === undefined || atMs - first.timestamp > YOUNG_MS) continue
     const { topic } = span
     const missed = ofTopic.reduce((sum, one) => sum + one.offset - one.span.start, 0)
-    const reset = `odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic} --to-earliest --execute`
+    const reset = survey.client.commands.moveGroupToStart(groupId, topic)
     findings.push({
       kind: 'missed-records',
       severity: 'warning',

@@ -1,4 +1,5 @@
 import type { NodeEvidence } from '../../../../protocol/observations.ts'
+import type { ClusterCommands } from '../../../base/advice.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { NotOffered } from '../../client/client-error.ts'
@@ -8,7 +9,7 @@ import { NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { known, type ProbedBroker } from '../nodes.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, shellWord } from '../words.ts'
+import { count, duration, listed } from '../words.ts'
 
 const MIN_ISR = 'min.insync.replicas'
 
@@ -159,19 +160,22 @@ export async function minInSyncReplicas({ client, topics, unchecked, state }: Su
       `The setting ${MIN_ISR} of ${listed(hidden)}`,
       new NotOffered('The broker did not describe the configs to this user.'),
     )
-  return replicated.flatMap((topic) => noSpareReplica(topic, minIsrs.get(topic.name) ?? 1, state.brokers.length))
+  return replicated.flatMap((topic) =>
+    noSpareReplica(topic, minIsrs.get(topic.name) ?? 1, state.brokers.length, client.commands),
+  )
 }
 
 function noSpareReplica(
   { name: topic, partitions, isInternal }: TopicMetadata,
   minIsr: number,
   brokers: number,
+  commands: ClusterCommands,
 ): Finding[] {
   const factor = partitions.reduce((least, { replicaNodes }) => Math.min(least, replicaNodes.length), Infinity)
   // Warn about a replicated topic that would fall below min.insync.replicas if one replica failed. Internal topics with
   // two replicas are exempt, because the default settings would trigger this warning in every two-broker cluster.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
-  const lower = `odradek configs alter topic ${shellWord(topic)} --add-config ${MIN_ISR}=${factor - 1}`
+  const lower = commands.configureTopic(topic, [`${MIN_ISR}=${factor - 1}`])
   return [
     {
       kind: 'min-insync-replicas',

@@ -49,7 +49,7 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
       span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
     if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset })
   }
-  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map(findingOf)
+  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => findingOf(survey, ofGroup))
 }
 
 /**
@@ -74,10 +74,10 @@ const watchedStalls = async ({ earlier, forMs }: Watch): Promise<Stall[]> =>
     .filter((one) => isReading(earlier, one))
     .map((one) => ({ ...one, forMs, end: earlier.spans.get(partitionKey(one))?.stable ?? 0 }))
 
-function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Finding {
+function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: number })[]): Finding {
   const { groupId, topic, partition, offset, isFetched, mayBeAhead } = stalls[0]!
   const others = stalls.length > 1 ? `, and in ${count(stalls.length - 1, 'more partition')}` : ''
-  const look = `odradek consume ${topic}:${partition} --offset ${offset} --max-messages 1`
+  const look = survey.client.commands.showRecord({ topic, partition }, offset)
   const offByOne = stalls.every((one) => one.lag === 1 && !one.isFetched)
     ? 'If it has handled the record, it commits one too few: a commit is the offset of the next record. '
     : ''
@@ -94,7 +94,7 @@ function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Findi
     advice: mayBeAhead
       ? 'The consumer fails or hangs at this record or an earlier one: see its log.'
       : 'The consumer fails or hangs at this record, or no longer commits: see its log. ' +
-        `${offByOne}"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(stalls[0]!)}`,
+        `${offByOne}"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
     groupId,
     topic,
     partition,

@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
-import { duration, listed, shellWord } from '../words.ts'
+import { duration, listed } from '../words.ts'
 
 /**
  * A missing topic is reported only after this delay, because a producer or a setup script may be about to create the
@@ -53,7 +53,7 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       ],
       advice: twin
         ? `Subscribe to ${twin}, if that is the topic you mean.`
-        : `Correct the name, or create the topic: odradek topics create ${shellWord(topic)}`,
+        : `Correct the name, or create the topic: ${survey.client.commands.createTopic(topic)}`,
       groupId,
       topic,
     }

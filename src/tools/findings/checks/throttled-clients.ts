@@ -7,7 +7,7 @@ import { duration } from '../words.ts'
 const ALWAYS = { share: 0.5, forMs: 60_000 }
 
 /** Finds clients that spend most of their time waiting for a quota. They get no error, and so may not log anything. */
-export function throttledClients({ clients, nowMs }: Survey): Finding[] {
+export function throttledClients({ client, clients, nowMs }: Survey): Finding[] {
   const throttled = clients.flatMap(({ clientId, user, throttle }) => {
     if (throttle === undefined) return []
     const { api, sinceMs, untilMs, waitMs } = throttle
@@ -26,8 +26,7 @@ export function throttledClients({ clients, nowMs }: Survey): Finding[] {
           `For ${duration(forMs)} it has had to wait ${Math.round(100 * share)}% of the time, last after a ${api} request.`,
           `The client's user is ${user}.`,
         ],
-        advice:
-          '"odradek quotas list" shows the quotas. Raise or remove the one that applies, or the records of a producer may time out, and a consumer may fall behind.',
+        advice: `"${client.commands.listQuotas()}" shows the quotas. Raise or remove the one that applies, or the records of a producer may time out, and a consumer may fall behind.`,
         clientId,
       }
     },

@@ -1,5 +1,6 @@
 import type { TieredPartition } from '../../../../protocol/observations.ts'
 import type { LedTieredPartition, StoreEvidence } from '../../../../protocol/store-observations.ts'
+import type { ClusterCommands } from '../../../base/advice.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { askStore, tieredPartitions } from '../../client/tiering.ts'
 import type { Finding } from '../finding.ts'
@@ -17,7 +18,13 @@ type Led = LedTieredPartition & { readonly nodeId: number }
 export async function tieredStorage({ client, reporting, nowMs }: Survey): Promise<Finding[]> {
   const all = (await Promise.all(reporting.map((nodeId) => tieredPartitions(client, nodeId)))).flat()
   const stores = await Promise.all(reporting.map(async (nodeId) => ({ nodeId, store: await askStore(client, nodeId) })))
-  return [...barredStore(stores, nowMs), ...storeAhead(all), ...failedReads(all, nowMs), ...uploadsBehind(all, nowMs)]
+  const { commands } = client
+  return [
+    ...barredStore(stores, nowMs),
+    ...storeAhead(all, commands),
+    ...failedReads(all, nowMs, commands),
+    ...uploadsBehind(all, nowMs),
+  ]
 }
 
 const ADVICE = {
@@ -44,7 +51,7 @@ function barredStore(
   }))
 }
 
-function storeAhead(all: readonly Led[]): Finding[] {
+function storeAhead(all: readonly Led[], commands: ClusterCommands): Finding[] {
   const ahead = all.flatMap(({ beyond, ...one }) => (beyond ? { ...one, ...beyond } : []))
   return [...groupBy(ahead, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { partition, start, end } = partitions[0]!
@@ -56,7 +63,7 @@ function storeAhead(all: readonly Led[]): Finding[] {
         `Partition ${partition} ends before the stored ${offsetRange(start, end)}, which new records would get again.`,
       ],
       advice:
-        'If these disks are an earlier copy of a cluster that is gone, run "odradek storage take-over" before clients write: ' +
+        `If these disks are an earlier copy of a cluster that is gone, run "${commands.takeOverStore()}" before clients write: ` +
         'the partitions then continue behind the stored records. If this finding stays, start an empty cluster with --restore.',
       topic,
     }
@@ -64,7 +71,7 @@ function storeAhead(all: readonly Led[]): Finding[] {
 }
 
 /** A client gets only an error code, which does not name the store. */
-function failedReads(all: readonly Led[], nowMs: number): Finding[] {
+function failedReads(all: readonly Led[], nowMs: number, commands: ClusterCommands): Finding[] {
   const failed = all.flatMap(({ readFailure, ...one }) =>
     readFailure && nowMs - readFailure.atMs < RECENT_MS ? { ...one, ...readFailure } : [],
   )
@@ -77,8 +84,7 @@ function failedReads(all: readonly Led[], nowMs: number): Finding[] {
       evidence: [
         `Broker ${nodeId} failed at offset ${offset} of partition ${partition}, ${duration(nowMs - atMs)} ago: ${reason}.`,
       ],
-      advice:
-        'Make the store available to the broker, or restore the object that is lost or damaged. "odradek scrub" lists such objects.',
+      advice: `Make the store available to the broker, or restore the object that is lost or damaged. "${commands.scrub()}" lists such objects.`,
       topic,
     }
   })

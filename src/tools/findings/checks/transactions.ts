@@ -108,7 +108,7 @@ function hanging(survey: Survey, parts: readonly OpenTransaction[]): Finding[] {
         ...heldUpText(survey, parts),
         `No coordinator lists the transaction, and its last record is ${duration(idleMs)} old.`,
       ],
-      advice: `Abort it: odradek transactions abort --topic ${topic} --partition ${partition} --start-offset ${startOffset}`,
+      advice: `Abort it: ${survey.client.commands.abortTransaction({ topic, partition }, startOffset)}`,
       topic,
       partition,
     },

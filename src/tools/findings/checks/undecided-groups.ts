@@ -98,6 +98,6 @@ function describe(survey: Survey, doubts: readonly Doubt[]): string {
     ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
       'Either its handler hangs and has exceeded max.poll.interval.ms (kafkajs: sessionTimeout), or it has unsubscribed on purpose: see its log.'
     : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
-  const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(first)}" skips that record.`
+  const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
   return [facts, readings, ...(isFetched && !mayBeAhead ? [skip] : [])].join(' ')
 }

@@ -252,8 +252,7 @@ class Load {
       const limits = keys.map((key) => `${key}=${config[key]}`)
       logger.warn(
         `topic ${name} is loaded with ${keys.map((key) => `${key}=-1`).join(' and ')}, because ${limits.join(' and ')} ` +
-          `would remove records of the dump; to restore that limit, run: odradek configs alter topic ${name} ` +
-          limits.map((limit) => `--add-config ${limit}`).join(' '),
+          `would remove records of the dump; to restore that limit, run: ${this.client.commands.configureTopic(name, limits)}`,
       )
     }
   }

@@ -33,7 +33,7 @@ async function followDoctor({ nodes, checks, isApacheKafka }: DamagedCluster): P
   }
   const isWaiting = ({ kind }: Finding) => kind === 'partition-waiting'
   const found = await until(WITHIN_MS, 'doctor found no wait', errors, (all) => all.some(isWaiting), 1000)
-  const isOne = found.length === 1 && found[0]!.advice.endsWith('odradek elect --unclean --all')
+  const isOne = found.length === 1 && found[0]!.advice.endsWith(`odradek elect --unclean --all ${bootstrap.join(' ')}`)
   checks.check('doctor has one error with one command', isOne, () => JSON.stringify(found))
   await run(['elect', '--unclean', '--all', ...bootstrap])
 }
