@@ -202,6 +202,8 @@ t.test('commands for a single broker', async (t) => {
       await odradek(['configs', 'describe', 'topic', 'set', '--all']),
       /^All configs for topic set are:\n {2}cleanup/,
     )
+    const ofStore = ['configs', 'alter', 'broker', '--add-config', 'rsm.config.storage.s3.region=eu-west-1']
+    refused(t, await odradek(ofStore), /s3\.region is read only at the start/)
     const defaults = ['configs', 'alter', 'broker', '--add-config', 'log.retention.ms=9']
     fine(t, await odradek(defaults), 'Completed updating default config for brokers in the cluster.\n')
     const own = ['configs', 'alter', 'broker', '1', '--add-config', 'log.retention.ms=8']
