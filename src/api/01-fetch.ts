@@ -39,6 +39,7 @@ export const fetch = (services: Services) =>
   handlerFor(FetchRequest, FetchResponse, {
     versions: [0, 18],
     requiredClusterAccess: 'per resource',
+    waitsForClients: true,
 
     async handle(request, context) {
       const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId

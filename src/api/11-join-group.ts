@@ -19,6 +19,7 @@ export const joinGroup = (services: Services) =>
   handlerFor(JoinGroupRequest, JoinGroupResponse, {
     versions: [0, 9],
     requiredClusterAccess: 'per resource',
+    waitsForClients: true,
     handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
       return services.groups.membership.joinGroup(request, groupContext(services, context))

@@ -18,6 +18,7 @@ export const syncGroup = (services: Services) =>
   handlerFor(SyncGroupRequest, SyncGroupResponse, {
     versions: [0, 5],
     requiredClusterAccess: 'per resource',
+    waitsForClients: true,
     handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
       return services.groups.membership.syncGroup(request, groupContext(services, context))

@@ -41,6 +41,7 @@ export const shareFetch = (services: Services) =>
   handlerFor(ShareFetchRequest, ShareFetchResponse, {
     versions: [1, 2],
     requiredClusterAccess: 'per resource',
+    waitsForClients: true,
 
     async handle(request, context) {
       const { sharePartitions: partitions } = services

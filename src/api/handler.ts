@@ -63,6 +63,7 @@ export interface Handler {
   readonly versions: readonly [oldest: number, newest: number]
   readonly pipelined: boolean
   readonly reusesRequestBuffer: boolean
+  readonly waitsForClients: boolean
   readonly requiredClusterAccess: ClusterAccess
   readonly listeners: readonly ListenerKind[]
   readonly forwarded: boolean
@@ -85,6 +86,11 @@ interface TypedHandler<Request, Response> {
    * for longer, the handler must call `hold` (base/slabs.ts).
    */
   readonly reusesRequestBuffer?: boolean
+  /**
+   * True if the response may wait for the requests of other clients. These must not wait for memory meanwhile, so the
+   * request gives up its buffer when the handler begins. The handler must keep no slice of it.
+   */
+  readonly waitsForClients?: boolean
   /** The kinds of listeners that serve this API. The default is broker listeners only. */
   readonly listeners?: readonly ListenerKind[]
   /** True if the active controller handles the request; brokers forward it in an Envelope (KIP-590). */
@@ -110,6 +116,7 @@ export function handlerFor<Q extends AnyMessage, S extends AnyMessage>(
     response,
     pipelined: false,
     reusesRequestBuffer: false,
+    waitsForClients: false,
     listeners: ['broker'],
     forwarded: false,
     splitRequest: undefined,

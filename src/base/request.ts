@@ -64,7 +64,7 @@ export interface IncomingRequest {
   /** The size of the frame, which is still known after `release`. */
   readonly bytes: number
   readonly connection: ClientConnection
-  /** Gives up the request's memory before its response. The frame, the body and their slices are invalid afterwards. */
+  /** Gives up the request's memory before its response. The frame and the body are invalid afterwards, and so are their slices if the buffer is reused. */
   release(): void
 }
 

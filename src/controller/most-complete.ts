@@ -17,6 +17,8 @@ export interface Leaderless {
 
 /** The longest wait for absent replicas in a topic with unclean.leader.election.enable. */
 const UNCLEAN_TOPIC_WAIT_MS = 5000
+/** However short odradek.unclean.recovery.max.wait.ms is, a running replica has this long to report its log. */
+const REPORT_WAIT_MS = 5000
 
 export interface Choice {
   /** The best replica that can lead now. */
@@ -58,8 +60,9 @@ export function choose(
   config: DecisionConfig,
 ): Choice {
   const { replicas, isr, elr } = partition
-  const maxWaitMs =
-    config['odradek.unclean.recovery.max.wait.ms'] < 0 ? Infinity : config['odradek.unclean.recovery.max.wait.ms']
+  const limitMs = config['odradek.unclean.recovery.max.wait.ms']
+  const awaitsReport = replicas.some((id) => !ends.has(id) && isAcceptable(image, partition, id))
+  const maxWaitMs = limitMs < 0 ? Infinity : Math.max(limitMs, awaitsReport ? REPORT_WAIT_MS : 0)
   if (!lacksCleanReplica(partition)) {
     const leader =
       maxWaitMs < Infinity

@@ -33,11 +33,9 @@ export class ReceivedRequest implements IncomingRequest {
     const budget = this.#budget
     if (budget === undefined) return
     this.#budget = undefined
-    if (this.isReusable) {
-      release(this.frame)
-      this.frame = NO_BYTES
-      this.body = NO_BODY
-    }
+    if (this.isReusable) release(this.frame)
+    this.frame = NO_BYTES
+    this.body = NO_BODY
     budget.release(this.bytes)
   }
 }

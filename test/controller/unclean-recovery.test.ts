@@ -96,3 +96,11 @@ t.test('an empty log does not shorten the wait for an absent replica', async (t)
   t.strictSame(leaders([], [1]), [2, 2, 2], 'no replica is absent')
   t.strictSame(leaders([3], []), [-1, 2, 2], 'after storage recover')
 })
+
+t.test('a limit of 0 on the wait gives up absent replicas at once, but lets running ones report', async (t) => {
+  const { report, leaderAt } = recovering([1], { 'odradek.unclean.recovery.max.wait.ms': 0 })
+  report(2)
+  t.strictSame([0, 4999, 5000].map(leaderAt), [-1, -1, 2])
+  report(3, { endOffset: 11 })
+  t.equal(leaderAt(0), 3)
+})

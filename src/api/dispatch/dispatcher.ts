@@ -84,10 +84,12 @@ export class Dispatcher {
    */
   #stages(): Respond {
     const { faults, requests, clock, logger } = this.#services
-    let respond: Respond = ({ handler, request, incoming, context }) =>
-      handler.forwarded && this.#forwarding !== undefined
+    let respond: Respond = ({ handler, request, incoming, context }) => {
+      if (handler.waitsForClients) context.incoming?.release()
+      return handler.forwarded && this.#forwarding !== undefined
         ? this.#forwarding.handle(handler, request, incoming, context)
         : this.#run(handler, request, context)
+    }
     respond = inParts(respond, this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
     respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))

@@ -43,6 +43,7 @@ export class MembershipRequests {
       if (sessionTimeoutMs < minMs || sessionTimeoutMs > maxMs) {
         return reply(joinFailed(memberId, ErrorCode.INVALID_SESSION_TIMEOUT))
       }
+      for (const protocol of request.protocols) protocol.metadata = keep(protocol.metadata)
       const command = toJoinCommand(request, context)
       void runtime.write(
         partitionFor(groupId),
@@ -72,7 +73,9 @@ export class MembershipRequests {
         return reply(syncFailed(ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
       }
       if (groupId === '') return reply(syncFailed(ErrorCode.INVALID_GROUP_ID))
-      const assignments = new Map(request.assignments.map((entry) => [entry.memberId, keep(entry.assignment)]))
+      const assignments = new Map(
+        request.assignments.splice(0).map((entry) => [entry.memberId, keep(entry.assignment)]),
+      )
       const command = { memberId, groupInstanceId, generationId, protocolType, protocolName, assignments }
       void runtime.write(
         partitionFor(groupId),
@@ -155,7 +158,7 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
     clientId,
     clientHost,
     protocolType: request.protocolType,
-    protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: keep(metadata) })),
+    protocols: request.protocols,
     sessionTimeoutMs,
     rebalanceTimeoutMs: apiVersion >= 1 ? rebalanceTimeoutMs : sessionTimeoutMs,
     requireKnownMemberId: apiVersion >= 4 && request.memberId === '' && request.groupInstanceId === null,
