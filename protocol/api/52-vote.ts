@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, boolean, int16, int32, int53, string, uint16, uuid } from '../schema/types.ts'
+import { array, boolean, int16, int32, int53, string, struct, uint16, uuid } from '../schema/types.ts'
 
 /**
  * With Vote, a candidate asks a voter of the metadata quorum for its vote (KIP-595). v1 adds directory ids and the id
@@ -42,6 +42,11 @@ export const VoteResponse = message(
         leaderId: int32,
         leaderEpoch: int32,
         voteGranted: boolean,
+        /** Odradek's own: the last batch that the voter knows to be committed. */
+        committed: struct({ epoch: int32.default(-1), endOffset: int53.default(-1), timestamp: int53.default(-1) }).tag(
+          10_000,
+          0,
+        ),
       }),
     }),
     nodeEndpoints: array({ nodeId: int32, host: string, port: uint16 }).tag(0, 1),

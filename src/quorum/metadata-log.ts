@@ -141,6 +141,19 @@ export class MetadataLog implements LogView {
     return this.progress.current.committed
   }
 
+  lacks({ epoch, endOffset, timestamp }: CommittedBatch): boolean {
+    if (endOffset <= this.startOffset) return false
+    if (endOffset > this.endOffset || this.#endAt(endOffset).epoch !== epoch) return true
+    try {
+      const [bytes] = this.#verified(this.log.batches(endOffset - 1), endOffset - 1, endOffset)
+      const [batch] = batches(bytes!)
+      return batch!.nextOffset !== endOffset || batch!.maxTimestamp !== timestamp
+    } catch (error) {
+      if (!(error instanceof DamagedMetadataError)) throw error
+      return false
+    }
+  }
+
   get committedEnd(): EpochEnd | undefined {
     const { lastCommitted: last, latestSnapshot: snapshot } = this
     const isInLog = last !== undefined && last.endOffset > (snapshot?.offset ?? 0) && last.endOffset <= this.endOffset

@@ -92,6 +92,7 @@ export class RaftDriver {
   readonly #runs = new Set<() => void>()
   /** The addresses of the nodes that have rejected this node's requests. */
   readonly #rejectedBy = new Set<string>()
+  readonly #withOtherHistory = new Set<number>()
 
   constructor(options: DriverOptions) {
     this.#options = options
@@ -216,6 +217,7 @@ export class RaftDriver {
     for (;;) {
       const ready = raft.ready()
       this.#persist(ready)
+      this.#maybeWarnOfOtherHistory(ready)
       const isLogChanged = this.#changeLog(ready)
       const isDamaged = ready.append !== undefined && !this.#appendFromLeader(ready.append)
       const installed = this.#download(ready)
@@ -228,6 +230,15 @@ export class RaftDriver {
       else if (installed) raft.snapshotInstalled(installed)
       if (!isLogChanged && !installed) return
     }
+  }
+
+  #maybeWarnOfOtherHistory({ otherHistoryAt: node }: Ready): void {
+    if (node === undefined || this.#withOtherHistory.has(node)) return
+    this.#withOtherHistory.add(node)
+    const message = 'another controller has committed metadata that this one lacks, so its vote does not count'
+    const remedy =
+      'start all controllers; if one was restored, see "A node has more metadata than its quorum" in docs/recovery.md'
+    this.#options.environment.logger.warn(message, { node, remedy })
   }
 
   /** Stores the election state. A vote or a new leader must be on disk before it is announced to other nodes. */

@@ -24,6 +24,8 @@ import { sameKey, voterOf } from './voters.ts'
 
 type VotePartition = VoteRequest['topics'][number]['partitions'][number]
 
+const NO_BATCH = { epoch: -1, endOffset: -1, timestamp: -1 }
+
 export function handleVoteRequest(quorum: QuorumState, call: RaftRequestOf<typeof API_KEY.VOTE>): RaftReply {
   const { token, body } = call
   const reply = (response: VoteResponse): RaftReply => ({ token, apiKey: API_KEY.VOTE, body: response })
@@ -31,9 +33,10 @@ export function handleVoteRequest(quorum: QuorumState, call: RaftRequestOf<typeo
   if (isOfOtherCluster(quorum, body.clusterId)) return reply(refusal(ErrorCode.INCONSISTENT_CLUSTER_ID))
   if (partition === undefined) return reply(refusal(ErrorCode.INVALID_REQUEST))
   const { errorCode, voteGranted } = decide(quorum, body.voterId, partition)
+  const committed = quorum.log.lastCommitted ?? NO_BATCH
   return reply({
     errorCode: ErrorCode.NONE,
-    topics: inMetadataTopic({ errorCode, ...leaderOf(quorum), voteGranted }),
+    topics: inMetadataTopic({ errorCode, ...leaderOf(quorum), voteGranted, committed }),
     nodeEndpoints: nodeEndpoints(quorum, call.listener, call.version >= 1),
   })
 }
@@ -124,7 +127,7 @@ export function handleVoteResponse(
   const outcome = observeResponse(quorum, partition.errorCode, info)
   const { role } = quorum
   if (outcome === 'current' && (role.name === 'prospective' || role.name === 'candidate')) {
-    role.election.record(from.id, partition.voteGranted)
+    role.election.record(from.id, partition.voteGranted && quorum.history.mayLead(from.id, partition.committed))
     if (!partition.voteGranted) retryEarly(quorum, role)
     if (!partition.voteGranted) quorum.startWait.refused(quorum.nowMs)
     // A node refuses a pre-vote only if it has a longer log, or knows of one.

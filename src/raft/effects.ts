@@ -6,6 +6,7 @@ import { sameEndpoints } from './voters.ts'
 /** Collects the I/O, such as writes and requests, that src/quorum must carry out after Raft has handled an input. */
 export class Effects {
   lostHistory: string | undefined
+  otherHistoryAt: number | undefined
   standing: Ready['standing']
   electionState: ElectionState | undefined
   truncateTo: Offset | undefined
@@ -38,6 +39,7 @@ export class Effects {
   take(now: Leadership): Ready {
     const ready: Ready = {
       lostHistory: this.lostHistory,
+      otherHistoryAt: this.otherHistoryAt,
       standing: this.standing,
       electionState: this.electionState,
       leadership: this.#lastLeadership !== undefined && sameLeadership(this.#lastLeadership, now) ? undefined : now,
@@ -51,6 +53,7 @@ export class Effects {
       replies: this.#replies.splice(0),
     }
     this.#lastLeadership = now
+    this.otherHistoryAt = undefined
     this.standing = undefined
     this.electionState = undefined
     this.truncateTo = undefined

@@ -47,6 +47,13 @@ export class HistoryCheck {
     return isSame || this.#lost(`the leader has another record at offset ${offset}`)
   }
 
+  /** Returns false if a voter has committed other records than this log has. It would stop under this node. */
+  mayLead(voterId: number, committed: CommittedBatch): boolean {
+    if (!this.#quorum.log.lacks?.(committed)) return true
+    this.#quorum.effects.otherHistoryAt = voterId
+    return false
+  }
+
   allowsTruncation(offset: Offset): boolean {
     const committed = this.#committedOffset
     return offset >= committed || this.#lost(`the leader lacks the offsets ${offset} to ${committed - 1}`)

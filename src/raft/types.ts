@@ -143,6 +143,8 @@ export interface LogView {
   readonly kraftVersion: 0 | 1
   /** The last batch that this node has seen committed, also before a restart. The log may have lost it since. */
   readonly lastCommitted?: CommittedBatch | undefined
+  /** Returns whether the log has other records in place of a batch, or ends before it. A snapshot proves nothing. */
+  lacks?(batch: CommittedBatch): boolean
   /** The end of the records in the log and its snapshots that are known to be committed. */
   readonly committedEnd?: EpochEnd | undefined
 }
@@ -342,6 +344,8 @@ export interface Leadership {
 export interface Ready {
   /** The evidence that the leader lacks committed records. The node must stop, and perform no other action. */
   readonly lostHistory: string | undefined
+  /** A voter whose vote was not counted, because this log lacks what it has committed. The operator should know. */
+  readonly otherHistoryAt: number | undefined
   /** The new standing. It must be written and synced before the following actions. */
   readonly standing: Standing | undefined
   /** The new content of the quorum-state file. It must be written and synced before the following actions. */
