@@ -46,7 +46,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'equal-epochs-pass-for-equal-records',
     breaks: 'a replica with other records in the same leader epoch sets them aside before it joins the ISR',
-    tests: ['test/scenarios/equal-replicas.long.test.ts'],
+    tests: ['test/scenarios/restored-quorum.long.test.ts'],
     patches: [
       {
         file: 'src/replica/follow/history-check.ts',

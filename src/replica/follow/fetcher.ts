@@ -20,7 +20,14 @@ import { FetchDeadline } from './fetch-deadline.ts'
 import { FetchInterrupter } from './fetch-interrupter.ts'
 import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
 import { FetchState } from './fetch-state.ts'
-import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
+import {
+  isDiverging,
+  reactionTo,
+  reasonToKeep,
+  type Truncation,
+  truncationForDivergence,
+  truncationOutOfRange,
+} from './follower.ts'
 import { checkGaps, hasUnexplainedGap } from './gap-check.ts'
 import { findOtherHistory } from './history-check.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from './inter-broker-versions.ts'
@@ -323,7 +330,7 @@ export class Fetcher {
       const { state, answer } = each
       if (answer.errorCode !== ErrorCode.NONE) {
         if (this.#handleError(state, answer.errorCode as ErrorCode) === 'out of range') outOfRange.push(state)
-      } else if (answer.divergingEpoch.endOffset >= 0 || answer.divergingEpoch.epoch >= 0) {
+      } else if (isDiverging(answer)) {
         this.#handleDivergence(state, answer)
       } else if (this.#append(state, answer, barrier)) {
         answered.push(each)
@@ -491,13 +498,14 @@ export class Fetcher {
 
   /** Pauses one partition while its last batch is compared with the leader's. The next fetch may put it into the ISR. */
   async #checkHistory(state: FetchState): Promise<void> {
-    const { partition, fetchOffset } = state
+    const { fetchOffset } = state
     state.isAskingPeers = true
-    const from = await findOtherHistory(partition, this.#context.peers)
+    const from = await findOtherHistory(state, this.#context.peers)
     state.isAskingPeers = false
     if (!this.#isCurrent(state) || state.fetchOffset !== fetchOffset) return
     if (from === 'later') this.#backOff(state, FIRST_BACKOFF_MS * 2 ** state.earlyFetches++)
     else if (from === undefined) state.checkedOffset = fetchOffset
+    else if (typeof from === 'object') this.#handleDivergence(state, from)
     else this.#truncate(state, { kind: 'cut', to: from }, 'diverged')
     this.#wake?.()
   }

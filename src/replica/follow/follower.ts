@@ -109,3 +109,6 @@ export function reactionTo(code: ErrorCode, isSameEpoch: boolean): Reaction {
   if (code === ErrorCode.FENCED_LEADER_EPOCH && isSameEpoch) return 'fail'
   return 'retry'
 }
+
+export const isDiverging = ({ divergingEpoch }: { divergingEpoch: { epoch: number; endOffset: number } }): boolean =>
+  divergingEpoch.endOffset >= 0 || divergingEpoch.epoch >= 0

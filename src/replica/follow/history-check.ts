@@ -7,24 +7,43 @@ import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { digestOf, fingerprintOf } from '../../log/scrub/digest.ts'
 import type { Partition } from '../partition.ts'
-import type { PeerReader } from '../repair/peer-reader.ts'
+import type { PeerAnswer, PeerReader } from '../repair/peer-reader.ts'
+import type { FetchState } from './fetch-state.ts'
+import { isDiverging } from './follower.ts'
 
 /** After these, asking again would not help. */
 const FINAL: ReadonlySet<number> = new Set([
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.CORRUPT_MESSAGE,
   ErrorCode.OFFSET_OUT_OF_RANGE,
+  // Apache Kafka demands READ for a fetch that is not a follower's.
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
 ])
 
-/** 'unknown' if compaction, damage or different leader epochs are in the way, and 'later' without an answer. */
-type Outcome = 'same' | 'other' | 'unknown' | 'later'
+/** 'unknown' if compaction or damage is in the way, 'ended' if the peer's log ends earlier, and 'later' without an answer. */
+type Outcome = 'same' | 'other' | 'ended' | 'unknown' | 'later'
 
-/** Returns the offset from which the leader has other records in the same leader epoch, if it has. */
-export async function findOtherHistory(partition: Partition, peers: PeerReader): Promise<number | 'later' | undefined> {
+const outcomeOf = (code: number | undefined) => (code !== undefined && FINAL.has(code) ? 'unknown' : 'later')
+
+/**
+ * Returns where the leader's log parts from this one, if it does: the leader's answer if the epochs show it (KIP-595),
+ * or else the offset of the first other batch.
+ */
+export async function findOtherHistory(
+  { partition, lastFetchedEpoch }: FetchState,
+  peers: PeerReader,
+): Promise<PeerAnswer | number | 'later' | undefined> {
   const { log, leader } = partition
   const compare = (brokerId: number, offset: number) => compareAt(partition, peers, brokerId, offset)
   let high = log.logEndOffset - 1
-  const last = await compare(leader, high)
+  let last = await compare(leader, high)
+  if (last === 'other' || last === 'ended') {
+    // The next fetch cannot be left to find this out: by then the leader may have grown in the reused epoch.
+    const answer = await peers.probe(leader, partition, lastFetchedEpoch)
+    if (answer?.errorCode !== ErrorCode.NONE) last = outcomeOf(answer?.errorCode)
+    else if (isDiverging(answer)) return answer
+    else last = await compare(leader, high)
+  }
   if (last !== 'other') return last === 'later' ? last : undefined
   // If a third replica agrees with this one, the leader is the odd one, which is for a round of the scrubber.
   for (const id of peers.of(partition)) if (id !== leader && (await compare(id, high)) === 'same') return undefined
@@ -43,11 +62,11 @@ async function compareAt(partition: Partition, peers: PeerReader, brokerId: numb
   const range = { start: offset, end: offset + 1 }
   try {
     const theirs = await peers.digest(brokerId, partition, range)
-    if (typeof theirs !== 'object') return theirs !== undefined && FINAL.has(theirs) ? 'unknown' : 'later'
+    if (typeof theirs !== 'object') return outcomeOf(theirs)
+    if (theirs.end <= offset) return 'ended'
     const own = await digestOf(log, range)
     if (own.isCompacted || theirs.isCompacted || theirs.start >= theirs.end || own.start >= own.end) return 'unknown'
     if (own.sum === theirs.sum) return 'same'
-    if (own.epoch !== theirs.epoch) return 'unknown'
     // Digests come from headers that may be damaged, so only verified batches decide.
     const copy = await peers.read(brokerId, partition, offset)
     if (copy === undefined) return 'later'

@@ -26,8 +26,14 @@ export interface PeerReaderOptions {
   image(): MetadataImage
 }
 
-type Asked = { fetchOffset: number; partitionMaxBytes: number; currentLeaderEpoch?: number; digestEnd?: number }
-type Answer = FetchResponse['responses'][number]['partitions'][number]
+type Asked = {
+  fetchOffset: number
+  partitionMaxBytes: number
+  currentLeaderEpoch?: number
+  lastFetchedEpoch?: number
+  digestEnd?: number
+}
+export type PeerAnswer = FetchResponse['responses'][number]['partitions'][number]
 
 const READ_BYTES = 1024 * 1024
 const TIMEOUT_MS = 10_000
@@ -76,12 +82,24 @@ export class PeerReader {
     })
   }
 
+  /** Returns what the leader would answer to the next fetch of this follower, without the records. */
+  probe(leaderId: number, partition: Partition, lastFetchedEpoch: number): Promise<PeerAnswer | undefined> {
+    const { leaderEpoch: currentLeaderEpoch, log } = partition
+    const asked = { currentLeaderEpoch, lastFetchedEpoch, fetchOffset: log.logEndOffset, partitionMaxBytes: 0 }
+    return this.#ask(leaderId, partition, asked, (answer) => ({ ...answer, records: null }))
+  }
+
   /** The other replicas of a partition, live or not. */
   othersOf({ replicas }: Partition): number[] {
     return replicas.filter((id) => id !== this.#options.brokerId)
   }
 
-  #ask<T>(brokerId: number, partition: Partition, asked: Asked, take: (answer: Answer) => T): Promise<T | undefined> {
+  #ask<T>(
+    brokerId: number,
+    partition: Partition,
+    asked: Asked,
+    take: (answer: PeerAnswer) => T,
+  ): Promise<T | undefined> {
     return this.#requests.run(brokerId, async () => {
       // An open link may lead to a process that has ended since, so its failure says nothing about the broker.
       for (let attempts = this.#links.has(brokerId) ? 2 : 1; attempts > 0 && !this.#isClosed; attempts--) {
@@ -97,7 +115,7 @@ export class PeerReader {
     })
   }
 
-  async #fetch(brokerId: number, { topicId, index }: Partition, asked: Asked): Promise<Answer | undefined> {
+  async #fetch(brokerId: number, { topicId, index }: Partition, asked: Asked): Promise<PeerAnswer | undefined> {
     const { ports, timers, image } = this.#options
     const open = this.#links.get(brokerId) ?? { link: await ports.links.connect(brokerId, TIMEOUT_MS) }
     this.#links.set(brokerId, open)
