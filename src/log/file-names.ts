@@ -69,13 +69,13 @@ export const SIDE_FILES = {
     ifDamaged: 'the next start assumes that all earlier records are in tiered storage',
     onFullDisk: 'fail',
   }),
-  /** The brokers that have not said whether they have the damaged records. See `readUnanswered`. */
+  /** The brokers that have not said whether they have the damaged records. Without the file, none was asked. */
   unanswered: {
     name: 'unanswered-replicas',
     encode: encodeBrokerIds,
     decode: decodeBrokerIds,
     ifDamaged: 'accept-loss refuses until the node has asked the other replicas again',
-    onFullDisk: 'keep',
+    onFullDisk: 'remove',
   } as SideFileKind<readonly number[]>,
   /** See `TruncatedBatches`. An outdated list could make intact batches count as damage. */
   truncations: {

@@ -5,17 +5,9 @@ import { resolveConfig } from '../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../src/node/storage/accept-storage-loss.ts'
 import { withOtherValues } from '../sim/disk-damage/stored-records.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
+import { ALL, killAll, setAside, topicOn, write } from './written-topic.ts'
 
-const ALL = [1, 2, 3]
 const FIRST = segmentFile('/data/t-0', 0, '.log')
-const topicOn = (replicas: number[]) => ({ t: { replicas: [replicas], configs: { 'internal.segment.bytes': '400' } } })
-
-async function write(c: ScenarioCluster, prefix: string, count: number): Promise<void> {
-  for (let index = 0; index < count; index++) {
-    const { errorCode } = await c.outcome(c.produce(c.partition().leader, [`${prefix}${index}`]))
-    if (errorCode !== 0) throw new Error(`error ${errorCode}`)
-  }
-}
 
 async function scrub(c: ScenarioCluster, ids = ALL): Promise<void> {
   await c.run(1000)
@@ -28,12 +20,6 @@ function makeForeign(c: ScenarioCluster, id: number): void {
   c.node(id).disk.tamper(FIRST, withOtherValues(c.node(id).disk.peek(FIRST)))
   c.components(id).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
 }
-
-const setAside = (c: ScenarioCluster, id: number) =>
-  c
-    .components(id)
-    .logs.environment.setAside.list()
-    .map(({ start, end, reason }) => `${start}-${end} ${reason}`)
 
 for (const odd of [1, 3]) {
   t.test(`a foreign segment on broker ${odd} is set aside, and replaced by that of the majority`, async (t) => {
@@ -158,47 +144,33 @@ t.test('equal replicas send no records, and an absent one is named', async (t) =
   t.same(c.replica(1).log.damage.comparison, { differences: [], omissions: ['broker 3 is absent'] })
 })
 
-t.test(
-  'a replica whose leader epoch a restored quorum has used again sets its records aside before it joins',
-  async (t) => {
-    const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
-    const killAll = () => {
-      for (const id of ALL) c.node(id).kill('written')
-    }
-    const startTwo = async () => {
-      for (const id of [1, 2]) c.node(id).boot()
-      await c.run(15_000)
-      await c.until(
-        () => c.hasController && c.partition().leader > 0 && c.partition().isr.length === 2,
-        'a leader',
-        400_000,
-      )
-      await c.metadataApplied()
-    }
-    await write(c, 'old', 3)
-    await c.stop(3)
-    killAll()
-    const backups = [1, 2].map((id) => c.node(id).disk.copy())
-    await startTwo()
-    await c.boot(3)
-    await c.allInSync()
-    await write(c, 'a', 6)
-    const epoch = c.replica(3).log.latestEpoch
-    killAll()
-    for (const [index, backup] of backups.entries()) {
-      c.node(index + 1).disk.lose('/data')
-      c.node(index + 1).disk.mount('/data', backup.unmount('/data'))
-    }
-    await startTwo()
-    await write(c, 'b', 12)
-    t.equal(c.replica(1).log.latestEpoch, epoch, 'the epoch is used again')
-    c.node(3).disk.lose('/data/__cluster_metadata-0')
-    await c.boot(3)
-    await c.allInSync()
-    t.equal(c.bytes(3), c.bytes(1))
-    t.same(setAside(c, 3), ['3-9 diverged'])
-  },
-)
+t.test('accept-loss refuses damage that a node without a quorum has found, and changes nothing', async (t) => {
+  const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
+  await write(c, 'a', 17)
+  await c.run(1000)
+  const node = c.node(1)
+  await c.stop(1)
+  killAll(c)
+  node.disk.lose(segmentFile('/data/t-0', 5, '.log'))
+  node.boot()
+  await c.run(20_000)
+  node.kill('written')
+  const options = { config: resolveConfig({ flags: node.flags }).values, execute: true, print() {} }
+  await t.rejects(c.outcome(acceptStorageLoss(node.commandSystem(), options)), /no replica was asked for t-0/)
+})
+
+t.test('a log that retention has emptied keeps its end in a copy without empty files', async (t) => {
+  const c = await scenario(t, { topics: topicOn([1]), isChecked: false })
+  await write(c, 'a', 17)
+  await c.configure(2, 't', { 'retention.ms': '1000' })
+  await c.until(() => c.replica(1).log.logStartOffset === 17, 'an empty log', 420_000)
+  await c.stop(1)
+  const { disk } = c.node(1)
+  for (const path of disk.paths()) if (path.includes('/t-0/') && disk.peek(path).length === 0) disk.lose(path)
+  await c.boot(1)
+  const { logStartOffset, logEndOffset, damage } = c.replica(1).log
+  t.same([logStartOffset, logEndOffset, damage.losses.lost], [17, 17, []])
+})
 
 t.test(
   'accept-loss refuses while a replica has not answered, and that replica later gives the records back',

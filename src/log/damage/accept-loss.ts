@@ -12,5 +12,4 @@ export async function acceptLoss(log: Log): Promise<void> {
     return { batches: [filler(offset, next, epoch)], next }
   }
   await log.repair.run({ read }, log.damage.ranges)
-  log.repair.noteUnanswered([])
 }

@@ -44,11 +44,14 @@ export class LogDamage {
   onFound: (() => void) | undefined
   /** Set while the broker will repair or give up the damage by itself. Resolves when it has tried once more. */
   settle: (() => Promise<void>) | undefined
+  /** The replicas that had not said whether they have the damaged records, by the file. Undefined if none was asked. */
+  storedUnanswered: readonly number[] | undefined
   readonly losses: LostEnds
   readonly #logger: Logger
   readonly #segments: Segments
   readonly #gaps: SegmentGaps
   readonly #file: SideFile<GapList>
+  readonly #unansweredFile: SideFile<readonly number[]>
   readonly #proven: SegmentGap[] = []
   #ranges: readonly DamagedRange[] = []
 
@@ -57,12 +60,14 @@ export class LogDamage {
     this.#segments = segments
     this.#gaps = gaps
     this.#file = new SideFile(home, SIDE_FILES.damage)
+    this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
     this.losses = new LostEnds(home, logger)
   }
 
   /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
   load(names: ReadonlySet<string>): readonly SegmentGap[] {
     this.losses.load(names)
+    this.storedUnanswered = this.#unansweredFile.read(names)
     const list = this.#file.read(names)
     if (list?.isVerified) this.#proven.push(...list.gaps)
     return list?.gaps ?? (this.#file.exists ? [{ from: 0, to: Number.POSITIVE_INFINITY }] : [])
@@ -105,6 +110,7 @@ export class LogDamage {
     const added = this.#ranges.filter((range) => !known.some((old) => old.start <= range.start && range.end <= old.end))
     if (added.length === 0) return false
     for (const range of added) this.#report(range)
+    this.#unansweredFile.saveNow(undefined)
     this.save()
     this.onFound?.()
     return true
@@ -146,6 +152,12 @@ export class LogDamage {
   save(): void {
     const gaps = this.#ranges.map(({ start, end }) => ({ from: start, to: end }))
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
+    if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
+  }
+
+  /** Tells `odradek storage accept-loss`, which runs on a stopped node, who may still have the damaged records. */
+  noteUnanswered(brokerIds: readonly number[]): void {
+    this.#unansweredFile.saveNow(brokerIds)
   }
 }
 

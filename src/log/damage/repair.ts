@@ -16,7 +16,6 @@ import { type DamagedRange, unreadable } from './log-damage.ts'
 import type { Stretch } from './scan-segment.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
-import { noteUnanswered } from './unanswered.ts'
 
 interface Parts extends RepairParts {
   readonly retention: Retention
@@ -142,12 +141,6 @@ export class Repair {
     const { log, examiner } = this.#parts
     for (const segment of log.segments.all.filter(({ baseOffset }) => baseOffset < offset))
       await examiner.examine(segment)
-  }
-
-  /** Stores which replicas have not answered for the damage. */
-  noteUnanswered(brokerIds: readonly number[]): void {
-    const { environment, dir, isClosed } = this.#parts.log
-    if (!isClosed) noteUnanswered(environment.disk, dir, brokerIds)
   }
 
   /** Lists the gaps that may be the work of compaction as legal. */

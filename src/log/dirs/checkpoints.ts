@@ -16,8 +16,11 @@ const OFFSETS: Record<Exclude<Checkpoint, 'topicId'>, (log: Log) => number | und
   recoveryPoint: (log) => log.checkpointOffset,
   highWatermark: (log) => log.highWatermark,
   compaction: (log) => log.compactedTo,
-  logStart: ({ logStartOffset, segments, isTiered }) =>
-    isTiered || logStartOffset !== segments[0]!.baseOffset ? logStartOffset : undefined,
+  logStart: ({ logStartOffset, logEndOffset, segments, isTiered }) => {
+    // The files that tell where an emptied log goes on are empty, and some tools do not copy such files.
+    const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset
+    return isTiered || isEmptied || logStartOffset !== segments[0]!.baseOffset ? logStartOffset : undefined
+  },
 }
 
 /**

@@ -18,6 +18,8 @@ interface StoredDamage extends DamagedRange {
 /** What a start, and a read of every record after it, would find. */
 export interface Verdict {
   readonly ranges: readonly StoredDamage[]
+  /** The replicas that may still have the known damage. Undefined if the node has asked none. */
+  readonly unanswered: readonly number[] | undefined
   /** The offsets that are gone from the end of the log, or damaged there. Only another replica can bring them back. */
   readonly missingEnd: Offsets | undefined
   /** The losses that the node reports until an operator acknowledges them. */
@@ -77,6 +79,7 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
       .find(survey.logStartOffset)
       .filter(({ start }) => start < endOffset)
       .map((range) => ({ ...range, isKnown: listed.some(({ from, to }) => from <= range.start && range.end <= to) })),
+    unanswered: damage.storedUnanswered,
     missingEnd: formerEnd > endOffset ? { start: endOffset, end: formerEnd } : undefined,
     lost: damage.losses.lost,
     outdated: survey.outdated.map(({ path }) => path),

@@ -5,7 +5,6 @@ import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { acceptLoss } from '../../log/damage/accept-loss.ts'
 import { LostEnds } from '../../log/damage/lost-ends.ts'
-import { readUnanswered } from '../../log/damage/unanswered.ts'
 import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
 import { findLogs } from '../../log/dirs/stored-logs.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
@@ -63,16 +62,18 @@ async function settle(logs: readonly LogOptions[], { execute, force, print }: Ac
     ranges.filter(({ isKnown, mayBeCompacted }) => isKnown || !mayBeCompacted).map((range) => ({ ...range, log })),
   )
   const ends = verdicts.filter(({ missingEnd, lost }) => missingEnd !== undefined || lost.length > 0)
-  for (const verdict of ends) settleEnd(verdict.log, verdict, { execute, print })
+  const damaged = new Set(ranges.map(({ log }) => log))
+  const isAllKnown = ranges.every(({ isKnown }) => isKnown)
+  const unanswered = verdicts.flatMap(({ log, unanswered: ids }) => {
+    if (force || !damaged.has(log) || ids?.length === 0) return []
+    return `${ids ? `broker ${ids.join(', ')} has not answered` : 'no replica was asked'} for ${basename(log.dir)}`
+  })
+  const proceeds = execute && isAllKnown && unanswered.length === 0
+  for (const verdict of ends) settleEnd(verdict.log, verdict, { execute: proceeds, print })
   if (ranges.length === 0)
     return print(`No ${ends.length > 0 ? 'other ' : ''}records are damaged. Logs checked: ${logs.length}.`)
-  const isAllKnown = ranges.every(({ isKnown }) => isKnown)
-  const unanswered = [...new Set(ranges.map(({ log }) => log))].flatMap(({ environment, dir }) => {
-    const who = force ? undefined : readUnanswered(environment.disk, dir)
-    return who === undefined ? [] : `${who} has not answered for ${basename(dir)}`
-  })
-  if (execute && isAllKnown && unanswered.length === 0) {
-    for (const log of new Set(ranges.map(({ log }) => log))) await giveUp(log, print)
+  if (proceeds) {
+    for (const log of damaged) await giveUp(log, print)
     return print('Start the node. Readers now pass these offsets without an error.')
   }
   for (const { log, start, end, file, isKnown } of ranges) {
@@ -81,7 +82,7 @@ async function settle(logs: readonly LogOptions[], { execute, force, print }: Ac
   }
   const next =
     isAllKnown && unanswered.length > 0
-      ? `A replica may still have these records: ${unanswered.join('; ')}. Start this node and that replica, and run odradek scrub. If the replica is gone for good, add --force.`
+      ? `A replica may still have these records: ${unanswered.join('; ')}. Start this node and the other replicas, and run odradek scrub. If they are gone for good, add --force.`
       : isAllKnown
         ? 'If no other replica has these records, repeat the command with --execute.'
         : 'First start the node and run odradek scrub, which repairs what other replicas have.'

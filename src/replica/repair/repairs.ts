@@ -181,7 +181,6 @@ export class Repairs {
 
   /** Without `suppliers`, the copies came from tiered storage. */
   #noteRepairs({ log, topic, index }: Partition, ranges: readonly DamagedRange[], suppliers: number[]): void {
-    if (log.damage.ranges.length === 0) log.repair.noteUnanswered([])
     for (const { start, end, mayBeCompacted } of ranges) {
       if (mayBeCompacted || log.damage.ranges.some((left) => left.start < end && start < left.end)) continue
       log.damage.noteRepair({ start, end, from: suppliers })
@@ -228,10 +227,10 @@ export class Repairs {
   }
 
   #noteUnanswered(partition: Partition, answered: readonly number[]): void {
-    const { damage, repair } = partition.log
+    const { damage, isClosed } = partition.log
     const others = this.#options.peers?.othersOf(partition) ?? []
-    if (damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted))
-      repair.noteUnanswered(others.filter((id) => !answered.includes(id)))
+    if (!isClosed && damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted))
+      damage.noteUnanswered(others.filter((id) => !answered.includes(id)))
   }
 
   #failed(partition: Partition, job: Job, error: unknown): void {

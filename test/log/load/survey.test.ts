@@ -32,16 +32,16 @@ function lose(disk: MemoryDisk, ...bases: number[]): void {
     if (bases.some((base) => path.startsWith(segmentFile(DIR, base, '.')))) disk.lose(path)
 }
 
-/** Runs the command on a copy of the disk, and returns the offsets that it names. */
-async function namedByAcceptLoss(original: MemoryDisk): Promise<string[]> {
-  const disk = original.copy()
+function acceptLossOn(disk: MemoryDisk, execute: boolean, print = (_: string) => {}): Promise<void> {
   disk.replaceFile('/data/meta.properties', 'version=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\nnode.id=1\n')
   const { values: config } = resolveConfig({ flags: { 'log.dirs': '/data' } })
+  return acceptStorageLoss({ ...createMemorySystem(1), disk }, { config, execute, print })
+}
+
+/** Runs the command on a copy of the disk, and returns the offsets that it names. */
+async function namedByAcceptLoss(disk: MemoryDisk): Promise<string[]> {
   const lines: string[] = []
-  await acceptStorageLoss(
-    { ...createMemorySystem(1), disk },
-    { config, execute: false, print: (line) => lines.push(line) },
-  )
+  await acceptLossOn(disk.copy(), false, (line) => lines.push(line))
   return spansIn(lines)
 }
 
@@ -109,4 +109,15 @@ t.test('segments of an earlier copy below the mark are set aside, until their to
   t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated' }])
   setAside.removePrecautions((topic) => topic === 't')
   t.same(setAside.list(), [])
+})
+
+t.test('an accept-loss that refuses keeps the report of a lost end', async (t) => {
+  const w = await closedLog()
+  lose(w.disk, 12)
+  const log = w.open(CLOSED)
+  log.damage.losses.noteLeading(12)
+  await log.close()
+  flipBit(w.disk, fileOf(4), 90)
+  await t.rejects(acceptLossOn(w.disk, true), /Nothing was changed/)
+  t.ok(w.disk.exists(log.damage.losses.path))
 })
