@@ -64,8 +64,11 @@ export function surveyLog(disk: Disk, dir: string, synced: EpochEnd): Survey {
       step = scan.next(readPart(disk, segment, step.value.position, step.value.length))
   }
   markSuspects(runs, snapshot)
-  // No later batch confirms the epoch of the last one, but the record of the last sync does.
-  for (const run of runs) run.isSuspect ||= run.endOffset === synced.endOffset && run.epoch !== synced.epoch
+  // No later batch confirms the epoch of the last one, but the record of the last sync does. It outvotes no other batch,
+  // since another program may have truncated and refilled the log.
+  const last = runs.at(-1)
+  if (last !== undefined && !isConfirmed(last) && last.endOffset === synced.endOffset)
+    last.isSuspect ||= last.epoch !== synced.epoch
   const lastBase = segments.at(-1)?.baseOffset ?? 0
   const lacksNewestSegment = names.some((name) => name.endsWith('index') && (offsetOfFile(name) ?? 0) > lastBase)
   return { snapshot, damagedSnapshots, segments, runs, lacksNewestSegment, voters }
@@ -111,6 +114,8 @@ function addBatch(
   }
 }
 
+const isConfirmed = ({ first, endOffset }: Run): boolean => first.endOffset < endOffset
+
 /** A damaged epoch makes a run of one batch, so only such runs are blamed for a contradiction. */
 function markSuspects(runs: readonly Run[], snapshot: EpochEnd): void {
   for (const [index, run] of runs.entries()) {
@@ -123,7 +128,6 @@ function markSuspects(runs: readonly Run[], snapshot: EpochEnd): void {
     const before = runs[index - 1]
     if (before === undefined || before.isSuspect) continue
     if (mayFollow(before.epoch, epoch, first.isControl || before.endOffset < startOffset)) continue
-    const isConfirmed = (one: Run) => one.first.endOffset < one.endOffset
     before.isSuspect = !isConfirmed(before)
     run.isSuspect ||= !isConfirmed(run) || isConfirmed(before)
   }

@@ -1,8 +1,11 @@
 import t from 'tap'
 import { DiskError } from '../../../src/base/disk.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
 import { SET_ASIDE_DIR } from '../../../src/log/set-aside.ts'
 import { CommittedBatches } from '../../../src/quorum/committed-batches.ts'
+import { ProgressStore } from '../../../src/quorum/damage/progress-store.ts'
 import { restoreElection } from '../../../src/quorum/damage/restore-election.ts'
+import { surveyLog } from '../../../src/quorum/damage/survey.ts'
 import { MetadataLog } from '../../../src/quorum/metadata-log.ts'
 import { QuorumStateStore } from '../../../src/quorum/quorum-state-store.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
@@ -173,4 +176,16 @@ t.test('a voter with a full disk refuses to cut its damaged log, at every start'
   t.ok(disk.peek(SEGMENT).equals(before))
   disk.hook = undefined
   t.ok(open(disk).abstains)
+})
+
+t.test('a record of the last sync that another program has left outdated damages no batch', async (t) => {
+  const { files, open } = await stopped({ snapshots: false })
+  const { runs } = surveyLog(diskWith(files), LOG_DIR, { epoch: 0, endOffset: 0 })
+  t.ok(runs.length > 1)
+  for (const { epoch, endOffset } of runs) {
+    const disk = diskWith(files)
+    const progress = new ProgressStore({ disk, logger: silentLogger, timers: undefined as never }, LOG_DIR)
+    progress.save({ synced: { epoch: epoch - 1, endOffset } })
+    t.has(open(disk), { names: 'abcd', abstains: false, damage: { length: 0 } })
+  }
 })
