@@ -28,6 +28,7 @@ import { withElementBudget } from './large-requests.ts'
 import { mayExceedPiece, RequestDecoder } from './request-decoder.ts'
 import type { Respond } from './respond.ts'
 import { contextOf, throttled } from './throttling.ts'
+import { withWaitingRequests } from './waiting-requests.ts'
 
 /** Finds and runs the handler for each request, and encodes the resulting response or error. */
 export class Dispatcher {
@@ -84,13 +85,11 @@ export class Dispatcher {
    */
   #stages(): Respond {
     const { faults, requests, clock, logger } = this.#services
-    let respond: Respond = ({ handler, request, incoming, context }) => {
-      if (handler.waitsForClients) context.incoming?.release()
-      return handler.forwarded && this.#forwarding !== undefined
+    let respond: Respond = ({ handler, request, incoming, context }) =>
+      handler.forwarded && this.#forwarding !== undefined
         ? this.#forwarding.handle(handler, request, incoming, context)
         : this.#run(handler, request, context)
-    }
-    respond = inParts(respond, this.#services)
+    respond = inParts(withWaitingRequests(respond), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
     respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
     return requests === undefined ? respond : recorded(respond, requests, clock)

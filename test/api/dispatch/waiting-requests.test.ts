@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { MAX_WAITING_BYTES } from '../../../src/api/dispatch/waiting-requests.ts'
 import { until } from '../../until.ts'
 import { batchOf, TestBroker, valuesOf } from '../harness.ts'
 
@@ -59,3 +60,20 @@ for (const sender of ['a consumer', 'a client that could be a follower'])
     t.equal((await broker.produce('orders', 0, batchOf([value]))).errorCode, ErrorCode.NONE)
     t.strictSame(valuesOf((await waiting).responses[0]!.partitions[0]!.records), [value])
   })
+
+t.test('a large Fetch is answered at once if too many others wait', async (t) => {
+  const broker = await TestBroker.start(t, { profile: 'production' })
+  await broker.createTopic('orders')
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }]
+  const length = Math.ceil((0.6 * MAX_WAITING_BYTES) / 30_000)
+  const forgottenTopicsData = Array.from({ length }, () => ({ topic: 'x'.repeat(30_000), partitions: [] }))
+  const fetch = async () => {
+    const body = { maxWaitMs: FOREVER_MS, minBytes: 1, topics, forgottenTopicsData }
+    const { responses } = await (await broker.connect()).send(API_KEY.FETCH, 11, body)
+    return valuesOf(responses[0]!.partitions[0]!.records).join()
+  }
+  const both = [fetch(), fetch()]
+  t.equal(await Promise.race(both), '')
+  await broker.produce('orders', 0, batchOf(['a']))
+  t.strictSame((await Promise.all(both)).sort(), ['', 'a'])
+})
