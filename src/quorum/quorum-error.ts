@@ -15,8 +15,8 @@ export class LostHistoryError extends QuorumError {
   constructor({ dir, recoverCommand }: { dir: string; recoverCommand: string }, evidence: string) {
     super(
       `the quorum lacks metadata that this node knows to be committed (${evidence}), probably because other ` +
-        `controllers have lost their disks. ${dir} was kept. Rebuild the quorum from it with ` +
-        `"${recoverCommand}", or move it out of the log directory to give that metadata up.`,
+        `controllers have lost their disks. ${dir} was kept. To keep its metadata, stop the other controllers, move their ` +
+        `data directories away, and run "${recoverCommand}". To give it up, move it out of the log directory.`,
     )
   }
 }

@@ -9,7 +9,10 @@ import type { Survey } from './survey.ts'
 /** Rebuilds the leader epoch cache if it lacks epochs of the segments that recovery will not read. */
 export function restoreEpochs({ parts, facts, unflushed, epochsProblem, home }: Survey): void {
   const { epochs, segments, environment } = parts
+  const hasNoEpoch = epochs.entries.length === 0 && epochsProblem === undefined
   const unread = facts.clean ? Number.POSITIVE_INFINITY : (unflushed[0]?.baseOffset ?? 0)
+  // A log whose records were all deleted keeps its last segment, but no epoch.
+  if (facts.clean && facts.logStartOffset > 0 && facts.logStartOffset === facts.recoveryPoint && hasNoEpoch) return
   const lacksOldest = lacksEpochs(epochs, segments, { from: facts.logStartOffset, to: unread })
   if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return
   rebuildEpochs(parts)

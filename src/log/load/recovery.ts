@@ -1,4 +1,5 @@
 import type { Offsets } from '../../../protocol/observations.ts'
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
@@ -157,6 +158,14 @@ export class Recovery {
     disk.rename(file + SALVAGED_SUFFIX, file)
   }
 
+  /** A power failure leaves zeros where a file had its size on the disk, but not yet its content. */
+  #wasNeverWritten({ path, sizeBytes }: Segment, { endPosition, endOffset }: ValidEnd): boolean {
+    if (endOffset < this.#survey.facts.recoveryPoint) return false
+    const header = Buffer.alloc(Math.min(BATCH_OVERHEAD, sizeBytes - endPosition))
+    this.#log.environment.files.use(path, (file) => file.read(endPosition, header))
+    return header.every((byte) => byte === 0)
+  }
+
   /** Removes the bytes after the last valid batch. */
   #cut(segment: Segment, valid: ValidEnd): void {
     const { environment, segments } = this.#log
@@ -167,7 +176,8 @@ export class Recovery {
       const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
       if (environment.files.use(segment.path, (file) => file.hasBadBlocks))
         this.#replaceUnreadable(segment, endPosition, offsets)
-      else environment.setAside.keep(this.#survey.home.dir, { ...offsets, reason: 'damaged' }, [tail])
+      else if (!this.#wasNeverWritten(segment, valid))
+        environment.setAside.keep(this.#survey.home.dir, { ...offsets, reason: 'damaged' }, [tail])
     }
     const bytes = segment.endRecovery(endPosition)
     if (bytes > 0)

@@ -98,3 +98,16 @@ t.test(
 function follower(baseOffset: number, leaderEpoch: number): Buffer {
   return batch({ count: 4, baseOffset, leaderEpoch })
 }
+
+t.test('a log whose records were all deleted lacks no leader epoch at its next starts', async (t) => {
+  const { world } = await written()
+  const end = world.log.logEndOffset
+  world.log.highWatermark = end
+  world.log.advanceLogStart(end)
+  const warnings = t.capture(world.environment.logger, 'warn')
+  for (let start = 0; start < 3; start++) {
+    await world.log.close()
+    world.open({ clean: true, logStartOffset: end, recoveryPoint: end })
+  }
+  t.strictSame(warnings(), [])
+})

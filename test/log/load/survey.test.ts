@@ -121,3 +121,18 @@ t.test('an accept-loss that refuses keeps the report of a lost end', async (t) =
   await t.rejects(acceptLossOn(w.disk, true), /Nothing was changed/)
   t.ok(w.disk.exists(log.damage.losses.path))
 })
+
+t.test('zeros in place of the last batches are set aside only if those were synced', async (t) => {
+  for (const [recoveryPoint, reasons] of [
+    [14, []],
+    [16, ['damaged']],
+  ] as const) {
+    const w = await closedLog()
+    w.disk.tamper(fileOf(12), w.disk.peek(fileOf(12)).fill(0, 200))
+    t.match(w.open({ ...CLOSED, clean: false, recoveryPoint }), { logEndOffset: 14, wasIncomplete: true })
+    t.strictSame(
+      w.environment.setAside.list().map(({ reason }) => reason),
+      reasons,
+    )
+  }
+})
