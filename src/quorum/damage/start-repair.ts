@@ -72,8 +72,13 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
   const hasPeers = hasOtherControllers || (survey.voters?.length ?? 0) > 1
   if (isController && (!hasPeers || standing.kind === 'recovered')) ensureNothingLost(dir, examined, progress, options)
 
-  report({ progress, damage }, survey, { ...diagnosis, loss })
-  if (progress.found === 'damaged') environment.disk.remove(progress.path)
+  report(damage, survey, { ...diagnosis, loss })
+  if (progress.found === 'damaged') {
+    environment.logger.warn('a side file is unreadable or has a wrong checksum; writing it anew', {
+      file: progress.path,
+    })
+    environment.disk.remove(progress.path)
+  }
   if (loss && isController) {
     const formerEnd = standing.kind === 'whole' ? diagnosis.formerEnd : undefined
     progress.setStanding({ kind: 'forgetful', formerEnd }, damageText(loss))
@@ -86,9 +91,7 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
   removeDerived(environment.disk, dir)
 }
 
-function report({ progress, damage }: Records, { damagedSnapshots }: Survey, { covered, loss }: Diagnosis): void {
-  if (progress.found === 'damaged')
-    damage.add({ file: progress.path, reason: 'it is unreadable or has a wrong checksum' }, 'written anew')
+function report(damage: DamageReport, { damagedSnapshots }: Survey, { covered, loss }: Diagnosis): void {
   for (const snapshot of damagedSnapshots) if (snapshot !== loss) damage.add(snapshot, 'set aside')
   if (covered) damage.add(covered, 'set aside; a snapshot has these records')
   if (loss) damage.add(loss, 'set aside; the node copies the log again, and does not vote until then')

@@ -189,3 +189,10 @@ t.test('a record of the last sync that another program has left outdated damages
     t.has(open(disk), { names: 'abcd', abstains: false, damage: { length: 0 } })
   }
 })
+
+t.test('a quorum-progress that a failed write has torn is no damage of the metadata log', async (t) => {
+  const { files, open } = await stopped({ snapshots: false })
+  const disk = diskWith(files)
+  flip(disk, `${LOG_DIR}/quorum-progress`, 20)
+  t.has(open(disk), { names: 'abcd', abstains: false, damage: { length: 0 } })
+})
