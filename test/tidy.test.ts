@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { basename, dirname, join, posix } from 'node:path'
+import { basename, dirname, posix } from 'node:path'
 import t from 'tap'
 
 const read = (path: string) => readFileSync(path, 'utf8')
@@ -204,10 +204,13 @@ function unknownReferences(path: string, source: string): string[] {
 
 function filesUnder(folder: string, ends: RegExp): string[] {
   if (!existsSync(folder)) return []
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && ends.test(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name).replaceAll('\\', '/'))
-    .filter((path) => !/(?:^|\/)(?:node_modules|dist|target|golden)\//.test(path))
+  return readdirSync(folder, { withFileTypes: true })
+    .flatMap((entry) => {
+      const path = posix.join(folder, entry.name)
+      if (entry.isDirectory())
+        return /^(?:node_modules|dist|target|golden)$/.test(entry.name) ? [] : filesUnder(path, ends)
+      return entry.isFile() && ends.test(entry.name) ? path : []
+    })
     .sort()
 }
 
