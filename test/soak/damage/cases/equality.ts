@@ -26,7 +26,7 @@ async function readFromFirstBroker(cluster: DamagedCluster): Promise<void> {
 /** Broker 1 keeps the records that the two others have lost by going back to a backup. */
 async function restoredMajority(cluster: DamagedCluster): Promise<void> {
   const { nodes, client, acknowledged } = cluster
-  const [keeper, ...restored] = nodes.brokers
+  const [keeper, ...restored] = nodes.all
   const launchRestored = async () => {
     cluster.launch(restored)
     await cluster.ready()
