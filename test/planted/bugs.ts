@@ -185,6 +185,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'empty-replica-leads',
     breaks: 'a replica whose log directory is missing does not become leader with an empty log',
+    // In the simulator the most complete replica is elected, which hides the bug.
+    tests: ['test/node/lost-dir.test.ts'],
     patches: [
       {
         file: 'src/replica/replica-directory.ts',
@@ -219,7 +221,12 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'topic-id-not-synced',
     breaks: 'a log still has its topic id after a power loss',
-    patches: [{ file: 'src/log/topic-id-file.ts', find: 'this.#unsynced = true', replace: 'this.#unsynced = false' }],
+    simulatorFlags: ['--disk-crashes'],
+    patches: [
+      { file: 'src/log/topic-id-file.ts', find: 'this.#unsynced = true', replace: 'this.#unsynced = false' },
+      // A start restores the id from its other copies, which would hide the bug.
+      { file: 'src/log/dirs/topic-ids.ts', find: '    log.writeTopicId(topicId)', replace: '' },
+    ],
   },
   {
     name: 'acks-all-at-append',
@@ -426,6 +433,12 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         file: 'src/raft/log-match.ts',
         find: 'return epoch > log.lastEpoch || (epoch === log.lastEpoch && endOffset >= log.endOffset)',
         replace: 'return epoch + endOffset + log.endOffset >= 0',
+      },
+      // The candidate's own check would hide the bug.
+      {
+        file: 'src/raft/history-check.ts',
+        find: 'if (!this.#quorum.log.lacks?.(committed))',
+        replace: 'if (committed)',
       },
     ],
   },
