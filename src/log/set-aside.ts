@@ -26,6 +26,8 @@ const IS_LOSS = {
   unidentified: true,
   /** The leader lacks them, and nothing suggests that they were committed. */
   unconfirmed: false,
+  /** The log had not synced them, and a power failure has left only a part of their bytes. */
+  torn: false,
   /** The replica copies them again. */
   refetched: false,
   /** The log starts after them, although no client is known to have deleted them. */
@@ -53,7 +55,7 @@ export interface CutFile {
 }
 
 /** The records from `start` up to, but not including, `end`. */
-interface CutRecords {
+export interface CutRecords {
   readonly start: number
   readonly end: number
   readonly reason: SetAsideReason

@@ -72,8 +72,8 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
   const roll = survey.findTornRoll((segment) => scans.get(segment)!.endPosition > 0)
   const [last, valid] = roll ? [roll.torn, roll.valid] : [active, active && scans.get(active)]
   const endOffset = Math.max(trustedEnd ?? valid?.endOffset ?? survey.emptyAt, survey.checkpointedStart)
-  const cut = trustedEnd === undefined && last && valid ? survey.offsetsBehind(last, valid) : undefined
-  const formerEnd = Math.max(cut?.end ?? 0, survey.formerOffsets(endOffset)?.end ?? 0)
+  const cut = trustedEnd === undefined && last && valid ? survey.judgeTail(last, valid) : undefined
+  const formerEnd = Math.max(cut?.reason === 'damaged' ? cut.end : 0, survey.formerOffsets(endOffset)?.end ?? 0)
   return {
     ranges: damage
       .find(survey.logStartOffset)

@@ -1,5 +1,3 @@
-import type { Offsets } from '../../../protocol/observations.ts'
-import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
@@ -10,6 +8,7 @@ import type { ProducerState } from '../producers/producer-state.ts'
 import type { FilesReading } from '../read/disk-reader.ts'
 import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
 import type { Segment } from '../segment.ts'
+import type { CutRecords } from '../set-aside.ts'
 import type { TopicConfig } from '../topic-config.ts'
 import type { Survey, ValidEnd } from './survey.ts'
 
@@ -143,14 +142,14 @@ export class Recovery {
   }
 
   /** A bad block may be readable later, so the file itself is set aside, and a copy of its valid part takes its place. */
-  #replaceUnreadable(segment: Segment, endPosition: number, offsets: Offsets): void {
+  #replaceUnreadable(segment: Segment, endPosition: number, cut: CutRecords): void {
     const { disk, setAside } = this.#log.environment
     const { path: file, baseOffset } = segment
     const { dir } = this.#survey.home
     segment.closeFile()
     copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition })
     disk.syncDir(dir)
-    setAside.keep(dir, { ...offsets, reason: 'damaged' }, [{ file, baseOffset }])
+    setAside.keep(dir, cut, [{ file, baseOffset }])
     if (disk.exists(file)) {
       disk.remove(file + SALVAGED_SUFFIX)
       throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
@@ -158,26 +157,17 @@ export class Recovery {
     disk.rename(file + SALVAGED_SUFFIX, file)
   }
 
-  /** A power failure leaves zeros where a file had its size on the disk, but not yet its content. */
-  #wasNeverWritten({ path, sizeBytes }: Segment, { endPosition, endOffset }: ValidEnd): boolean {
-    if (endOffset < this.#survey.facts.recoveryPoint) return false
-    const header = Buffer.alloc(Math.min(BATCH_OVERHEAD, sizeBytes - endPosition))
-    this.#log.environment.files.use(path, (file) => file.read(endPosition, header))
-    return header.every((byte) => byte === 0)
-  }
-
   /** Removes the bytes after the last valid batch. */
   #cut(segment: Segment, valid: ValidEnd): void {
     const { environment, segments } = this.#log
     const { endPosition, endOffset } = valid
-    const offsets = segments.next(segment) === undefined ? this.#survey.offsetsBehind(segment, valid) : undefined
-    if (offsets !== undefined) {
+    const cut = segments.next(segment) === undefined ? this.#survey.judgeTail(segment, valid) : undefined
+    if (cut !== undefined) {
       this.hasCutRecords = true
       const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
       if (environment.files.use(segment.path, (file) => file.hasBadBlocks))
-        this.#replaceUnreadable(segment, endPosition, offsets)
-      else if (!this.#wasNeverWritten(segment, valid))
-        environment.setAside.keep(this.#survey.home.dir, { ...offsets, reason: 'damaged' }, [tail])
+        this.#replaceUnreadable(segment, endPosition, cut)
+      else environment.setAside.keep(this.#survey.home.dir, cut, [tail])
     }
     const bytes = segment.endRecovery(endPosition)
     if (bytes > 0)

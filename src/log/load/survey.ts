@@ -18,6 +18,7 @@ import { segmentOf } from '../roll.ts'
 import type { Segment } from '../segment.ts'
 import { SegmentGaps } from '../segment-gaps.ts'
 import { Segments } from '../segments.ts'
+import type { CutRecords } from '../set-aside.ts'
 import type { LogHome } from '../side-file.ts'
 import type { TopicConfig } from '../topic-config.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
@@ -264,15 +265,17 @@ export class Survey {
     return { torn, valid: { endPosition: tail.from, endOffset: tail.start } }
   }
 
-  /** Returns the offsets that the invalid bytes at the end of the log may have held, or undefined for a torn write. */
-  offsetsBehind(segment: Segment, { endPosition, endOffset }: ValidEnd): Offsets | undefined {
+  /** Judges the invalid bytes at the end of the log. Returns undefined if they have held no committed record. */
+  judgeTail(segment: Segment, { endPosition, endOffset }: ValidEnd): CutRecords | undefined {
     if (endPosition >= segment.sizeBytes) return undefined
     const { recoveryPoint, highWatermark } = this.facts
     // A batch that has its full length was probably written whole, and damaged later.
     const isWhole = segment.readSync(findBatch(endPosition, segment.sizeBytes, () => true)) !== undefined
     const hasBadBlocks = this.parts.environment.files.use(segment.path, (file) => file.hasBadBlocks)
-    const end = Math.max(recoveryPoint, highWatermark, isWhole || hasBadBlocks ? endOffset + 1 : 0)
-    return end > endOffset ? { start: endOffset, end } : undefined
+    const isDamaged = endOffset < recoveryPoint || isWhole || hasBadBlocks
+    if (!isDamaged && highWatermark <= endOffset) return undefined
+    const end = Math.max(recoveryPoint, highWatermark, endOffset + 1)
+    return { start: endOffset, end, reason: isDamaged ? 'damaged' : 'torn' }
   }
 
   /** Returns the offsets that were committed and synced, if a log that ends at `endOffset` lacks some of them. */

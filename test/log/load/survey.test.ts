@@ -122,9 +122,9 @@ t.test('an accept-loss that refuses keeps the report of a lost end', async (t) =
   t.ok(w.disk.exists(log.damage.losses.path))
 })
 
-t.test('zeros in place of the last batches are set aside only if those were synced', async (t) => {
+t.test('zeros in place of the last batches are damage only if those were synced', async (t) => {
   for (const [recoveryPoint, reasons] of [
-    [14, []],
+    [14, ['torn']],
     [16, ['damaged']],
   ] as const) {
     const w = await closedLog()
