@@ -679,20 +679,13 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'truncation-leaves-hole',
-    breaks: 'a follower that crashes while it empties its log does not join the ISR with a hole',
+    breaks: 'a follower that crashes while it empties its log leaves no hole in it',
     simulatorFlags: ['--disk-crashes'],
     patches: [
       {
         file: 'src/log/log-truncator.ts',
         find: 'const newestFirst = segments.toReversed()',
         replace: 'const newestFirst = [...segments]',
-      },
-      // The patch above plants the bug: a crash can leave an offset gap in the log. Log recovery would detect the gap
-      // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
-      {
-        file: 'src/log/load/survey.ts',
-        find: 'holes.push({',
-        replace: 'void ({',
       },
     ],
   },

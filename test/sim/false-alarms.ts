@@ -19,6 +19,10 @@ interface Line {
 const LEGAL: Readonly<Record<string, (line: Line) => boolean>> = {
   'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
     node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
+  'a power failure has torn a segment, and kept a later one': ({ node, fields }) =>
+    node.tornSegments.some((file) =>
+      fields.file === undefined ? file.includes(`/${fields.topic}-${fields.partition}/`) : file === fields.file,
+    ),
   'uncommitted records set aside after an election without a clean replica': ({ node, fields }) =>
     fields.reason === 'diverged' &&
     node.components?.broker?.replicas.partition(fields.topic as string, fields.partition as number)?.mayExceedLeader ===
