@@ -1,5 +1,5 @@
 import { fitToMemory } from '../../base/system/memory.ts'
-import type { Respond } from './respond.ts'
+import type { DecodedRequest, Respond } from './respond.ts'
 
 /** Each connection may hold a request of this size anyway. */
 const SMALL_BYTES = 64 * 1024
@@ -15,7 +15,7 @@ const MAX_WAIT_MS = 30_000
  */
 export function withWaitingRequests(respond: Respond): Respond {
   let waitingBytes = 0
-  const respondToLarge = async (decoded: Parameters<Respond>[0], fetch: { maxWaitMs: number }) => {
+  const respondToLarge = async (decoded: DecodedRequest, fetch: { maxWaitMs: number }) => {
     const { bytes } = decoded.incoming
     fetch.maxWaitMs = Math.min(fetch.maxWaitMs, waitingBytes + bytes > MAX_WAITING_BYTES ? 0 : MAX_WAIT_MS)
     // A fetch that does not wait keeps its share of the request memory while it reads.
