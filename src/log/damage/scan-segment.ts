@@ -162,7 +162,7 @@ export function* isValidAt(position: number, size: number): Reading<boolean> {
   return length !== undefined && (yield* hasChecksum(position, length))
 }
 
-function* hasChecksum(position: number, length: number): Reading<boolean> {
+export function* hasChecksum(position: number, length: number): Reading<boolean> {
   const bytes = yield { position, length }
   return bytes.length === length && new BatchView(bytes, 0, length).verifyCrc()
 }

@@ -24,6 +24,7 @@ import type { TopicConfig } from '../topic-config.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
 import { isHalfRemoved, judgeStart } from './log-start.ts'
+import { isTornWrite } from './torn-write.ts'
 
 export interface SurveyOptions extends Partial<LogFacts> {
   readonly environment: LogEnvironment
@@ -269,13 +270,14 @@ export class Survey {
   judgeTail(segment: Segment, { endPosition, endOffset }: ValidEnd): CutRecords | undefined {
     if (endPosition >= segment.sizeBytes) return undefined
     const { recoveryPoint, highWatermark } = this.facts
-    // A batch that has its full length was probably written whole, and damaged later.
+    // A batch that has its full length may have been written whole, and damaged later.
     const isWhole = segment.readSync(findBatch(endPosition, segment.sizeBytes, () => true)) !== undefined
     const hasBadBlocks = this.parts.environment.files.use(segment.path, (file) => file.hasBadBlocks)
-    const isDamaged = endOffset < recoveryPoint || isWhole || hasBadBlocks
-    if (!isDamaged && highWatermark <= endOffset) return undefined
-    const end = Math.max(recoveryPoint, highWatermark, endOffset + 1)
-    return { start: endOffset, end, reason: isDamaged ? 'damaged' : 'torn' }
+    const end = Math.max(recoveryPoint, highWatermark, isWhole || hasBadBlocks ? endOffset + 1 : 0)
+    if (end <= endOffset) return undefined
+    const isTorn =
+      endOffset >= recoveryPoint && !hasBadBlocks && segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
+    return { start: endOffset, end, reason: isTorn ? 'torn' : 'damaged' }
   }
 
   /** Returns the offsets that were committed and synced, if a log that ends at `endOffset` lacks some of them. */

@@ -28,8 +28,7 @@ async function closedLog(): Promise<LogWorld> {
 }
 
 function lose(disk: MemoryDisk, ...bases: number[]): void {
-  for (const path of disk.paths())
-    if (bases.some((base) => path.startsWith(segmentFile(DIR, base, '.')))) disk.lose(path)
+  for (const { name } of disk.list(DIR)) if (bases.includes(Number.parseInt(name, 10))) disk.lose(`${DIR}/${name}`)
 }
 
 function acceptLossOn(disk: MemoryDisk, execute: boolean, print = (_: string) => {}): Promise<void> {
@@ -122,17 +121,36 @@ t.test('an accept-loss that refuses keeps the report of a lost end', async (t) =
   t.ok(w.disk.exists(log.damage.losses.path))
 })
 
-t.test('zeros in place of the last batches are damage only if those were synced', async (t) => {
-  for (const [recoveryPoint, reasons] of [
-    [14, ['torn']],
-    [16, ['damaged']],
-  ] as const) {
-    const w = await closedLog()
-    w.disk.tamper(fileOf(12), w.disk.peek(fileOf(12)).fill(0, 200))
-    t.match(w.open({ ...CLOSED, clean: false, recoveryPoint }), { logEndOffset: 14, wasIncomplete: true })
-    t.strictSame(
-      w.environment.setAside.list().map(({ reason }) => reason),
-      reasons,
-    )
+t.test('after a crash, all three tell a torn write from damage in unsynced records', async (t) => {
+  const file = fileOf(0)
+  const change = (edit: (bytes: Buffer) => Buffer) => (disk: MemoryDisk) => disk.tamper(file, edit(disk.peek(file)))
+  const cases: Record<string, [(disk: MemoryDisk) => void, string]> = {
+    'a part of the header': [change((bytes) => bytes.subarray(0, 430)), 'torn'],
+    'a part of the batch': [change((bytes) => bytes.subarray(0, 550)), 'torn'],
+    'zeros for the batch': [change((bytes) => bytes.fill(0, 400)), 'torn'],
+    'zeros for its last sector': [change((bytes) => bytes.fill(0, 512)), 'torn'],
+    'a greater length': [(disk) => flipBit(disk, file, 409), 'damaged'],
+    'a lesser length': [change((bytes) => bytes.fill(100, 411, 412)), 'damaged'],
+    'the magic': [change((bytes) => bytes.fill(6, 416, 417)), 'damaged'],
+    'a value': [(disk) => flipBit(disk, file, 590), 'damaged'],
+    'other bytes': [change((bytes) => bytes.fill(0xab, 400)), 'damaged'],
   }
+  for (const [name, [damage, unsynced]] of Object.entries(cases))
+    for (const recoveryPoint of [0, 3]) {
+      const w = new LogWorld()
+      for (let i = 0; i < 3; i++) w.append(batchOf(200))
+      await w.log.close()
+      const { environment, disk } = w
+      for (const [kind, offset] of Object.entries({ 'recovery-point': recoveryPoint, replication: 3 }))
+        disk.replaceFile(`/data/${kind}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([{ ...END, offset }])))
+      damage(disk)
+      const verified = spansIn([...findProblems(environment, DIR)].map(({ problem }) => problem))
+      const accepted = await namedByAcceptLoss(disk)
+      const log = w.open({ lastWriter: 'us', clean: false, recoveryPoint, highWatermark: 3 })
+      t.match(log, { logEndOffset: 2, wasIncomplete: true })
+      const reason = recoveryPoint === 0 ? unsynced : 'damaged'
+      const lost = reason === 'damaged' ? ['2-2'] : []
+      const reasons = w.environment.setAside.list().map((entry) => entry.reason)
+      t.strictSame([reasons, verified, accepted], [[reason], lost, lost], `${name}, synced to ${recoveryPoint}`)
+    }
 })
