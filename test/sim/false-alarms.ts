@@ -1,3 +1,4 @@
+import { LEADER_RECOVERY } from '../../src/metadata/image.ts'
 import type { SimNode } from './sim-node.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
@@ -16,25 +17,46 @@ interface Line {
 }
 
 /** The reports that a node cannot avoid, although no record of a partition is damaged. Other checkers prove that nothing is lost. */
-const LEGAL: Readonly<Record<string, (line: Line) => boolean>> = {
+const LEGAL: Readonly<Record<string, (line: Line, withoutClean: ReadonlySet<string>) => boolean>> = {
   'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
     node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
-  'a power failure has torn a segment, and kept a later one': ({ node, fields }) =>
-    node.tornSegments.some((file) =>
-      fields.file === undefined ? file.includes(`/${fields.topic}-${fields.partition}/`) : file === fields.file,
+  'a power failure has torn a segment, and kept a later one': ({ node, message, fields }) =>
+    /^(records are damaged|repaired damaged records)/.test(message) &&
+    node.holes.some(
+      ({ file, baseOffset, nextOffset }) =>
+        (fields.file === file || file.includes(`/${fields.topic}-${fields.partition}/`)) &&
+        baseOffset <= Number(fields.firstOffset) &&
+        Number(fields.lastOffset) < nextOffset,
     ),
-  'uncommitted records set aside after an election without a clean replica': ({ node, fields }) =>
-    fields.reason === 'diverged' &&
-    node.components?.broker?.replicas.partition(fields.topic as string, fields.partition as number)?.mayExceedLeader ===
-      true,
+  'uncommitted records set aside after an election without a clean replica': ({ fields }, withoutClean) =>
+    fields.reason === 'diverged' && withoutClean.has(`${fields.topic}-${fields.partition}`),
 }
 
 /** Fails a run that damages no record if a node reports damage or loss. Counts the legal reports by kind. */
 export function forbidAlarms(world: World): void {
+  const withoutClean = watchCleanReplicas(world)
   world.logReaders.push((node, message, fields) => {
     if (!ALARMS.some((alarm) => alarm.test(message))) return
-    const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!({ node, message, fields }))
+    const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!({ node, message, fields }, withoutClean))
     if (kind !== undefined) world.count(`legal: ${kind}`)
     else world.fail(new Violation('false alarm', `${node.host}: ${message} ${JSON.stringify(fields)}`))
   })
+}
+
+/** Keeps a set of the partitions that have been without a clean replica since all their replicas were last in sync. */
+function watchCleanReplicas(world: World): ReadonlySet<string> {
+  const withoutClean = new Set<string>()
+  let seen: unknown
+  const check = () => {
+    const topics = world.newestImage?.topics
+    if (topics === undefined || topics === seen) return
+    seen = topics
+    for (const { name, partitions } of topics.byName.values())
+      for (const [index, { replicas, isr, elr, leaderRecoveryState }] of partitions)
+        if (isr.length + elr.length === 0 || leaderRecoveryState === LEADER_RECOVERY.RECOVERING)
+          withoutClean.add(`${name}-${index}`)
+        else if (isr.length === replicas.length) withoutClean.delete(`${name}-${index}`)
+  }
+  world.checkers.push({ check })
+  return withoutClean
 }
