@@ -58,9 +58,16 @@ with_wine() {
 
 part_wine() { with_wine timeout 900 "$here/node-under-wine" "Z:$here/rounds.mjs" "Z:$repository"; }
 
+# Wine keeps each descriptor of a locked file until the lock is released, and has 20,000 for all processes. A test
+# file's own broker runs until its process ends, so a process must not get too many files.
+in_batches() {
+  if [ -f "$1" ]; then node scripts/test.js "$1"
+  else find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | xargs -n 100 node scripts/test.js; fi
+}
+
 # Tests take several times as long under wine, so their processes get an hour.
 tests_under_wine() {
-  (cd "$repository" && TAP_TIMEOUT=${TAP_TIMEOUT:-3600} TEST_NODE=$here/node-under-wine with_wine node scripts/test.js "$1")
+  (cd "$repository" && TAP_TIMEOUT=${TAP_TIMEOUT:-3600} TEST_NODE=$here/node-under-wine with_wine in_batches "$1")
 }
 
 parts=("$@")
