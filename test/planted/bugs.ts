@@ -687,6 +687,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         find: 'const newestFirst = segments.toReversed()',
         replace: 'const newestFirst = [...segments]',
       },
+      { file: 'src/log/log-truncator.ts', find: 'filled.toReversed().map(', replace: 'filled.map(' },
     ],
   },
   {

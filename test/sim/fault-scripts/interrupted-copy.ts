@@ -1,5 +1,5 @@
 import { COMPACTED_TOPIC } from '../cleanup.ts'
-import { AIMS, crashAtDiskOperation } from '../disk-crashes.ts'
+import { type Aim, crashAtDiskOperation } from '../disk-crashes.ts'
 import { type SimNode, STOP_LIMIT_MS } from '../sim-node.ts'
 import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 
@@ -8,6 +8,9 @@ import { compactedReplicaOf, type FaultScript } from './script-context.ts'
  * end.
  */
 const OFFSETS_MISSED = 10
+
+/** The segments are renamed if they are set aside, and otherwise removed. */
+const EMPTYING: Aim = { begins: new RegExp(`^(rename|remove) .*/${COMPACTED_TOPIC}-0/.*\\.log$`), span: 6 }
 
 /**
  * Tests that a follower does not join the ISR with a half-deleted log. A follower that has missed tombstones of a
@@ -41,7 +44,7 @@ export const interruptedCopy: FaultScript = function* (context) {
   // Force an election by pausing the leader rather than restarting it. This node leads again later in the script, and
   // must then still remember which tombstones it has removed. A restart would erase that memory.
   leader.pause()
-  crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
+  crashAtDiskOperation(world, absent, { aim: EMPTYING, random, onCrash })
   absent.boot()
   yield () => compactedReplicaOf(restarted)?.isLeader === true
   leader.resume()
