@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { isDiskFull } from '../base/disk.ts'
 import { Slices } from '../base/slices.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
 import type { Flusher } from './flusher.ts'
@@ -15,6 +16,13 @@ import { fits } from './space/volumes.ts'
 /** Enough for the two directories that hold what is set aside. */
 const DIRECTORY_BYTES = 16 * 1024
 
+/** Writes the checkpoint files of the log's directory. */
+interface CheckpointWriter {
+  /** Returns when no file has a higher offset than the log. */
+  lowerNow(): void
+  writeSoon(): void
+}
+
 /**
  * Removes records from a log: truncates its end to match the leader, deletes its oldest segments for retention, and
  * replaces segments with compacted segments.
@@ -23,17 +31,17 @@ export class LogTruncator {
   readonly #log: LogState
   readonly #roller: Roller
   readonly #flusher: Flusher
-  readonly #onRecoveryPointLowered: () => void
+  readonly #checkpoints: CheckpointWriter
   /**
    * The segments whose files can be deleted now: they were removed from the log at least `file.delete.delay.ms` ago.
    */
   readonly #removable: Segment[] = []
 
-  constructor(log: LogState, roller: Roller, flusher: Flusher, onRecoveryPointLowered: () => void) {
+  constructor(log: LogState, roller: Roller, flusher: Flusher, checkpoints: CheckpointWriter) {
     this.#log = log
     this.#roller = roller
     this.#flusher = flusher
-    this.#onRecoveryPointLowered = onRecoveryPointLowered
+    this.#checkpoints = checkpoints
   }
 
   /** Removes all batches that contain a record at or above `offset`. Returns false if the log has no such record. */
@@ -54,6 +62,7 @@ export class LogTruncator {
     log.layoutVersion++
     log.writeQueued()
     log.tail.clear()
+    const recoveryPoint = this.#lowerRecoveryPoint(offset)
     // The first segment stays even if it becomes empty: the log begins there.
     const gone = segments.from(offset).filter((one) => one.baseOffset >= offset && one !== segments.first)
     if (keepAs !== undefined) this.#setAside(offset, gone, keepAs)
@@ -61,7 +70,7 @@ export class LogTruncator {
     if (gone.length > 0) environment.disk.syncDir(log.dir)
     const { active } = segments
     active.truncateTo(offset, environment.clock.wallMs())
-    this.#afterTruncation(active.readEndOffset())
+    this.#afterTruncation(active.readEndOffset(), recoveryPoint)
     return true
   }
 
@@ -77,6 +86,7 @@ export class LogTruncator {
   startAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
     const log = this.#log
     log.layoutVersion++
+    const recoveryPoint = this.#lowerRecoveryPoint(Math.min(offset, log.segments.first.baseOffset))
     if (keepAs !== undefined) this.moveAside(keepAs)
     log.queue.clear()
     log.tail.clear()
@@ -94,7 +104,7 @@ export class LogTruncator {
     log.environment.disk.syncDir(log.dir)
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
     log.logStartOffset = history?.logStartOffset ?? offset
-    this.#afterTruncation(offset)
+    this.#afterTruncation(offset, recoveryPoint)
   }
 
   /** Moves all segment files out of the log. */
@@ -126,7 +136,24 @@ export class LogTruncator {
     environment.setAside.keep(dir, { start: offset, end, reason }, files)
   }
 
-  #afterTruncation(end: number): void {
+  /**
+   * Comes before a cut, because a start takes a log that ends below its stored recovery point for a loss.
+   *
+   * @returns the former recovery point
+   */
+  #lowerRecoveryPoint(offset: number): number {
+    const { recoveryPoint } = this.#flusher
+    this.#flusher.truncated(offset)
+    try {
+      this.#checkpoints.lowerNow()
+    } catch (error) {
+      // The cut may free the room for the write that follows it.
+      if (!isDiskFull(error)) throw error
+    }
+    return recoveryPoint
+  }
+
+  #afterTruncation(end: number, formerRecoveryPoint: number): void {
     const log = this.#log
     const { producers } = log
     if (log.compactedTo !== undefined) log.compactedTo = Math.min(log.compactedTo, end)
@@ -134,11 +161,10 @@ export class LogTruncator {
     log.epochs.truncateEnd(end)
     log.logEndOffset = end
     log.writtenEndOffset = end
-    const { recoveryPoint } = this.#flusher
     this.#flusher.truncated(end)
-    if (this.#flusher.recoveryPoint < recoveryPoint) {
+    if (this.#flusher.recoveryPoint < formerRecoveryPoint) {
       log.epochs.saveNow(end)
-      this.#onRecoveryPointLowered()
+      this.#checkpoints.writeSoon()
     }
     log.logStartOffset = Math.min(log.logStartOffset, end)
     if (end < (log.remoteRange?.from ?? 0)) saveRemoteRange(log, { from: end, to: end })

@@ -68,11 +68,11 @@ export interface LogOptions extends LoadOptions {
    */
   onTruncation?: (log: Log) => void
   /**
-   * Called before a segment roll, to update the checkpoint files. After a truncation, the offsets in those files can be
+   * Called before a segment roll or a truncation, to update the checkpoint files. After a truncation, the offsets in those files can be
    * past the end of the log. Without the update, crash recovery would treat the new segment as already flushed or
    * compacted. The callback may throw a DiskError.
    */
-  beforeRoll?: (log: Log) => void
+  lowerCheckpoints?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
   onFailure?: (log: Log, error: DiskError) => void
 }
@@ -147,9 +147,13 @@ export class Log {
     if (loaded.endOffset < (options.recoveryPoint ?? 0)) this.#state.compactedTo &&= loaded.logStartOffset
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
     this.#flusher = new Flusher(this.#state, loaded.recoveryPoint, loaded.isNew || loaded.endOffset === 0)
-    this.#roller = new Roller(this.#state, this.#flusher, () => options.beforeRoll?.(this))
+    const checkpoints = {
+      lowerNow: () => options.lowerCheckpoints?.(this),
+      writeSoon: () => options.onTruncation?.(this),
+    }
+    this.#roller = new Roller(this.#state, this.#flusher, checkpoints.lowerNow)
     this.#examiner = new Examiner(this.#state, this.#roller)
-    this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, () => options.onTruncation?.(this))
+    this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, checkpoints)
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
     const remote = options.remote ?? (() => NO_REMOTE_LOGS)
     this.tiering = new LogTiering(this, this.#state, this.#retention, this.#truncator, remote)
@@ -164,7 +168,7 @@ export class Log {
       compaction: this.compaction,
       retention: this.#retention,
       reader: this.#reader,
-      onUncompacted: () => options.onTruncation?.(this),
+      onUncompacted: checkpoints.writeSoon,
     })
     if (options.topicId !== ZERO_UUID) this.assignTopicId(options.topicId)
     this.#flusher.recovered(loaded.recovered)

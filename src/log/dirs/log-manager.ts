@@ -321,7 +321,7 @@ export class LogManager {
         void this.checkpoints.write('compaction')
         void this.checkpoints.write('logStart')
       },
-      beforeRoll: (log: Log) => this.checkpoints.ensureNotAbove(log),
+      lowerCheckpoints: (log: Log) => this.checkpoints.ensureNotAbove(log),
     }
   }
 

@@ -310,6 +310,36 @@ t.test(
   },
 )
 
+t.test('a kill at any step of a truncation does not look like a loss', async (t) => {
+  const cuts = [
+    (log: Log) => log.truncateTo(5),
+    (log: Log) => log.truncateTo(5, 'unconfirmed'),
+    (log: Log) => log.truncateTo(0, 'refetched'),
+    (log: Log) => log.truncateFullyAndStartAt(100),
+  ]
+  for (const cut of cuts) {
+    const w = new World()
+    const log = create(await w.open(), 't')
+    for (let segment = 0; segment < 3; segment++) {
+      append(log, 5)
+      log.roll()
+    }
+    log.highWatermark = 15
+    await w.time.run(120_000)
+    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 15\n')
+    const disks: MemoryDisk[] = []
+    w.disk.hook = () => void disks.push(w.disk.copy())
+    cut(log)
+    w.disk.hook = undefined
+    const starts = []
+    for (const disk of [...disks, w.disk.copy()]) starts.push(await w.open({ system: { ...w.options().system, disk } }))
+    t.notOk(
+      starts.some((manager) => manager.get('t', 0)!.wasIncomplete),
+      String(cut),
+    )
+  }
+})
+
 t.test('a checkpointed log start survives a crash', async (t) => {
   const w = new World()
   const manager = await w.open()
