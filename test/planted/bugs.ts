@@ -185,8 +185,6 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'empty-replica-leads',
     breaks: 'a replica whose log directory is missing does not become leader with an empty log',
-    // In the simulator the most complete replica is elected, which hides the bug.
-    tests: ['test/node/lost-dir.test.ts'],
     patches: [
       {
         file: 'src/replica/replica-directory.ts',

@@ -1,15 +1,16 @@
 import path from 'node:path'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
+import { PROFILE_KEY } from '../../../src/node/config/profiles.ts'
 import { DIR_FAULTS, isEmptying } from '../dir-fault.ts'
 import type { SimNode } from '../sim-node.ts'
-import type { FaultScript, ScriptContext } from './script-context.ts'
+import { must } from '../violation.ts'
+import type { Condition, FaultScript, ScriptContext } from './script-context.ts'
 
 const OBSERVE_MS = 3000
 
 /**
- * This script restarts a partition's last in-sync replica without its log directory. The partition must stay leaderless
- * until the directory is back. If the replica became leader with an empty log, the other replicas would truncate their
- * logs.
+ * This script restarts a partition's last in-sync replica without its log directory. In production the replica must not
+ * begin an empty log before another one leads. If it became leader with that, the others would truncate their logs.
  */
 export const lostDirectory: FaultScript = function* (context) {
   const roles = pickReplicas(context)
@@ -31,8 +32,14 @@ export const lostDirectory: FaultScript = function* (context) {
   yield context.after(10)
   holder.boot()
   for (const other of others) context.heal(holder, other)
-  yield () => holder.state !== 'starting'
-  yield context.after(OBSERVE_MS)
+  let mayBegin = holder.flags[PROFILE_KEY] === 'development'
+  const watching = (isOver: Condition) => () => {
+    mayBegin ||= others.some(({ id }) => id === roles.leaderOnHolder())
+    must(mayBegin || !roles.hasLog(), 'a lost replica begins an empty log', () => `${holder.host}, without ${dir}`)
+    return isOver()
+  }
+  yield watching(() => holder.state !== 'starting')
+  yield watching(context.after(OBSERVE_MS))
   holder.repairDir()
   yield context.after(10)
   holder.boot()
@@ -46,6 +53,9 @@ interface Roles {
   /** The log directory in which the leader keeps its replica of the partition. */
   readonly dir: string
   partition(): PartitionImage | undefined
+  /** The leader in the holder's own metadata. */
+  leaderOnHolder(): number | undefined
+  hasLog(): boolean
 }
 
 /**
@@ -61,7 +71,10 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
         context.controller?.components?.loader.image.topics.byId.get(topicId)?.partitions.get(index)
       const others = world.nodes.filter((node) => node !== holder && partition()?.replicas.includes(node.id))
       const isSuitable = state === 'leader' && log.logEndOffset > 0 && !others.includes(controller!)
-      if (isSuitable) candidates.push({ holder, others, partition, dir: path.dirname(log.dir) })
+      const leaderOnHolder = () =>
+        holder.components?.loader.image.topics.byId.get(topicId)?.partitions.get(index)?.leader
+      const hasLog = () => holder.components?.broker?.replicas.partition(log.topic, index) !== undefined
+      if (isSuitable) candidates.push({ holder, others, partition, leaderOnHolder, hasLog, dir: path.dirname(log.dir) })
     }
   }
   return candidates.length === 0 ? undefined : candidates[random.below(candidates.length)]
