@@ -62,7 +62,7 @@ part_wine() { with_wine timeout 900 "$here/node-under-wine" "Z:$here/rounds.mjs"
 # file's own broker runs until its process ends, so a process must not get too many files.
 in_batches() {
   if [ -f "$1" ]; then node scripts/test.js "$1"
-  else find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | xargs -n 100 node scripts/test.js; fi
+  else find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | grep . | xargs -r -n 100 node scripts/test.js; fi
 }
 
 # Tests take several times as long under wine, so their processes get an hour.
