@@ -129,6 +129,7 @@ t.test('after a crash, all three tell a torn write from damage in unsynced recor
     'a part of the batch': [change((bytes) => bytes.subarray(0, 550)), 'torn'],
     'zeros for the batch': [change((bytes) => bytes.fill(0, 400)), 'torn'],
     'zeros for its last sector': [change((bytes) => bytes.fill(0, 512)), 'torn'],
+    'zeros for its first sector': [change((bytes) => bytes.fill(0, 400, 512)), 'torn'],
     'a greater length': [(disk) => flipBit(disk, file, 409), 'damaged'],
     'a lesser length': [change((bytes) => bytes.fill(100, 411, 412)), 'damaged'],
     'the magic': [change((bytes) => bytes.fill(6, 416, 417)), 'damaged'],
@@ -153,4 +154,13 @@ t.test('after a crash, all three tell a torn write from damage in unsynced recor
       const reasons = w.environment.setAside.list().map((entry) => entry.reason)
       t.strictSame([reasons, verified, accepted], [[reason], lost, lost], `${name}, synced to ${recoveryPoint}`)
     }
+})
+
+t.test('the zero with which a batch ends is no sign of a torn write', async (t) => {
+  const w = new LogWorld()
+  w.append(batchOf(513))
+  await w.log.close()
+  flipBit(w.disk, fileOf(0), 300)
+  w.open({ lastWriter: 'us', clean: false, recoveryPoint: 0, highWatermark: 1 })
+  t.match(w.environment.setAside.list(), [{ reason: 'damaged' }])
 })
