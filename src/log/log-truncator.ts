@@ -36,6 +36,8 @@ export class LogTruncator {
    * The segments whose files can be deleted now: they were removed from the log at least `file.delete.delay.ms` ago.
    */
   readonly #removable: Segment[] = []
+  /** True from the lowering of the recovery point until the end of the cut. */
+  #isLowered = false
 
   constructor(log: LogState, roller: Roller, flusher: Flusher, checkpoints: CheckpointWriter) {
     this.#log = log
@@ -62,7 +64,7 @@ export class LogTruncator {
     log.layoutVersion++
     log.writeQueued()
     log.tail.clear()
-    const recoveryPoint = this.#lowerRecoveryPoint(offset)
+    this.#lowerCheckpoints(offset)
     // The first segment stays even if it becomes empty: the log begins there.
     const gone = segments.from(offset).filter((one) => one.baseOffset >= offset && one !== segments.first)
     if (keepAs !== undefined) this.#setAside(offset, gone, keepAs)
@@ -70,7 +72,7 @@ export class LogTruncator {
     if (gone.length > 0) environment.disk.syncDir(log.dir)
     const { active } = segments
     active.truncateTo(offset, environment.clock.wallMs())
-    this.#afterTruncation(active.readEndOffset(), recoveryPoint)
+    this.#afterTruncation(active.readEndOffset())
     return true
   }
 
@@ -86,7 +88,7 @@ export class LogTruncator {
   startAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
     const log = this.#log
     log.layoutVersion++
-    const recoveryPoint = this.#lowerRecoveryPoint(Math.min(offset, log.segments.first.baseOffset))
+    this.#lowerCheckpoints(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     if (keepAs !== undefined) this.moveAside(keepAs)
     log.queue.clear()
     log.tail.clear()
@@ -104,7 +106,7 @@ export class LogTruncator {
     log.environment.disk.syncDir(log.dir)
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
     log.logStartOffset = history?.logStartOffset ?? offset
-    this.#afterTruncation(offset, recoveryPoint)
+    this.#afterTruncation(offset)
   }
 
   /** Moves all segment files out of the log. */
@@ -136,24 +138,24 @@ export class LogTruncator {
     environment.setAside.keep(dir, { start: offset, end, reason }, files)
   }
 
-  /**
-   * Comes before a cut, because a start takes a log that ends below its stored recovery point for a loss.
-   *
-   * @returns the former recovery point
-   */
-  #lowerRecoveryPoint(offset: number): number {
-    const { recoveryPoint } = this.#flusher
+  /** Lowers the recovery point in memory. */
+  expectCut(offset: number): void {
+    this.#isLowered ||= offset < this.#flusher.recoveryPoint
     this.#flusher.truncated(offset)
+  }
+
+  /** Comes before a cut, because a start takes a log that ends below its stored recovery point for a loss. */
+  #lowerCheckpoints(offset: number): void {
+    this.expectCut(offset)
     try {
       this.#checkpoints.lowerNow()
     } catch (error) {
       // The cut may free the room for the write that follows it.
       if (!isDiskFull(error)) throw error
     }
-    return recoveryPoint
   }
 
-  #afterTruncation(end: number, formerRecoveryPoint: number): void {
+  #afterTruncation(end: number): void {
     const log = this.#log
     const { producers } = log
     if (log.compactedTo !== undefined) log.compactedTo = Math.min(log.compactedTo, end)
@@ -161,8 +163,9 @@ export class LogTruncator {
     log.epochs.truncateEnd(end)
     log.logEndOffset = end
     log.writtenEndOffset = end
-    this.#flusher.truncated(end)
-    if (this.#flusher.recoveryPoint < formerRecoveryPoint) {
+    this.expectCut(end)
+    if (this.#isLowered) {
+      this.#isLowered = false
       log.epochs.saveNow(end)
       this.#checkpoints.writeSoon()
     }

@@ -612,6 +612,11 @@ export class Log {
     })
   }
 
+  /** Announces a truncation. The first of several announced ones then writes the checkpoint file for all. */
+  expectCut(offset: number): void {
+    this.#truncator.expectCut(offset)
+  }
+
   canSetAside(offset: number): boolean {
     return this.#state.guard(() => this.#truncator.canSetAside(offset))
   }

@@ -325,17 +325,24 @@ export class Fetcher {
   async #handleResponse(response: FetchResponse): Promise<void> {
     const barrier = new WriteBarrier(this.#context.writer)
     const answered: Answered[] = []
+    const diverged: Answered[] = []
     const outOfRange: FetchState[] = []
     for (const each of this.#answersIn(response)) {
       const { state, answer } = each
       if (answer.errorCode !== ErrorCode.NONE) {
         if (this.#handleError(state, answer.errorCode as ErrorCode) === 'out of range') outOfRange.push(state)
       } else if (isDiverging(answer)) {
-        this.#handleDivergence(state, answer)
+        diverged.push(each)
       } else if (this.#append(state, answer, barrier)) {
         answered.push(each)
       }
     }
+    for (const { state, answer } of diverged) {
+      const { log } = state.partition
+      const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
+      if (truncation.kind === 'cut') log.expectCut(truncation.to)
+    }
+    for (const { state, answer } of diverged) if (this.#isCurrent(state)) this.#handleDivergence(state, answer)
     await barrier.wait()
     for (const each of answered) this.#applyLeaderOffsets(each)
     for (const state of outOfRange) if (this.#isCurrent(state)) await this.#resolveOutOfRange(state)

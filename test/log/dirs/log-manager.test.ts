@@ -340,6 +340,21 @@ t.test('a kill at any step of a truncation does not look like a loss', async (t)
   }
 })
 
+t.test('announced truncations of many logs wait for one write of the recovery points', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  const logs = ['a', 'b', 'c', 'd'].map((topic) => create(manager, topic))
+  for (const log of logs) {
+    append(log, 5)
+    log.roll()
+  }
+  await w.time.run(120_000)
+  const writes = t.capture(w.disk, 'replaceFile', w.disk.replaceFile)
+  for (const log of logs) log.expectCut(0)
+  for (const log of logs) log.truncateTo(0)
+  t.equal(writes.calls.filter(({ args: [file] }) => file.includes('recovery-point')).length, 1)
+})
+
 t.test('a checkpointed log start survives a crash', async (t) => {
   const w = new World()
   const manager = await w.open()
