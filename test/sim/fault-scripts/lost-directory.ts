@@ -28,11 +28,13 @@ export const lostDirectory: FaultScript = function* (context) {
   }
   holder.kill('written')
   const faults = DIR_FAULTS.filter((fault) => !isEmptying(fault) || holder.mayBeEmpty(dir))
-  holder.breakDir(dir, faults[context.random.below(faults.length)]!)
+  const fault = faults[context.random.below(faults.length)]!
+  holder.breakDir(dir, fault)
   yield context.after(10)
   holder.boot()
   for (const other of others) context.heal(holder, other)
-  let mayBegin = holder.flags[PROFILE_KEY] === 'development'
+  // A directory that only refuses writes may still have its logs loaded.
+  let mayBegin = !isEmptying(fault) || holder.flags[PROFILE_KEY] === 'development'
   const watching = (isOver: Condition) => () => {
     mayBegin ||= others.some(({ id }) => id === roles.leaderOnHolder())
     must(mayBegin || !roles.hasLog(), 'a lost replica begins an empty log', () => `${holder.host}, without ${dir}`)
