@@ -78,6 +78,14 @@ export class Retention {
     return (segments.all[count] ?? segments.active).baseOffset
   }
 
+  /** Returns whether the limits keep no segment below `offset`. */
+  keepsNothingBelow(offset: number): boolean {
+    const { config, segments } = this.#log
+    const isExcess = this.#beyondSize(config['retention.bytes'])
+    const isOld = (segment: Segment) => isExcess(segment, undefined) || this.#isExpired(segment.largestTimestampMs)
+    return isDeleted(config) && segments.all.every((segment) => segment.baseOffset >= offset || isOld(segment))
+  }
+
   /** Selects the oldest segments, but stops before the size of the log would fall below the limit. */
   #beyondSize(limit: number): IsOld {
     if (limit < 0) return () => false

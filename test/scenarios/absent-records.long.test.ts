@@ -56,6 +56,31 @@ for (const replicas of [[1], ALL]) {
   })
 }
 
+t.test('oldest segments that are gone after a crash were damage only if retention would keep them', async (t) => {
+  for (const [retentionMs, expected] of [
+    ['500', 0],
+    ['-1', 1],
+  ] as const) {
+    const configs = { ...topicOn(ALL).t.configs, 'retention.ms': retentionMs }
+    const c = await scenario(t, {
+      topics: { t: { replicas: [ALL], configs } },
+      config: { 'log.initial.task.delay.ms': '600000' },
+      isChecked: false,
+    })
+    const lines: string[] = []
+    c.world.logReaders.push((_, message) => void lines.push(message))
+    await write(c, 17)
+    const node = c.world.nodes.find(({ id }) => id !== c.partition().leader)!
+    node.kill('written')
+    for (const path of node.disk.paths()) if (path.startsWith(segmentFile('/data/t-0', 0, '.'))) node.disk.lose(path)
+    node.boot()
+    await c.run(5000)
+    const { log } = c.replica(node.id)
+    const reports = lines.filter((line) => line.includes('damaged')).length
+    t.same([reports, log.damage.ranges, log.segments[0]!.sizeBytes > 0], [expected, [], true], retentionMs)
+  }
+})
+
 t.test('a follower that has missed DeleteRecords does not set the deleted records aside', async (t) => {
   const c = await scenario(t, { topics: topicOn(ALL) })
   await write(c, 3)

@@ -50,6 +50,12 @@ export class Repair {
     return log.guard(() => examiner.correctEpochsAt(offset))
   }
 
+  /** Returns whether a gap that is now filled was no damage, but the work of compaction or retention. */
+  wasLegal({ mayBeCompacted, mayBeExpired, end }: DamagedRange): boolean {
+    const { log, retention } = this.#parts
+    return mayBeCompacted || (mayBeExpired && log.guard(() => retention.keepsNothingBelow(end)))
+  }
+
   /** Reads the oldest segment if retention does not trust its time index. Returns undefined otherwise. */
   readDoubtfulAge(): Promise<void> | undefined {
     const { log, retention, reader } = this.#parts

@@ -181,8 +181,9 @@ export class Repairs {
 
   /** Without `suppliers`, the copies came from tiered storage. */
   #noteRepairs({ log, topic, index }: Partition, ranges: readonly DamagedRange[], suppliers: number[]): void {
-    for (const { start, end, mayBeCompacted } of ranges) {
-      if (mayBeCompacted || log.damage.ranges.some((left) => left.start < end && start < left.end)) continue
+    for (const range of ranges) {
+      const { start, end } = range
+      if (log.damage.ranges.some((left) => left.start < end && start < left.end) || log.repair.wasLegal(range)) continue
       log.damage.noteRepair({ start, end, from: suppliers })
       const fields = { topic, partition: index, firstOffset: start, lastOffset: end - 1 }
       const { logger } = this.#options
