@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
+import { batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { bytesOf } from '../../../src/base/chunks.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
@@ -511,27 +511,44 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
         }))
         if (cold) forgetTails(w)
         const results = await w.fetch(partitions, { maxBytes })
-        let left = maxBytes
+        // A read from the disk leaves out a batch that is cut off, whose part may still count against max_bytes.
+        let [least, most] = [maxBytes, maxBytes]
         let first = true
         return results.every(({ errorCode, records }, partition) => {
           const batchesLeft = stored[partition]!.slice(partitions[partition]!.fetchOffset)
           const all = Buffer.concat(batchesLeft)
           const head = batchesLeft[0]?.length ?? 0
-          const limit = Math.min(left, limits[partition]!)
-          let expected = Math.min(all.length, first ? Math.max(limit, head) : limit)
-          if (expected < head) expected = 0
+          const allowed = (left: number) => {
+            const limit = Math.min(left, limits[partition]!)
+            const bytes = Math.min(all.length, first ? Math.max(limit, head) : limit)
+            return bytes < head ? 0 : bytes
+          }
+          const ends = batchesLeft.map((_, index) => size(batchesLeft.slice(0, index + 1)))
+          const [low, high] = [allowed(least), allowed(most)]
           const got = Buffer.concat(records)
-          left = Math.max(0, left - got.length)
+          const fits = cold
+            ? got.length >= (ends.findLast((end) => end <= low) ?? 0) && got.length <= high
+            : got.length === high
+          least = Math.max(0, least - high)
+          most = Math.max(0, most - got.length)
           if (got.length > 0) first = false
-          // The size limit may fall inside a batch header. A read from disk omits such an incomplete header, so the
-          // result can be slightly shorter than `expected`.
-          const short = expected - got.length
-          const isExact = short === 0 || (cold && short > 0 && short < BATCH_OVERHEAD && got.length >= head)
-          return errorCode === 0 && isExact && got.equals(all.subarray(0, got.length))
+          return errorCode === 0 && fits && got.equals(all.subarray(0, got.length))
         })
       },
     ),
-    { numRuns: 40 },
+    {
+      numRuns: 40,
+      examples: [
+        [
+          [
+            [0, 200],
+            [0, 200],
+          ],
+          { maxBytes: 300, limits: [300, 0, 0], from: [0, 0, 0] },
+          true,
+        ],
+      ],
+    },
   )
 })
 
