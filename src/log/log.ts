@@ -68,9 +68,9 @@ export interface LogOptions extends LoadOptions {
    */
   onTruncation?: (log: Log) => void
   /**
-   * Called before a segment roll or a truncation, to update the checkpoint files. After a truncation, the offsets in those files can be
-   * past the end of the log. Without the update, crash recovery would treat the new segment as already flushed or
-   * compacted. The callback may throw a DiskError.
+   * Called before a segment roll or a truncation, to lower the checkpoint files to the log's offsets. Otherwise crash
+   * recovery would take a cut for a loss, or a new segment for already flushed or compacted. The callback may throw a
+   * DiskError.
    */
   lowerCheckpoints?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
