@@ -64,7 +64,8 @@ export class LogTruncator {
     log.layoutVersion++
     log.writeQueued()
     log.tail.clear()
-    this.#lowerCheckpoints(offset)
+    this.expectCut(offset)
+    this.#lowerCheckpoints()
     // The first segment stays even if it becomes empty: the log begins there.
     const gone = segments.from(offset).filter((one) => one.baseOffset >= offset && one !== segments.first)
     if (keepAs !== undefined) this.#setAside(offset, gone, keepAs)
@@ -88,7 +89,8 @@ export class LogTruncator {
   startAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
     const log = this.#log
     log.layoutVersion++
-    this.#lowerCheckpoints(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
+    this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
+    this.#lowerCheckpoints()
     if (keepAs !== undefined) this.moveAside(keepAs)
     log.queue.clear()
     log.tail.clear()
@@ -138,15 +140,22 @@ export class LogTruncator {
     environment.setAside.keep(dir, { start: offset, end, reason }, files)
   }
 
-  /** Lowers the recovery point in memory. */
+  /** Lowers the recovery point in memory, to where the log will end. A cut may fall into a batch, a gap or damage. */
   expectCut(offset: number): void {
+    const log = this.#log
+    if (offset >= log.logEndOffset) return
+    log.writeQueued()
+    const last = log.segments.holding(offset - 1)
+    this.#lowerRecoveryPoint(Math.min(offset, last?.readEndOffset(offset) ?? offset))
+  }
+
+  #lowerRecoveryPoint(offset: number): void {
     this.#isLowered ||= offset < this.#flusher.recoveryPoint
     this.#flusher.truncated(offset)
   }
 
   /** Comes before a cut, because a start takes a log that ends below its stored recovery point for a loss. */
-  #lowerCheckpoints(offset: number): void {
-    this.expectCut(offset)
+  #lowerCheckpoints(): void {
     try {
       this.#checkpoints.lowerNow()
     } catch (error) {
@@ -163,7 +172,7 @@ export class LogTruncator {
     log.epochs.truncateEnd(end)
     log.logEndOffset = end
     log.writtenEndOffset = end
-    this.expectCut(end)
+    this.#lowerRecoveryPoint(end)
     if (this.#isLowered) {
       this.#isLowered = false
       log.epochs.saveNow(end)

@@ -614,7 +614,12 @@ export class Log {
 
   /** Announces a truncation. The first of several announced ones then writes the checkpoint file for all. */
   expectCut(offset: number): void {
-    this.#truncator.expectCut(offset)
+    try {
+      if (!this.isClosed) this.#truncator.expectCut(offset)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.fail(error)
+    }
   }
 
   canSetAside(offset: number): boolean {

@@ -172,6 +172,10 @@ export class Segment {
     this.txnIndex.clear()
   }
 
+  get isSynced(): boolean {
+    return this.flushedBytes >= this.sizeBytes
+  }
+
   /** Whether records were added since the indexes were written. */
   get hasOpenIndexes(): boolean {
     return !this.#indexesTrimmed && this.sizeBytes > 0
@@ -440,13 +444,14 @@ export class Segment {
 
   /**
    * Returns the offset after the last batch. To find it, this method reads the batch headers from the last indexed
-   * position to the end of the file.
+   * position to the end of the file. With `cutAt`, it returns the end that a truncation to that offset would leave.
    */
-  readEndOffset(): number {
+  readEndOffset(cutAt = Number.POSITIVE_INFINITY): number {
     if (this.writtenBytes === 0) return this.baseOffset
     let end = this.baseOffset
     this.readSync(
-      this.find(this.offsetIndex.last().position, (batch) => {
+      this.find(this.offsetIndex.lookup(cutAt - 1).position, (batch) => {
+        if (batch.nextOffset > cutAt) return true
         end = batch.nextOffset
         return false
       }),

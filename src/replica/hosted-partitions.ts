@@ -171,8 +171,7 @@ export class HostedPartitions {
     partition.delete()
     changed.add(partition)
     // The replicas that remain after a reassignment may have damage that no read has found yet.
-    if (image.topics.byId.has(partition.topicId)) this.#logs.setAside(partition.log, 'reassigned')
-    this.#logs.delete(topic, index)
+    this.#logs.delete(topic, index, image.topics.byId.has(partition.topicId) ? 'moved' : 'delete')
   }
 
   /**

@@ -73,17 +73,6 @@ t.test('an entry that the operator has removed is no longer listed', async (t) =
   t.strictSame(environment.setAside.list(), [])
 })
 
-t.test('a replica that has moved is set aside without syncs', async (t) => {
-  const world = await filled()
-  const kinds = new Set<string>()
-  world.disk.hook = ({ kind }) => void kinds.add(kind)
-  world.log.moveAside('reassigned')
-  world.log.abandon()
-  t.ok(kinds.has('rename'))
-  t.notMatch([...kinds].join(), /sync/i)
-  t.strictSame(stored(world), [[0, 1, 2, 3, 4, 5, 6, 7, 8]])
-})
-
 t.test('moved replicas are removed first, and metadata last and with a warning', async (t) => {
   const { disk, time } = new LogWorld()
   const warnings: string[] = []

@@ -13,7 +13,6 @@ import { futureDirName, partitionDirName } from '../file-names.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
 import { NO_REMOTE_LOGS, type RemoteLogs } from '../remote/remote-logs.ts'
-import type { SetAsideReason } from '../set-aside.ts'
 import { DirLimit } from '../space/dir-limit.ts'
 import { writerOf } from '../space/volume.ts'
 import type { Volumes } from '../space/volumes.ts'
@@ -22,9 +21,8 @@ import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
-import { idOfOriginal } from './moved-originals.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
-import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TopicIdRepair } from './topic-ids.ts'
 
@@ -414,16 +412,11 @@ export class LogManager {
 
   /**
    * Deletes a partition's log, and its future log if it has one. Their directories are renamed now and removed later.
+   * The records of a log that has `moved` are set aside.
    */
-  delete(topic: string, partition: number): void {
+  delete(topic: string, partition: number, kind: 'delete' | 'moved' = 'delete'): void {
     this.deleteFuture(topic, partition)
-    this.#delete(this.#logs, partitionDirName({ topic, partition }))
-  }
-
-  /** Sets aside all records of a log that is about to be removed. */
-  setAside(log: Log, reason: SetAsideReason): void {
-    if (log.isClosed || log.logStartOffset === log.logEndOffset) return
-    this.#guardDir(log.dir, () => log.moveAside(reason))
+    this.#delete(this.#logs, partitionDirName({ topic, partition }), kind)
   }
 
   /** Removes what was set aside of deleted topics, unless it is a loss. A user may have to erase those records. */
@@ -432,13 +425,13 @@ export class LogManager {
     this.environment.setAside.removePrecautions(isDeleted)
   }
 
-  #delete(from: Map<string, Log>, name: string): void {
+  #delete(from: Map<string, Log>, name: string, kind: Retirement = 'delete'): void {
     const log = from.get(name)
     from.delete(name)
     // A log on a failed disk cannot be deleted. If the disk is available at a later start, the broker finds the
     // leftover log and renames the log's directory with the suffix `-stray`.
     if (log === undefined || log.failure !== undefined) return
-    this.#retire(log, 'delete')
+    this.#retire(log, kind)
   }
 
   /**
@@ -486,7 +479,7 @@ export class LogManager {
     const target = fileIn(path.dirname(future.dir), name)
     this.#ensureNameFree(target)
     future.inherit(current)
-    current.relocate(this.#retired.pathFor(current, 'delete', idOfOriginal(this.environment, current.logEndOffset)))
+    current.relocate(this.#retired.pathFor(current, 'moved'))
     try {
       future.relocate(target)
     } catch (error) {
@@ -523,7 +516,7 @@ export class LogManager {
     }
   }
 
-  #retire(log: Log, kind: 'delete' | 'stray'): void {
+  #retire(log: Log, kind: Retirement): void {
     this.#counts = undefined
     this.#retired.retire(log, kind)
     this.#removals.logRemoved()
@@ -575,7 +568,8 @@ export class LogManager {
 
   #markStray(logs: readonly Log[]): void {
     for (const log of logs)
-      if (log.failure === undefined && this.topicIds.isUnidentified(log)) this.setAside(log, 'unidentified')
+      if (!log.isClosed && log.logStartOffset < log.logEndOffset && this.topicIds.isUnidentified(log))
+        this.#guardDir(log.dir, () => log.moveAside('unidentified'))
     const working = logs.filter(({ failure }) => failure === undefined)
     if (working.length === 0) return
     const names = working.slice(0, MAX_NAMED).map(({ dir }) => dir)

@@ -6,7 +6,7 @@ import { pause } from '../../base/time.ts'
 import type { LogEnvironment } from '../environment.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
-import { isOriginal, setAsideIfOriginal } from './moved-originals.ts'
+import { idOfOriginal, isOriginal, setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
@@ -15,6 +15,9 @@ const RETRY_MS = 10
  * error. From then on, it also waits this long between attempts.
  */
 const PATIENCE_MS = 10_000
+
+/** A log is `moved` if its replica is now on another broker, or in another log directory. */
+export type Retirement = 'delete' | 'moved' | 'stray'
 
 export interface RetiredLogsOptions {
   readonly environment: LogEnvironment
@@ -68,27 +71,27 @@ export class RetiredLogs {
   }
 
   /**
-   * Returns the new path for the directory of a deleted or stray log. The path contains a random id and ends in
-   * `-delete` or `-stray`.
+   * Returns the new path for the directory of a retired log. The path contains a random id and ends in `-delete` or
+   * `-stray`.
    */
-  pathFor(
-    log: Log,
-    kind: 'delete' | 'stray',
-    hex = this.#options.environment.random.bytes(16).toString('hex'),
-  ): string {
-    return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))
+  pathFor(log: Log, kind: Retirement): string {
+    const { environment } = this.#options
+    const hex =
+      kind === 'moved' ? idOfOriginal(environment, log.logEndOffset) : environment.random.bytes(16).toString('hex')
+    return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind === 'stray' ? kind : 'delete'))
   }
 
   /**
    * Closes a log without flushing it, and renames its directory. If the directory is still in use, the rename is
-   * retried later.
+   * retried later. The records of a moved log are set aside after the rename, or a kill would leave a log that lacks them.
    */
-  retire(log: Log, kind: 'delete' | 'stray'): void {
+  retire(log: Log, kind: Retirement): void {
     const { environment, tasks } = this.#options
     const target = this.pathFor(log, kind)
     const rename = () => {
       log.relocate(target)
-      if (kind === 'delete') this.removeLater(target)
+      if (kind !== 'stray') this.removeLater(target)
+      if (kind === 'moved') this.#attempt(target, () => setAsideIfOriginal(environment, target, log.logStartOffset))
     }
     log.abandon()
     if (this.#attempt(log.dir, rename) === undefined) return
@@ -144,10 +147,11 @@ export class RetiredLogs {
     const slices = new Slices(environment)
     while (this.#removable.length > 0 && !tasks.isStopped) {
       const dir = this.#removable[0]!
-      this.#deleting.get(dir)?.abandon()
+      const log = this.#deleting.get(dir)
+      log?.abandon()
       this.#deleting.delete(dir)
       const remove = () => {
-        setAsideIfOriginal(environment, dir)
+        setAsideIfOriginal(environment, dir, log?.logStartOffset)
         environment.disk.removeTree(dir)
       }
       if (this.#attempt(dir, remove) !== undefined) {

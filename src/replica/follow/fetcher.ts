@@ -337,12 +337,7 @@ export class Fetcher {
         answered.push(each)
       }
     }
-    for (const { state, answer } of diverged) {
-      const { log } = state.partition
-      const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
-      if (truncation.kind === 'cut') log.expectCut(truncation.to)
-    }
-    for (const { state, answer } of diverged) if (this.#isCurrent(state)) this.#handleDivergence(state, answer)
+    this.#handleDivergences(diverged)
     await barrier.wait()
     for (const each of answered) this.#applyLeaderOffsets(each)
     for (const state of outOfRange) if (this.#isCurrent(state)) await this.#resolveOutOfRange(state)
@@ -390,21 +385,18 @@ export class Fetcher {
   }
 
   /**
-   * Truncates the follower's log when a Fetch response reports a diverging epoch. The high watermark and the log start
-   * offset of that response are not applied.
+   * Truncates the logs for which a Fetch response reports a diverging epoch. The high watermark and the log start offset
+   * of those answers are not applied.
    */
-  #handleDivergence(state: FetchState, { divergingEpoch, highWatermark }: PartitionAnswer): void {
-    const { log } = state.partition
-    // Guess whether the leader is making this follower refetch the whole log. A leader forces a refetch if the follower
-    // may have missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch
-    // response looks the same as for a diverged log.
-    const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
-    const isRefetched = divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
-    this.#truncate(
-      state,
-      truncationForDivergence(log, divergingEpoch, state.fetchOffset),
-      isRefetched ? 'refetched' : undefined,
-    )
+  #handleDivergences(diverged: readonly Answered[]): void {
+    const cuts = diverged.map(({ state, answer }) => {
+      const { log } = state.partition
+      const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
+      if (truncation.kind === 'cut') log.expectCut(truncation.to)
+      return { state, truncation, isRefetched: seemsRefetched(log, answer) }
+    })
+    for (const { state, truncation, isRefetched } of cuts)
+      if (this.#isCurrent(state)) this.#truncate(state, truncation, isRefetched ? 'refetched' : undefined)
   }
 
   #truncate(state: FetchState, truncation: Truncation, cause?: 'refetched' | 'diverged'): void {
@@ -512,7 +504,7 @@ export class Fetcher {
     if (!this.#isCurrent(state) || state.fetchOffset !== fetchOffset) return
     if (from === 'later') this.#backOff(state, FIRST_BACKOFF_MS * 2 ** state.earlyFetches++)
     else if (from === undefined) state.checkedOffset = fetchOffset
-    else if (typeof from === 'object') this.#handleDivergence(state, from)
+    else if (typeof from === 'object') this.#handleDivergences([{ state, answer: from }])
     else this.#truncate(state, { kind: 'cut', to: from }, 'diverged')
     this.#wake?.()
   }
@@ -620,4 +612,14 @@ function askedOf(
   const { topicId, index, log } = partition
   const { logStartOffset } = log
   return { topicId, index, fetchOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch, logStartOffset, maxBytes }
+}
+
+/**
+ * Guesses whether the leader is making this follower refetch the whole log. A leader forces a refetch if the follower
+ * may have missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch
+ * response looks the same as for a diverged log.
+ */
+function seemsRefetched(log: Partition['log'], { divergingEpoch, highWatermark }: PartitionAnswer): boolean {
+  const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
+  return divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
 }

@@ -252,6 +252,7 @@ t.test(
       append(log)
       if (i % 2 === 1) log.roll()
     }
+    await log.flush()
     first.abandon()
     w.disk.open('/a/t-0/00000000000000000000.log').truncate(log.segments[0]!.sizeBytes / 2)
     for (let i = 0; i < 2; i++) {
@@ -310,34 +311,62 @@ t.test(
   },
 )
 
-t.test('a kill at any step of a truncation does not look like a loss', async (t) => {
+t.test('a kill at any step of a truncation or a reassignment does not look like a loss', async (t) => {
   const cuts = [
     (log: Log) => log.truncateTo(5),
+    (log: Log) => log.truncateTo(7),
+    (log: Log) => log.truncateTo(20),
+    (log: Log) => log.truncateTo(22, 'unconfirmed'),
     (log: Log) => log.truncateTo(5, 'unconfirmed'),
     (log: Log) => log.truncateTo(0, 'refetched'),
     (log: Log) => log.truncateFullyAndStartAt(100),
+    (_: Log, manager: LogManager) => manager.delete('t', 0, 'moved'),
   ]
   for (const cut of cuts) {
     const w = new World()
-    const log = create(await w.open(), 't')
-    for (let segment = 0; segment < 3; segment++) {
-      append(log, 5)
+    const manager = await w.open()
+    const log = create(manager, 't')
+    for (const baseOffset of [0, 5, 10, 20]) {
+      log.appendAsFollower(batch({ count: 5, baseOffset, leaderEpoch: 0 }), { leaderEpoch: 0 })
       log.roll()
     }
-    log.highWatermark = 15
+    log.highWatermark = 25
     await w.time.run(120_000)
-    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 15\n')
+    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 25\n')
     const disks: MemoryDisk[] = []
     w.disk.hook = () => void disks.push(w.disk.copy())
-    cut(log)
+    cut(log, manager)
     w.disk.hook = undefined
     const starts = []
     for (const disk of [...disks, w.disk.copy()]) starts.push(await w.open({ system: { ...w.options().system, disk } }))
     t.notOk(
-      starts.some((manager) => manager.get('t', 0)!.wasIncomplete),
+      starts.some((manager) => manager.get('t', 0)?.wasIncomplete),
       String(cut),
     )
   }
+})
+
+t.test('a replica that has moved is set aside without syncs, and without its deleted segments', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  const log = create(manager, 't')
+  for (let segment = 0; segment < 3; segment++) {
+    append(log, 5)
+    log.roll()
+  }
+  log.advanceLogStart(7)
+  await w.time.run(1000)
+  const kinds = new Set<string>()
+  w.disk.hook = ({ kind }) => void kinds.add(kind)
+  manager.delete('t', 0, 'moved')
+  t.notMatch([...kinds].join(), /sync/i)
+  const { setAside } = manager.environment
+  t.match(setAside.list(), [{ start: 7, end: 15, reason: 'reassigned' }])
+  await w.time.run(120_000)
+  t.same(
+    setAside.list().map(({ dir }) => w.names(dir).map((name) => Number.parseInt(name, 10))),
+    [[5, 10]],
+  )
 })
 
 t.test('announced truncations of many logs wait for one write of the recovery points', async (t) => {
