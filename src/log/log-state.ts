@@ -17,6 +17,7 @@ import type { LogHome } from './side-file.ts'
 import { Tail } from './tail.ts'
 import type { TopicConfig } from './topic-config.ts'
 import { TopicIdFile } from './topic-id-file.ts'
+import type { UnsyncedMarks } from './unsynced-marks.ts'
 import { WriteQueue } from './write-queue.ts'
 
 export interface LogStateOptions {
@@ -43,6 +44,8 @@ export class LogState {
   readonly truncated: TruncatedBatches | undefined
   /** The metadata log needs none either, since its snapshots tell where it must begin. */
   readonly firstSegmentMark: FirstSegmentMark | undefined
+  /** Undefined for the metadata log, whose `quorum-progress` has the end of each sync. */
+  readonly unsyncedMarks: UnsyncedMarks | undefined
   readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
@@ -95,6 +98,7 @@ export class LogState {
     this.remoteRangeFile = loaded.remoteRangeFile
     this.truncated = loaded.truncated
     this.firstSegmentMark = loaded.firstSegmentMark
+    this.unsyncedMarks = loaded.unsyncedMarks
     this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)

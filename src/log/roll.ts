@@ -126,6 +126,7 @@ export class Roller {
       gaps.saveNow()
     }
     gaps.ensureFile()
+    this.#log.unsyncedMarks?.add(active)
     this.addSegment(baseOffset)
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.

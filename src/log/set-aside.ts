@@ -26,7 +26,7 @@ const IS_LOSS = {
   unidentified: true,
   /** The leader lacks them, and nothing suggests that they were committed. */
   unconfirmed: false,
-  /** The log had not synced them, and a power failure has left only a part of their bytes. */
+  /** The log had not synced them, and a power failure has taken some of their bytes, or earlier ones. */
   torn: false,
   /** The replica copies them again. */
   refetched: false,

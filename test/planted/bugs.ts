@@ -676,6 +676,12 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'roll-not-marked',
+    breaks: 'a power failure just after a roll does not look like damage',
+    simulatorFlags: ['--disk-crashes'],
+    patches: [{ file: 'src/log/roll.ts', find: 'this.#log.unsyncedMarks?.add(active)', replace: '' }],
+  },
+  {
     name: 'truncation-leaves-hole',
     breaks: 'a follower that crashes while it empties its log leaves no hole in it',
     simulatorFlags: ['--disk-crashes'],

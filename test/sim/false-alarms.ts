@@ -20,14 +20,6 @@ interface Line {
 const LEGAL: Readonly<Record<string, (line: Line, withoutClean: ReadonlySet<string>) => boolean>> = {
   'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
     node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
-  'a power failure has torn a segment, and kept a later one': ({ node, message, fields }) =>
-    /^(records are damaged|repaired damaged records)/.test(message) &&
-    node.holes.some(
-      ({ file, baseOffset, nextOffset }) =>
-        (fields.file === file || file.includes(`/${fields.topic}-${fields.partition}/`)) &&
-        baseOffset <= Number(fields.firstOffset) &&
-        Number(fields.lastOffset) < nextOffset,
-    ),
   'uncommitted records set aside after an election without a clean replica': ({ fields }, withoutClean) =>
     fields.reason === 'diverged' && withoutClean.has(`${fields.topic}-${fields.partition}`),
 }

@@ -15,7 +15,6 @@ import { type CrashKind, type DiskOperation, MemoryDisk } from '../../src/testin
 import { breakDir, type DirFault } from './dir-fault.ts'
 import { NodeSystem } from './node-system.ts'
 import { PausableCalls } from './pausable-calls.ts'
-import { type Hole, holesLeftBy } from './power-failure.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
 
@@ -84,8 +83,6 @@ export class SimNode {
   unclean = false
   /** Number of power losses. */
   powerLosses = 0
-  /** The holes that power failures have left. */
-  readonly holes: Hole[] = []
   /** The directory id of the node's previous disk, or undefined if the node has never lost a disk. */
   lostDirectoryId: string | undefined
   /**
@@ -426,7 +423,7 @@ export class SimNode {
     this.#broker = undefined
     if (kind !== 'partial') this.disk.crash(kind)
     else if (!this.disk.hasJournal) this.disk.crash('journaled')
-    else this.holes.push(...holesLeftBy(() => this.disk.losePower((limit) => random.below(limit)), this.disk))
+    else this.disk.losePower((limit) => random.below(limit))
     this.state = 'down'
     this.#diedMs = this.#world.time.monotonicMs()
   }

@@ -36,6 +36,7 @@ import { OFFSET_ENTRY_BYTES } from '../indexes/offset-index.ts'
 import { eachBatch, runSync } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { topicConfig } from '../topic-config.ts'
+import { isUnsyncedMark } from '../unsynced-marks.ts'
 import { examineLog, type SegmentWatcher, type Verdict } from './examine.ts'
 import type { LogFacts } from './log-facts.ts'
 import { nameOf } from './log-files.ts'
@@ -148,7 +149,11 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     return names.includes(log) || names.includes(log + SWAP_SUFFIX) ? undefined : `its segment ${log} is missing`
   }
   const isKnown = (offset !== undefined && name.endsWith(SNAPSHOT_SUFFIX)) || OTHERS.test(name)
-  return isKnown || isFirstSegmentMark(name) || name === PARTITION_METADATA_FILE || sideFileNamed(name)
+  return isKnown ||
+    isFirstSegmentMark(name) ||
+    isUnsyncedMark(name) ||
+    name === PARTITION_METADATA_FILE ||
+    sideFileNamed(name)
     ? undefined
     : 'it does not belong to a log; move it elsewhere'
 }

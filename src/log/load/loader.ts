@@ -17,6 +17,7 @@ import type { SegmentGaps } from '../segment-gaps.ts'
 import type { Segments } from '../segments.ts'
 import type { LogHome } from '../side-file.ts'
 import { preallocatedBytes } from '../space/volumes.ts'
+import type { UnsyncedMarks } from '../unsynced-marks.ts'
 import { restoreEpochs } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted.ts'
 import { LogFiles, nameOf } from './log-files.ts'
@@ -44,6 +45,7 @@ export interface LoadedLog {
   txnChecksums: TxnIndexChecksums
   truncated: TruncatedBatches | undefined
   firstSegmentMark: FirstSegmentMark | undefined
+  unsyncedMarks: UnsyncedMarks | undefined
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
@@ -148,6 +150,7 @@ class Loader {
     if (this.#segments.count > 0 && this.#readEndOffset() < survey.checkpointedStart) this.#dropAll()
     if (this.#segments.count === 0) this.#createFirst(survey.emptyAt)
     survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.to))
+    survey.unsyncedMarks?.update(this.#segments.all)
     this.#endOffset = this.#readEndOffset()
     truncated?.add(savedEpochs, this.#endOffset, survey.facts.recoveryPoint)
     epochs.truncateEnd(this.#endOffset)
@@ -239,6 +242,7 @@ class Loader {
       isNew: this.#files.isNew,
       txnChecksums: survey.txnChecksums,
       firstSegmentMark: survey.mark,
+      unsyncedMarks: survey.unsyncedMarks,
       damage,
       isIncomplete:
         damage.ranges.length > 0 ||

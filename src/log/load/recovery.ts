@@ -123,7 +123,7 @@ export class Recovery {
     }
   }
 
-  /** Returns whether a power failure had torn a roll, whose empty segments are now removed. */
+  /** Returns whether a power failure had torn a roll, whose later segments have now left the log. */
   #dropTornRoll(): boolean {
     const { segments } = this.#log
     const roll = this.#survey.findTornRoll((segment) => segment.readEndOffset() > segment.baseOffset)
@@ -131,14 +131,30 @@ export class Recovery {
     const dropped = segments.from(roll.torn.baseOffset).slice(1)
     segments.remove(dropped)
     for (const segment of dropped.toReversed()) {
-      assert(segment.readEndOffset() === segment.baseOffset, `${segment.path} has records, and is no torn roll`)
-      this.#cut(segment, { endPosition: 0, endOffset: segment.baseOffset })
+      if (segment.readEndOffset() === segment.baseOffset)
+        this.#cut(segment, { endPosition: 0, endOffset: segment.baseOffset })
+      else this.#setAsideBehind(roll.torn, segment)
       segment.removeFiles()
       this.#producers.snapshots.remove(segment.baseOffset)
     }
     roll.torn.damage.dropLast()
     this.#cut(roll.torn, roll.valid)
     return true
+  }
+
+  #setAsideBehind(torn: Segment, segment: Segment): void {
+    const { path: file, baseOffset } = segment
+    const { disk, setAside, logger } = this.#log.environment
+    const { home, unsyncedMarks } = this.#survey
+    assert(unsyncedMarks?.has(torn) === true, `${file} has records, and is behind no torn roll`)
+    const cut: CutRecords = { start: baseOffset, end: segment.readEndOffset(), reason: 'torn' }
+    this.hasCutRecords = true
+    segment.release()
+    setAside.keep(home.dir, cut, [{ file, baseOffset }])
+    // If the segment came back in another power failure, it would overlap the new records.
+    disk.remove(file)
+    disk.syncDir(home.dir)
+    logger.warn('a power failure has torn an unsynced segment; the log ends there', { torn: torn.path, removed: file })
   }
 
   /** A bad block may be readable later, so the file itself is set aside, and a copy of its valid part takes its place. */

@@ -21,6 +21,7 @@ import { Segments } from '../segments.ts'
 import type { CutRecords } from '../set-aside.ts'
 import type { LogHome } from '../side-file.ts'
 import type { TopicConfig } from '../topic-config.ts'
+import { UnsyncedMarks } from '../unsynced-marks.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
 import { isHalfRemoved, judgeStart } from './log-start.ts'
@@ -49,6 +50,7 @@ export class Survey {
   readonly damage: LogDamage
   readonly txnChecksums: TxnIndexChecksums
   readonly mark: FirstSegmentMark | undefined
+  readonly unsyncedMarks: UnsyncedMarks | undefined
   readonly remoteRangeFile: RemoteRangeFile
   /** The topic's settings are not known yet, so the files must tell whether the log begins in tiered storage. */
   readonly remoteRange: RemoteRange | undefined
@@ -98,6 +100,7 @@ export class Survey {
     this.damage = new LogDamage(environment.logger, home, this.parts)
     this.listed = this.damage.load(names)
     this.mark = facts.isMetadataLog ? undefined : new FirstSegmentMark(home, names)
+    this.unsyncedMarks = facts.isMetadataLog ? undefined : new UnsyncedMarks(home, names)
     this.#formerStart = this.mark?.offset ?? 0
     this.remoteRangeFile = new RemoteRangeFile(home)
     const mayBeTiered = facts.mayBeTiered || this.mark?.isTiered
@@ -254,30 +257,43 @@ export class Survey {
   }
 
   /**
-   * A power failure can take the last writes of a segment, and keep the empty segments that followed. Returns the
-   * segment with which the log then ends. Call it when the unflushed segments have been scanned.
+   * A power failure can take the last writes of a segment, and keep the segments that followed. Returns the segment
+   * with which the log then ends. Later batches leave the log only if a mark shows that the segment was never synced.
+   * Call it when the unflushed segments have been scanned.
    */
   findTornRoll(hasBatches: (segment: Segment) => boolean): { torn: Segment; valid: ValidEnd } | undefined {
-    const candidates = this.unflushed.slice(Math.max(0, this.unflushed.findLastIndex(hasBatches)))
-    const torn = candidates.find(({ damage, sizeBytes }) => damage.last?.to === sizeBytes)
-    const tail = torn?.damage.last
-    if (torn === undefined || tail === undefined || torn === this.madeUp) return undefined
-    if (tail.start < this.facts.recoveryPoint || this.listed.some(({ to }) => to > tail.start)) return undefined
-    return { torn, valid: { endPosition: tail.from, endOffset: tail.start } }
+    const lastFilled = this.unflushed.findLastIndex(hasBatches)
+    for (const [index, segment] of this.unflushed.entries()) {
+      const tail = segment.damage.last
+      if (tail?.to !== segment.sizeBytes) continue
+      const valid = { endPosition: tail.from, endOffset: tail.start }
+      const isMarked = tail.start < tail.end && this.unsyncedMarks?.has(segment)
+      if (index < lastFilled && !(isMarked && this.#isTorn(segment, valid))) continue
+      const wasStored = tail.start < this.facts.recoveryPoint || this.listed.some(({ to }) => to > tail.start)
+      return wasStored || segment === this.madeUp ? undefined : { torn: segment, valid }
+    }
+    return undefined
+  }
+
+  #isTorn(segment: Segment, { endPosition, endOffset }: ValidEnd): boolean {
+    if (endOffset < this.facts.recoveryPoint || this.#hasBadBlocks(segment)) return false
+    return segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
+  }
+
+  #hasBadBlocks({ path }: Segment): boolean {
+    return this.parts.environment.files.use(path, (file) => file.hasBadBlocks)
   }
 
   /** Judges the invalid bytes at the end of the log. Returns undefined if they have held no committed record. */
-  judgeTail(segment: Segment, { endPosition, endOffset }: ValidEnd): CutRecords | undefined {
+  judgeTail(segment: Segment, valid: ValidEnd): CutRecords | undefined {
+    const { endPosition, endOffset } = valid
     if (endPosition >= segment.sizeBytes) return undefined
     const { recoveryPoint, highWatermark } = this.facts
     // A batch that has its full length may have been written whole, and damaged later.
     const isWhole = segment.readSync(findBatch(endPosition, segment.sizeBytes, () => true)) !== undefined
-    const hasBadBlocks = this.parts.environment.files.use(segment.path, (file) => file.hasBadBlocks)
-    const end = Math.max(recoveryPoint, highWatermark, isWhole || hasBadBlocks ? endOffset + 1 : 0)
+    const end = Math.max(recoveryPoint, highWatermark, isWhole || this.#hasBadBlocks(segment) ? endOffset + 1 : 0)
     if (end <= endOffset) return undefined
-    const isTorn =
-      endOffset >= recoveryPoint && !hasBadBlocks && segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
-    return { start: endOffset, end, reason: isTorn ? 'torn' : 'damaged' }
+    return { start: endOffset, end, reason: this.#isTorn(segment, valid) ? 'torn' : 'damaged' }
   }
 
   /** Returns the offsets that were committed and synced, if a log that ends at `endOffset` lacks some of them. */

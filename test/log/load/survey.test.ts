@@ -164,3 +164,52 @@ t.test('the zero with which a batch ends is no sign of a torn write', async (t) 
   w.open({ lastWriter: 'us', clean: false, recoveryPoint: 0, highWatermark: 1 })
   t.match(w.environment.setAside.list(), [{ reason: 'damaged' }])
 })
+
+t.test('all three end a log at a torn segment that was never synced, and call any other hole damage', async (t) => {
+  const file = fileOf(4)
+  const change = (edit: (bytes: Buffer) => Buffer) => (disk: MemoryDisk) => disk.tamper(file, edit(disk.peek(file)))
+  const cases: Record<string, [(disk: MemoryDisk) => void, number, string, boolean]> = {
+    'a part of a batch': [change((bytes) => bytes.subarray(0, 250)), 6, '6-7', true],
+    'whole batches': [change((bytes) => bytes.subarray(0, 200)), 6, '6-7', true],
+    'all bytes': [change((bytes) => bytes.subarray(0, 0)), 4, '4-7', true],
+    'zeros for the last batches': [change((bytes) => bytes.fill(0, 200)), 6, '6-7', true],
+    'the last value': [(disk) => flipBit(disk, file, 390), 7, '7-7', false],
+    'an earlier value': [(disk) => flipBit(disk, file, 190), 5, '5-5', false],
+  }
+  for (const [name, [damage, end, span, looksTorn]] of Object.entries(cases))
+    for (const state of ['unsynced', 'synced', 'outdated mark']) {
+      const w = new LogWorld({ 'internal.segment.bytes': 400 })
+      const { environment, disk } = w
+      for (let i = 0; i < 14; i++) w.append(batchOf(100))
+      if (state !== 'unsynced') await w.log.flush()
+      w.log.abandon()
+      if (state === 'outdated mark') disk.replaceFile(`${DIR}/unsynced-segment-4`, '')
+      const recoveryPoint = state === 'outdated mark' ? 12 : 0
+      for (const [kind, offset] of Object.entries({ 'recovery-point': recoveryPoint, replication: 14 }))
+        disk.replaceFile(`/data/${kind}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([{ ...END, offset }])))
+      damage(disk)
+      const verified = spansIn([...findProblems(environment, DIR)].map(({ problem }) => problem))
+      const accepted = await namedByAcceptLoss(disk)
+      const log = w.open({ lastWriter: 'us', clean: false, recoveryPoint, highWatermark: 14 })
+      await log.repair.examineBelow(log.logEndOffset)
+      const isTorn = looksTorn && state === 'unsynced'
+      const expected = isTorn ? [] : [span]
+      t.same([spans(log.damage.ranges), verified, accepted], [expected, expected, expected], `${name}, ${state}`)
+      t.equal(log.logEndOffset, isTorn ? end : 14)
+      const kept = environment.setAside.list().filter(({ start }) => start >= 8)
+      t.same(
+        kept.map(({ reason, start, bytes }) => `${reason} ${start}: ${bytes}`),
+        isTorn ? ['torn 12: 200', 'torn 8: 400'] : [],
+      )
+      await log.flush()
+      t.notMatch(Object.keys(w.files()).join(), /unsynced/)
+    }
+})
+
+t.test('a segment that a kill has left unsynced stays marked until the next start has synced it', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 400 })
+  for (let i = 0; i < 10; i++) w.append(batchOf(100))
+  w.reopenUnclean().abandon()
+  w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
+  t.match(w.open(), { logEndOffset: 6, damage: { found: 0 } })
+})

@@ -1,4 +1,3 @@
-import { ProtocolError } from '../../../protocol/errors.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -48,6 +47,8 @@ export function checkRecovered(
     if (required.length > 0) throw new Violation('lost log', `a log with ${required.length} flushed records is gone`)
     return
   }
+  const [hole] = log.damage.ranges
+  if (hole) throw new Violation('false alarm', `the offsets ${hole.start} to ${hole.end - 1} count as damaged`)
   checkAborted(log)
   const found = readAll(log)
   for (const [offset, text] of found) {
@@ -75,19 +76,7 @@ function readAll(log: Log): Map<number, string> {
   return found
 }
 
-/** Reads around the holes that the log reports. A power failure can leave them among unflushed segments. */
-function batchesOf(log: Log): BatchView[] {
-  const found: BatchView[] = []
-  const starts = [log.logStartOffset, ...log.damage.ranges.map(({ end }) => end)]
-  for (const [index, from] of starts.entries()) {
-    try {
-      for (const buffer of log.batches(from)) found.push(...batches(buffer))
-    } catch (error) {
-      if (index === starts.length - 1 || !(error instanceof ProtocolError)) throw error
-    }
-  }
-  return found
-}
+const batchesOf = (log: Log): BatchView[] => [...log.batches()].flatMap((buffer) => [...batches(buffer)])
 
 /**
  * Checks that the transaction indexes cover all aborted batches. An aborted batch that is missing from the indexes
@@ -113,11 +102,8 @@ function checkAborted(log: Log): void {
   }
 }
 
-/**
- * Checks that an uncompacted log has not silently lost offsets. If the log itself reports a gap, the check is skipped.
- */
+/** Checks that an uncompacted log has not silently lost offsets. */
 function checkGaps(log: Log): void {
-  if (log.repair.holeOffset !== undefined) return
   let next: number | undefined
   const check = (offset: number) => {
     if (next !== undefined && offset !== next)
