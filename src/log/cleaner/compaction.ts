@@ -194,6 +194,7 @@ export class Compaction {
         await this.#copyGroup(reader, group, target, filter)
         reader.ensureUnchanged()
       } catch (error) {
+        target.closeFile()
         if (!this.#log.isClosed) {
           target.movedTo(this.#log.dir)
           target.removeFiles()

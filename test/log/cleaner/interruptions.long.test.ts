@@ -37,9 +37,10 @@ t.test('a compaction that is interrupted at any await is cancelled, and replaces
       await w.time.settle()
       const isReplaced = w.log.segments.some((segment) => !segments.includes(segment))
       const leftovers = w.log.isClosed ? [] : w.disk.paths().filter((name) => name.endsWith('.cleaned'))
+      w.log.abandon()
       const isCancelled = t.strictSame(
-        [error?.name, isReplaced, leftovers],
-        ['CompactionCancelled', false, []],
+        [error?.name, isReplaced, leftovers, w.environment.files.size],
+        ['CompactionCancelled', false, [], 0],
         `${change} at await ${awaits}`,
       )
       if (!isCancelled) break
