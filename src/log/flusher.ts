@@ -165,7 +165,7 @@ export class Flusher {
     this.#ended.clear()
     try {
       await Promise.all([this.#flushSegments(new Set([...this.#flushing, ...written])), this.#flushSmallFiles(trusted)])
-      if (!this.#log.isClosed) this.#log.unsyncedMarks?.update(segments.all)
+      if (!this.#log.isClosed && this.#log.unsyncedMarks?.update(segments.all)) this.#dirUnsynced = true
       await this.#flushDirs()
     } catch (error) {
       // Ignore the error if it arose only because the log was closed while this flush was running.

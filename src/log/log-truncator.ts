@@ -10,11 +10,8 @@ import { installHistory, prepareOffload, saveRemoteRange } from './remote/remote
 import { replayProducers } from './replay.ts'
 import type { Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
-import type { CutFile, SetAsideReason } from './set-aside.ts'
+import { type CutFile, ENTRY_BYTES, type SetAsideReason } from './set-aside.ts'
 import { fits } from './space/volumes.ts'
-
-/** Enough for the two directories that hold what is set aside. */
-const DIRECTORY_BYTES = 16 * 1024
 
 /** Writes the checkpoint files of the log's directory. */
 interface CheckpointWriter {
@@ -82,7 +79,7 @@ export class LogTruncator {
     const { segments, environment, dir } = this.#log
     const cut = segments.holding(offset)
     const copiedBytes = cut && cut.baseOffset < offset ? cut.sizeBytes - cut.offsetIndex.lookup(offset).position : 0
-    return fits(environment, dir, 'internal', copiedBytes + DIRECTORY_BYTES)
+    return fits(environment, dir, 'internal', copiedBytes + ENTRY_BYTES)
   }
 
   /** Removes all records, so that the next record is appended at `offset`. */

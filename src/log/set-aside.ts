@@ -37,6 +37,8 @@ const IS_LOSS = {
 } as const
 export type SetAsideReason = keyof typeof IS_LOSS
 
+/** Enough for the two directories that hold what is set aside. */
+export const ENTRY_BYTES = 16 * 1024
 const ENTRY_NAME = /^(.+)-(\d+)\.(\d+)-(\d+)\.([a-z]+)\.(\d+)$/
 /** Leaves room for the rest of an entry's name within 255 characters. */
 const MAX_TOPIC_LENGTH = 180

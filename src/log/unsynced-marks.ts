@@ -38,12 +38,14 @@ export class UnsyncedMarks {
     this.#baseOffsets = [...this.#baseOffsets, segment.baseOffset]
   }
 
-  /** Removes the marks of all segments but the closed, unsynced ones among `segments`. */
-  update(segments: readonly Segment[]): void {
-    if (this.#baseOffsets.length === 0) return
+  /** Removes the marks of all segments but the closed, unsynced ones among `segments`. Returns whether it removed any. */
+  update(segments: readonly Segment[]): boolean {
+    if (this.#baseOffsets.length === 0) return false
     const unsynced = new Set(segments.slice(0, -1).flatMap(({ isSynced, baseOffset }) => (isSynced ? [] : baseOffset)))
-    for (const offset of this.#baseOffsets) if (!unsynced.has(offset)) this.#home.disk.remove(this.#pathOf(offset))
+    const outdated = this.#baseOffsets.filter((offset) => !unsynced.has(offset))
+    for (const offset of outdated) this.#home.disk.remove(this.#pathOf(offset))
     this.#baseOffsets = this.#baseOffsets.filter((offset) => unsynced.has(offset))
+    return outdated.length > 0
   }
 
   #pathOf(baseOffset: number): string {

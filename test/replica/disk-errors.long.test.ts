@@ -105,7 +105,7 @@ t.test('a programming error is not taken for a failure of the disk', async (t) =
   const bug = new TypeError('a bug')
   const outcomes = await unhandledAfter(bug)
   // Nothing waits for a flush in the background, so its errors are dropped.
-  const inFlush = /^move|^(?:produce|roll|add).*(?:Async|snapshot)/
+  const inFlush = /^move|^(?:produce|roll|add).*(?:Async|snapshot|remove .*unsynced)/
   t.strictSame(
     [...outcomes].flatMap(([kind, errors]) => (errors.includes(bug) || inFlush.test(kind) ? [] : kind)),
     [],

@@ -55,6 +55,8 @@ export class RetiredLogs {
    * still open for readers, and to undefined otherwise.
    */
   readonly #deleting = new Map<string, Log | undefined>()
+  /** The moved logs that wait for their rename, unless their topic has been deleted meanwhile. */
+  readonly #moved = new Set<Log>()
   /** The directories of deleted logs whose `log.segment.delete.delay.ms` has passed. */
   readonly #removable: string[] = []
 
@@ -87,11 +89,13 @@ export class RetiredLogs {
    */
   retire(log: Log, kind: Retirement): void {
     const { environment, tasks } = this.#options
-    const target = this.pathFor(log, kind)
+    if (kind === 'moved') this.#moved.add(log)
     const rename = () => {
+      const target = this.pathFor(log, kind === 'moved' && !this.#moved.has(log) ? 'delete' : kind)
       log.relocate(target)
       if (kind !== 'stray') this.removeLater(target)
-      if (kind === 'moved') this.#attempt(target, () => setAsideIfOriginal(environment, target, log.logStartOffset))
+      if (this.#moved.delete(log))
+        this.#attempt(target, () => setAsideIfOriginal(environment, target, log.logStartOffset))
     }
     log.abandon()
     if (this.#attempt(log.dir, rename) === undefined) return
@@ -122,6 +126,7 @@ export class RetiredLogs {
 
   /** Removes the originals of moved logs now, which would otherwise be set aside after their topic is gone. */
   removeOriginals(isDeleted: (topic: string) => boolean): void {
+    for (const log of this.#moved) if (isDeleted(log.topic)) this.#moved.delete(log)
     for (const [dir, log] of this.#deleting) {
       if (!isOriginal(dir) || !isDeleted(parseDirName(path.basename(dir))!.topic)) continue
       log?.abandon()

@@ -26,6 +26,8 @@ export interface Verdict {
   readonly lost: readonly Offsets[]
   /** Segments that the start sets aside, because the log begins after them. */
   readonly outdated: readonly string[]
+  /** Segments that the start sets aside, because the log ends at a torn write before them. */
+  readonly behindTear: readonly string[]
 }
 
 /** Follows the scan of a segment. `end` is called when the segment has its `damage`. */
@@ -69,7 +71,9 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
     scans.set(segment, runFilesSync(parts.environment.files, inFile(segment.path, scanning)))
     watcher?.end(scans.get(segment)!)
   }
-  const roll = survey.findTornRoll((segment) => scans.get(segment)!.endPosition > 0)
+  const hasBatches = (segment: Segment): boolean => scans.get(segment)!.endPosition > 0
+  const roll = survey.findTornRoll(hasBatches)
+  const dropped = roll ? segments.from(roll.torn.baseOffset).slice(1) : []
   const [last, valid] = roll ? [roll.torn, roll.valid] : [active, active && scans.get(active)]
   const endOffset = Math.max(trustedEnd ?? valid?.endOffset ?? survey.emptyAt, survey.checkpointedStart)
   const cut = trustedEnd === undefined && last && valid ? survey.judgeTail(last, valid) : undefined
@@ -83,5 +87,6 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
     missingEnd: formerEnd > endOffset ? { start: endOffset, end: formerEnd } : undefined,
     lost: damage.losses.lost,
     outdated: survey.outdated.map(({ path }) => path),
+    behindTear: dropped.filter(hasBatches).map(({ path }) => path),
   }
 }

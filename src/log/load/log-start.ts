@@ -28,9 +28,11 @@ export interface LogStart {
 
 /** `first` is the base offset of the oldest segment that is there. */
 export function judgeStart(first: number, witnesses: Witnesses): LogStart {
-  const { files, facts, mark, firstEpoch = NONE } = witnesses
+  const { files, facts, mark, remoteRange, firstEpoch = NONE } = witnesses
   const isMarked = facts.lastWriter === 'us' || (mark.offset > 0 && facts.lastWriter !== 'others')
-  if (isMarked && mark.offset > first && files.has(mark.offset, LOG_SUFFIX))
+  // A name has no checksum, so it loses against the leader epochs of a clean shutdown. A tiered log's begin earlier.
+  const isDisputed = facts.clean && remoteRange === undefined && first <= firstEpoch && firstEpoch < mark.offset
+  if (isMarked && !isDisputed && mark.offset > first && files.has(mark.offset, LOG_SUFFIX))
     return { offset: mark.offset, isProven: false }
   const expected = expectedStart(first, isMarked, witnesses)
   if (Math.max(expected, facts.logStartOffset) >= first) return { offset: first, isProven: false }

@@ -13,8 +13,8 @@ import type { TopicConfig } from '../topic-config.ts'
 import type { Survey, ValidEnd } from './survey.ts'
 
 /**
- * Reads the segments that a start cannot trust, and rebuilds what is derived from them. Only a torn last write is cut
- * off. Damage with a valid batch behind it stays in place (ADR 23).
+ * Reads the segments that a start cannot trust, and rebuilds what is derived from them. The log ends at a torn write.
+ * Damage with a valid batch behind it stays in place (ADR 23).
  */
 export class Recovery {
   /** True if the bytes that were cut off may have held committed records. */

@@ -18,8 +18,9 @@ import { segmentOf } from '../roll.ts'
 import type { Segment } from '../segment.ts'
 import { SegmentGaps } from '../segment-gaps.ts'
 import { Segments } from '../segments.ts'
-import type { CutRecords } from '../set-aside.ts'
+import { type CutRecords, ENTRY_BYTES } from '../set-aside.ts'
 import type { LogHome } from '../side-file.ts'
+import { fits } from '../space/volumes.ts'
 import type { TopicConfig } from '../topic-config.ts'
 import { UnsyncedMarks } from '../unsynced-marks.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
@@ -246,12 +247,12 @@ export class Survey {
 
   /**
    * Judges a gap before the last batch of a segment. At the end of the log, nothing that follows confirms the base
-   * offset of that batch, so the gap needs a witness, unless a program that lists no gaps has crashed.
+   * offset of that batch, so the gap needs a witness, unless a crash has left no reliable list of gaps.
    */
   acceptsLastGap(segment: Segment, expected: number, { nextOffset, lastOffsetDelta }: BatchView): boolean {
     const { gaps, segments } = this.parts
-    const { recoveryPoint, highWatermark, lastWriter, clean } = this.facts
-    if (segment !== segments.active || (lastWriter === 'others' && !clean)) return true
+    const { recoveryPoint, highWatermark, clean } = this.facts
+    if (segment !== segments.active || (gaps.doubtedTo === NONE && !clean)) return true
     if (gaps.hasFrom(segment.baseOffset) || this.#snapshots.at(-1) === nextOffset) return true
     return Math.max(recoveryPoint, highWatermark) > expected + lastOffsetDelta + 1
   }
@@ -267,8 +268,9 @@ export class Survey {
       const tail = segment.damage.last
       if (tail?.to !== segment.sizeBytes) continue
       const valid = { endPosition: tail.from, endOffset: tail.start }
-      const isMarked = tail.start < tail.end && this.unsyncedMarks?.has(segment)
-      if (index < lastFilled && !(isMarked && this.#isTorn(segment, valid))) continue
+      const isMarked = Math.max(tail.start, this.checkpointedStart) < tail.end && this.unsyncedMarks?.has(segment)
+      if (index < lastFilled && !(isMarked && this.#isTorn(segment, valid) && this.#hasRoom(lastFilled - index)))
+        continue
       const wasStored = tail.start < this.facts.recoveryPoint || this.listed.some(({ to }) => to > tail.start)
       return wasStored || segment === this.madeUp ? undefined : { torn: segment, valid }
     }
@@ -278,6 +280,11 @@ export class Survey {
   #isTorn(segment: Segment, { endPosition, endOffset }: ValidEnd): boolean {
     if (endOffset < this.facts.recoveryPoint || this.#hasBadBlocks(segment)) return false
     return segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
+  }
+
+  /** Without room to set segments aside, the hole before them stays in the log as damage. */
+  #hasRoom(segmentCount: number): boolean {
+    return fits(this.parts.environment, this.home.dir, 'internal', segmentCount * ENTRY_BYTES)
   }
 
   #hasBadBlocks({ path }: Segment): boolean {

@@ -369,6 +369,19 @@ t.test('a replica that has moved is set aside without syncs, and without its del
   )
 })
 
+t.test('a moved replica whose directory is in use is not set aside after its topic is deleted', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  append(create(manager, 't'))
+  w.disk.hook = ({ kind }) => (kind === 'rename' ? new DiskError('EBUSY', 'in use') : undefined)
+  manager.delete('t', 0, 'moved')
+  manager.removePrecautions((topic) => topic === 't')
+  w.disk.hook = undefined
+  await w.time.run(120_000)
+  t.same(manager.environment.setAside.list(), [])
+  t.notMatch(w.names('/a').join(), /\bt-0/)
+})
+
 t.test('announced truncations of many logs wait for one write of the recovery points', async (t) => {
   const w = new World()
   const manager = await w.open()

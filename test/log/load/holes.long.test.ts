@@ -101,6 +101,7 @@ t.test(
     await compact(w)
     w.log.truncateTo(0)
     for (const key of 'abxc') w.append(batchOf(300, { key }))
+    await w.log.flush()
     w.disk.open(name(0)).truncate(600)
     t.same(holesOf(w.reopenUnclean()), [{ from: 2, to: 3 }])
   },

@@ -57,6 +57,7 @@ t.test('a start, dump-log --verify and accept-loss find the same offsets', async
     'the newest segment': [(disk) => lose(disk, 12), ['12-15']],
     'all segments': [(disk) => lose(disk, 4, 8, 12), ['4-15']],
     'the mark of the first segment': [(disk) => disk.lose(`${DIR}/first-segment-4`), []],
+    'the name of that mark': [(disk) => disk.rename(`${DIR}/first-segment-4`, `${DIR}/first-segment-8`), []],
     'the list of gaps': [(disk) => disk.lose(`${DIR}/segment-gap-checkpoint`), []],
   }
   for (const [name, [damage, expected]] of Object.entries(cases)) {
@@ -75,6 +76,7 @@ t.test('a start, dump-log --verify and accept-loss find the same offsets', async
     log.damage.losses.noteLeading(log.logEndOffset)
     const started = spans([...log.damage.ranges, ...log.damage.losses.lost])
     t.same([started, verified, accepted], [expected, expected, expected], name)
+    if (expected.length === 0) t.match(log, { logStartOffset: 4, logEndOffset: 16 })
   }
 })
 
@@ -188,8 +190,8 @@ t.test('all three end a log at a torn segment that was never synced, and call an
       for (const [kind, offset] of Object.entries({ 'recovery-point': recoveryPoint, replication: 14 }))
         disk.replaceFile(`/data/${kind}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([{ ...END, offset }])))
       damage(disk)
-      const verified = spansIn([...findProblems(environment, DIR)].map(({ problem }) => problem))
-      const accepted = await namedByAcceptLoss(disk)
+      const problems = [...findProblems(environment, DIR)].map(({ problem }) => problem)
+      const [verified, accepted] = [spansIn(problems), await namedByAcceptLoss(disk)]
       const log = w.open({ lastWriter: 'us', clean: false, recoveryPoint, highWatermark: 14 })
       await log.repair.examineBelow(log.logEndOffset)
       const isTorn = looksTorn && state === 'unsynced'
@@ -201,7 +203,9 @@ t.test('all three end a log at a torn segment that was never synced, and call an
         kept.map(({ reason, start, bytes }) => `${reason} ${start}: ${bytes}`),
         isTorn ? ['torn 12: 200', 'torn 8: 400'] : [],
       )
+      t.equal(problems.filter((problem) => problem.endsWith('sets it aside')).length, kept.length)
       await log.flush()
+      disk.crash('synced')
       t.notMatch(Object.keys(w.files()).join(), /unsynced/)
     }
 })
@@ -212,4 +216,33 @@ t.test('a segment that a kill has left unsynced stays marked until the next star
   w.reopenUnclean().abandon()
   w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
   t.match(w.open(), { logEndOffset: 6, damage: { found: 0 } })
+})
+
+t.test('a torn segment costs no later one if its records were deleted, or if the disk is full', (t) => {
+  for (const [logStartOffset, isFull, expected] of [
+    [8, false, []],
+    [0, true, ['6-7']],
+  ] as const) {
+    const w = new LogWorld({ 'internal.segment.bytes': 400 })
+    for (let i = 0; i < 14; i++) w.append(batchOf(100))
+    w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
+    if (isFull) w.disk.capacityBytes = w.disk.usedBytes + 4096
+    const log = w.reopenUnclean({ logStartOffset })
+    t.same([log.logEndOffset, spans(log.damage.ranges)], [14, expected])
+  }
+  t.end()
+})
+
+t.test('after a kill, no flipped bit in the list of gaps costs the last batch of a follower', async (t) => {
+  const w = new LogWorld()
+  for (const baseOffset of [0, 1, 2, 7])
+    w.log.appendAsFollower(batchOf(100, { baseOffset, leaderEpoch: 0 }), { leaderEpoch: 0 })
+  await w.log.flush()
+  const file = `${DIR}/segment-gap-checkpoint`
+  const ends = Array.from({ length: 8 * w.disk.peek(file).length }, (_, bit) => {
+    const disk = w.disk.copy()
+    flipBit(disk, file, bit >> 3, bit & 7)
+    return new LogWorld({}, { disk, lastWriter: 'us', highWatermark: 3 }).log.logEndOffset
+  })
+  t.same([...new Set(ends)], [8])
 })
