@@ -3,11 +3,23 @@ import type { SimNode } from './sim-node.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
 
-/** Log lines that report damaged or lost records, or that ask for an operator. */
-const ALARMS = [
-  /\b(are|is) damaged|damaged (records|partition|leader epoch)/,
-  /records are (lost|missing)|may have been committed|gave up records|no replica has the oldest/,
-  /storage (accept-loss|recover)|rebuilt the metadata|no metadata is left/,
+/** Parts of the log lines that report damaged or lost records, or that ask for an operator. */
+export const ALARMS = [
+  'are damaged',
+  'is damaged',
+  'damaged record',
+  'damaged partition',
+  'damaged leader epoch',
+  'cannot repair a file',
+  'records are lost',
+  'records are missing',
+  'the directory of a log is missing',
+  'may have been committed',
+  'gave up records',
+  'no replica has the oldest',
+  'storage recover',
+  'rebuilt the metadata',
+  'no metadata is left',
 ]
 
 interface Line {
@@ -25,10 +37,10 @@ const LEGAL: Readonly<Record<string, (line: Line, withoutClean: ReadonlySet<stri
 }
 
 /** Fails a run that damages no record if a node reports damage or loss. Counts the legal reports by kind. */
-export function forbidAlarms(world: World): void {
+export function forbidAlarms(world: World, isUndamaged = (): boolean => true): void {
   const withoutClean = watchCleanReplicas(world)
   world.logReaders.push((node, message, fields) => {
-    if (!ALARMS.some((alarm) => alarm.test(message))) return
+    if (!ALARMS.some((alarm) => message.includes(alarm)) || !isUndamaged()) return
     const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!({ node, message, fields }, withoutClean))
     if (kind !== undefined) world.count(`legal: ${kind}`)
     else world.fail(new Violation('false alarm', `${node.host}: ${message} ${JSON.stringify(fields)}`))

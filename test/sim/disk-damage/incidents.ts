@@ -13,8 +13,8 @@ import { DATA_DIR, logOfSegment, METADATA_LOG } from './stored-records.ts'
 const STOP_LIMIT_MS = 1500
 /** Matches the checkpoints of a log directory, and all files of the plain topic that hold no records. */
 const SIDE_FILE = new RegExp(`^${DATA_DIR}/([^/]+-checkpoint|${PLAIN_TOPIC}-0/(?!\\d+\\.log).+)$`)
-/** Matches the checkpoints of a log directory and of all its logs, their indexes, and their producer snapshots. */
-const ANY_SIDE_FILE = /(-checkpoint|index|\.snapshot)$/
+/** Matches the checkpoints of a log directory and of all its logs, their indexes, producer snapshots and marks. */
+const ANY_SIDE_FILE = /(-checkpoint|index|\.snapshot|-segment-\d+)$/
 
 export interface Scene {
   readonly world: World

@@ -3,6 +3,7 @@ import { partitionDirName, type TopicPartition } from '../../../src/log/file-nam
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
+import { Violation } from '../violation.ts'
 import type { World } from '../world.ts'
 import type { CommitChecker } from './commit-checker.ts'
 import { rebuildQuorum } from './rebuild-quorum.ts'
@@ -21,6 +22,8 @@ const PATIENCE_MS = 3000
 
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
+  /** True in a run that damages no record. Each step but the start of a killed node then fails the run. */
+  isForbidden = false
   readonly #world: World
   readonly #commits: CommitChecker
   #isCommandRunning = false
@@ -35,6 +38,7 @@ export class Operator {
     this.#commits = commits
     world.explainsExit = (node, { name, message }) => {
       this.#exits.set(node, message)
+      if (this.isForbidden) return false
       if (LOST_HISTORY.test(message)) return undecidable.hasHappened
       const sentences = [UNREADABLE, WRONG_IDENTITY, DAMAGED_METADATA, NEEDS_RECOVERY]
       return name !== 'AssertionFailure' && sentences.some((sentence) => sentence.test(message))
@@ -150,6 +154,7 @@ export class Operator {
   }
 
   #note(what: string): void {
+    if (this.isForbidden) this.#world.fail(new Violation('false alarm', `the operator ${what}`))
     this.#world.trace.note('operator', what)
     this.#world.count(`operator: ${what}`)
   }

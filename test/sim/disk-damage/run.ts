@@ -70,7 +70,8 @@ class DamageRun {
     this.#operator = new Operator(world, this.#commits, this.#undecidable)
     this.clients = new Clients(world, plan, this.#commits)
     this.#kind = world.random.pick(KINDS)
-    if (this.#kind === 'side files') forbidAlarms(world)
+    this.#operator.isForbidden = this.#kind === 'side files'
+    if (this.#operator.isForbidden) forbidAlarms(world)
   }
 
   get goesOn(): boolean {

@@ -33,8 +33,8 @@ export const lostDirectory: FaultScript = function* (context) {
   yield context.after(10)
   holder.boot()
   for (const other of others) context.heal(holder, other)
-  // A directory that only refuses writes may still have its logs loaded.
-  let mayBegin = !isEmptying(fault) || holder.flags[PROFILE_KEY] === 'development'
+  // A directory that is only full may still have its logs loaded.
+  let mayBegin = fault === 'ENOSPC' || holder.flags[PROFILE_KEY] === 'development'
   const watching = (isOver: Condition) => () => {
     mayBegin ||= others.some(({ id }) => id === roles.leaderOnHolder())
     must(mayBegin || !roles.hasLog(), 'a lost replica begins an empty log', () => `${holder.host}, without ${dir}`)

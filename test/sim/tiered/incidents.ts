@@ -11,7 +11,7 @@ import { TIERED, type TieredPlan } from './plan.ts'
 import type { StoreChecker } from './store-checker.ts'
 
 const timeoutMs = 1000
-const FLIPPED = 'flipped bits'
+export const FLIPPED = 'flipped bits'
 
 const AIMS = {
   offload: { begins: /remote-range-checkpoint/, span: 16 },

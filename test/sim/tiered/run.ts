@@ -2,6 +2,7 @@ import { addNodes } from '../cluster.ts'
 import { Clients } from '../disk-damage/clients.ts'
 import { CommitChecker } from '../disk-damage/commit-checker.ts'
 import { PLAIN_TOPIC } from '../disk-damage/plan.ts'
+import { forbidAlarms } from '../false-alarms.ts'
 import { isFullyReplicated } from '../fully-replicated.ts'
 import type { History } from '../history.ts'
 import { finished, until } from '../phases.ts'
@@ -9,7 +10,7 @@ import { findUnhealthy } from '../progress.ts'
 import { findOpenTransactions } from '../transactions/open-transactions.ts'
 import { Workload } from '../workload.ts'
 import type { World } from '../world.ts'
-import { INCIDENTS, partitionIn, type Scene } from './incidents.ts'
+import { FLIPPED, INCIDENTS, partitionIn, type Scene } from './incidents.ts'
 import { runLosses } from './losses.ts'
 import { planTiered } from './plan.ts'
 import { StoreChecker } from './store-checker.ts'
@@ -29,6 +30,7 @@ export async function runTiered(world: World, minutes: number): Promise<History>
   const commits = new CommitChecker(world, { hasHappened: false, excuses: () => false })
   const checker = new StoreChecker(world, commits, plan.isTrimmed)
   world.checkers.push(commits, checker)
+  forbidAlarms(world, () => !world.counts[FLIPPED])
   const clients = new Clients(world, plan, commits)
   const admin = new Workload(world, []).client('operator')
   await recover(world)

@@ -134,7 +134,10 @@ export class StoreChecker implements Checker {
     )
     const stems = new Set(kept.map(({ stem }) => stem))
     return [...this.#world.bucket.objects.keys()].filter(
-      (key) => !key.startsWith('odradek/') && !this.#foreign.has(key) && !stems.has(key.replace(/\.[\w-]+$/, '')),
+      (key) =>
+        !/^odradek\/(owners|log-starts)\//.test(key) &&
+        !this.#foreign.has(key) &&
+        !stems.has(key.replace(/\.[\w-]+$/, '')),
     )
   }
 }
