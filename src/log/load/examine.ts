@@ -26,8 +26,9 @@ export interface Verdict {
   readonly lost: readonly Offsets[]
   /** Segments that the start sets aside, because the log begins after them. */
   readonly outdated: readonly string[]
-  /** Segments that the start sets aside, because the log ends at a torn write before them. */
+  /** Segments that the start sets aside, because a torn write ends the log at `endOffset`. */
   readonly behindTear: readonly string[]
+  readonly endOffset: number
 }
 
 /** Follows the scan of a segment. `end` is called when the segment has its `damage`. */
@@ -73,7 +74,6 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
   }
   const hasBatches = (segment: Segment): boolean => scans.get(segment)!.endPosition > 0
   const roll = survey.findTornRoll(hasBatches)
-  const dropped = roll ? segments.from(roll.torn.baseOffset).slice(1) : []
   const [last, valid] = roll ? [roll.torn, roll.valid] : [active, active && scans.get(active)]
   const endOffset = Math.max(trustedEnd ?? valid?.endOffset ?? survey.emptyAt, survey.checkpointedStart)
   const cut = trustedEnd === undefined && last && valid ? survey.judgeTail(last, valid) : undefined
@@ -87,6 +87,7 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
     missingEnd: formerEnd > endOffset ? { start: endOffset, end: formerEnd } : undefined,
     lost: damage.losses.lost,
     outdated: survey.outdated.map(({ path }) => path),
-    behindTear: dropped.filter(hasBatches).map(({ path }) => path),
+    behindTear: roll?.later.filter(hasBatches).map(({ path }) => path) ?? [],
+    endOffset,
   }
 }

@@ -125,26 +125,30 @@ export class Recovery {
 
   /** Returns whether a power failure had torn a roll, whose later segments have now left the log. */
   #dropTornRoll(): boolean {
-    const { segments } = this.#log
-    const roll = this.#survey.findTornRoll((segment) => segment.readEndOffset() > segment.baseOffset)
+    const { segments, environment } = this.#log
+    const hasBatches = (segment: Segment): boolean => segment.readEndOffset() > segment.baseOffset
+    const roll = this.#survey.findTornRoll(hasBatches)
     if (roll === undefined) return false
-    const dropped = segments.from(roll.torn.baseOffset).slice(1)
-    segments.remove(dropped)
-    for (const segment of dropped.toReversed()) {
-      if (segment.readEndOffset() === segment.baseOffset)
-        this.#cut(segment, { endPosition: 0, endOffset: segment.baseOffset })
-      else this.#setAsideBehind(roll.torn, segment)
+    const { torn, valid, later } = roll
+    if (later.some(hasBatches)) {
+      const fields = { file: torn.path, endOffset: valid.endOffset, formerEnd: segments.active.readEndOffset() }
+      environment.logger.warn('a power failure has torn an unsynced segment; the later records are set aside', fields)
+    }
+    segments.remove(later)
+    for (const segment of later.toReversed()) {
+      if (hasBatches(segment)) this.#setAsideBehind(torn, segment)
+      else this.#cut(segment, { endPosition: 0, endOffset: segment.baseOffset })
       segment.removeFiles()
       this.#producers.snapshots.remove(segment.baseOffset)
     }
-    roll.torn.damage.dropLast()
-    this.#cut(roll.torn, roll.valid)
+    torn.damage.dropLast()
+    this.#cut(torn, valid, later.find(({ sizeBytes }) => sizeBytes > 0)?.baseOffset)
     return true
   }
 
   #setAsideBehind(torn: Segment, segment: Segment): void {
     const { path: file, baseOffset } = segment
-    const { disk, setAside, logger } = this.#log.environment
+    const { disk, setAside } = this.#log.environment
     const { home, unsyncedMarks } = this.#survey
     assert(unsyncedMarks?.has(torn) === true, `${file} has records, and is behind no torn roll`)
     const cut: CutRecords = { start: baseOffset, end: segment.readEndOffset(), reason: 'torn' }
@@ -154,7 +158,6 @@ export class Recovery {
     // If the segment came back in another power failure, it would overlap the new records.
     disk.remove(file)
     disk.syncDir(home.dir)
-    logger.warn('a power failure has torn an unsynced segment; the log ends there', { torn: torn.path, removed: file })
   }
 
   /** A bad block may be readable later, so the file itself is set aside, and a copy of its valid part takes its place. */
@@ -173,12 +176,13 @@ export class Recovery {
     disk.rename(file + SALVAGED_SUFFIX, file)
   }
 
-  /** Removes the bytes after the last valid batch. */
-  #cut(segment: Segment, valid: ValidEnd): void {
+  /** Removes the bytes after the last valid batch. They have held no offset from `limit` on. */
+  #cut(segment: Segment, valid: ValidEnd, limit = Number.POSITIVE_INFINITY): void {
     const { environment, segments } = this.#log
     const { endPosition, endOffset } = valid
-    const cut = segments.next(segment) === undefined ? this.#survey.judgeTail(segment, valid) : undefined
-    if (cut !== undefined) {
+    const judged = segments.next(segment) === undefined ? this.#survey.judgeTail(segment, valid) : undefined
+    if (judged !== undefined) {
+      const cut = { ...judged, end: Math.min(judged.end, limit) }
       this.hasCutRecords = true
       const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
       if (environment.files.use(segment.path, (file) => file.hasBadBlocks))

@@ -1,6 +1,7 @@
 import type { SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
 import type { Offsets } from '../../../protocol/observations.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
+import { knownSpace } from '../../base/disk.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import { FirstSegmentMark } from '../damage/first-segment-mark.ts'
 import { LogDamage } from '../damage/log-damage.ts'
@@ -20,7 +21,6 @@ import { SegmentGaps } from '../segment-gaps.ts'
 import { Segments } from '../segments.ts'
 import { type CutRecords, ENTRY_BYTES } from '../set-aside.ts'
 import type { LogHome } from '../side-file.ts'
-import { fits } from '../space/volumes.ts'
 import type { TopicConfig } from '../topic-config.ts'
 import { UnsyncedMarks } from '../unsynced-marks.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
@@ -37,6 +37,13 @@ export interface SurveyOptions extends Partial<LogFacts> {
 
 /** Where the valid batches of a segment end. */
 export type ValidEnd = Omit<Scan, 'stretches'>
+
+export interface TornRoll {
+  /** The segment with which the log ends. */
+  readonly torn: Segment
+  readonly valid: ValidEnd
+  readonly later: readonly Segment[]
+}
 
 const NONE = Number.POSITIVE_INFINITY
 
@@ -247,44 +254,47 @@ export class Survey {
 
   /**
    * Judges a gap before the last batch of a segment. At the end of the log, nothing that follows confirms the base
-   * offset of that batch, so the gap needs a witness, unless a crash has left no reliable list of gaps.
+   * offset of that batch, so the gap needs a witness. If a crash has left no reliable list of gaps, it is enough that
+   * no checkpoint contradicts the gap.
    */
   acceptsLastGap(segment: Segment, expected: number, { nextOffset, lastOffsetDelta }: BatchView): boolean {
     const { gaps, segments } = this.parts
     const { recoveryPoint, highWatermark, clean } = this.facts
-    if (segment !== segments.active || (gaps.doubtedTo === NONE && !clean)) return true
+    if (segment !== segments.active) return true
     if (gaps.hasFrom(segment.baseOffset) || this.#snapshots.at(-1) === nextOffset) return true
-    return Math.max(recoveryPoint, highWatermark) > expected + lastOffsetDelta + 1
+    const [noted, withoutGap] = [Math.max(recoveryPoint, highWatermark), expected + lastOffsetDelta + 1]
+    return gaps.doubtedTo === NONE && !clean ? noted !== withoutGap : noted > withoutGap
   }
 
   /**
-   * A power failure can take the last writes of a segment, and keep the segments that followed. Returns the segment
-   * with which the log then ends. Later batches leave the log only if a mark shows that the segment was never synced.
-   * Call it when the unflushed segments have been scanned.
+   * A power failure can take the last writes of a segment, and keep the segments that followed. Later batches leave
+   * the log only if a mark shows that the segment was never synced. Call it when the unflushed segments have been scanned.
    */
-  findTornRoll(hasBatches: (segment: Segment) => boolean): { torn: Segment; valid: ValidEnd } | undefined {
+  findTornRoll(hasBatches: (segment: Segment) => boolean): TornRoll | undefined {
     const lastFilled = this.unflushed.findLastIndex(hasBatches)
     for (const [index, segment] of this.unflushed.entries()) {
       const tail = segment.damage.last
       if (tail?.to !== segment.sizeBytes) continue
       const valid = { endPosition: tail.from, endOffset: tail.start }
-      const isMarked = Math.max(tail.start, this.checkpointedStart) < tail.end && this.unsyncedMarks?.has(segment)
-      if (index < lastFilled && !(isMarked && this.#isTorn(segment, valid) && this.#hasRoom(lastFilled - index)))
-        continue
+      const hasLostRecords = Math.max(tail.start, this.checkpointedStart) < tail.end
+      if (index < lastFilled && !(hasLostRecords && this.#endsLog(segment, valid, lastFilled - index))) continue
       const wasStored = tail.start < this.facts.recoveryPoint || this.listed.some(({ to }) => to > tail.start)
-      return wasStored || segment === this.madeUp ? undefined : { torn: segment, valid }
+      if (wasStored || segment === this.madeUp) return undefined
+      return { torn: segment, valid, later: this.unflushed.slice(index + 1) }
     }
     return undefined
+  }
+
+  /** Another program leaves the marks outdated. Without room to set the later segments aside, the hole counts as damage. */
+  #endsLog(segment: Segment, valid: ValidEnd, laterCount: number): boolean {
+    if (this.facts.lastWriter === 'others' || !this.unsyncedMarks?.has(segment)) return false
+    const freeBytes = knownSpace(this.home.disk, this.home.dir)?.usableBytes ?? NONE
+    return freeBytes >= laterCount * ENTRY_BYTES && this.#isTorn(segment, valid)
   }
 
   #isTorn(segment: Segment, { endPosition, endOffset }: ValidEnd): boolean {
     if (endOffset < this.facts.recoveryPoint || this.#hasBadBlocks(segment)) return false
     return segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
-  }
-
-  /** Without room to set segments aside, the hole before them stays in the log as damage. */
-  #hasRoom(segmentCount: number): boolean {
-    return fits(this.parts.environment, this.home.dir, 'internal', segmentCount * ENTRY_BYTES)
   }
 
   #hasBadBlocks({ path }: Segment): boolean {

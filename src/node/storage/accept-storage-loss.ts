@@ -70,6 +70,11 @@ async function settle(logs: readonly LogOptions[], { execute, force, print }: Ac
   })
   const proceeds = execute && isAllKnown && unanswered.length === 0
   for (const verdict of ends) settleEnd(verdict.log, verdict, { execute: proceeds, print })
+  for (const { log, behindTear, endOffset } of verdicts)
+    if (behindTear.length > 0)
+      print(
+        `${basename(log.dir)}: a torn write ends the log at offset ${endOffset}; a start sets the later records aside`,
+      )
   if (ranges.length === 0)
     return print(`No ${ends.length > 0 ? 'other ' : ''}records are damaged. Logs checked: ${logs.length}.`)
   if (proceeds) {

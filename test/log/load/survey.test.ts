@@ -38,8 +38,7 @@ function acceptLossOn(disk: MemoryDisk, execute: boolean, print = (_: string) =>
 }
 
 /** Runs the command on a copy of the disk, and returns the offsets that it names. */
-async function namedByAcceptLoss(disk: MemoryDisk): Promise<string[]> {
-  const lines: string[] = []
+async function namedByAcceptLoss(disk: MemoryDisk, lines: string[] = []): Promise<string[]> {
   await acceptLossOn(disk.copy(), false, (line) => lines.push(line))
   return spansIn(lines)
 }
@@ -191,7 +190,8 @@ t.test('all three end a log at a torn segment that was never synced, and call an
         disk.replaceFile(`/data/${kind}-offset-checkpoint`, encodeOffsetCheckpoint(withChecksum([{ ...END, offset }])))
       damage(disk)
       const problems = [...findProblems(environment, DIR)].map(({ problem }) => problem)
-      const [verified, accepted] = [spansIn(problems), await namedByAcceptLoss(disk)]
+      const printed: string[] = []
+      const [verified, accepted] = [spansIn(problems), await namedByAcceptLoss(disk, printed)]
       const log = w.open({ lastWriter: 'us', clean: false, recoveryPoint, highWatermark: 14 })
       await log.repair.examineBelow(log.logEndOffset)
       const isTorn = looksTorn && state === 'unsynced'
@@ -203,7 +203,12 @@ t.test('all three end a log at a torn segment that was never synced, and call an
         kept.map(({ reason, start, bytes }) => `${reason} ${start}: ${bytes}`),
         isTorn ? ['torn 12: 200', 'torn 8: 400'] : [],
       )
-      t.equal(problems.filter((problem) => problem.endsWith('sets it aside')).length, kept.length)
+      const tears = [problems, printed].map((lines) => lines.filter((line) => line.includes(`log at offset ${end};`)))
+      t.same(
+        tears.map(({ length }) => length),
+        isTorn ? [2, 1] : [0, 0],
+      )
+      t.notOk(environment.setAside.list().some(({ start, end }) => start < 8 && end > 8))
       await log.flush()
       disk.crash('synced')
       t.notMatch(Object.keys(w.files()).join(), /unsynced/)
@@ -218,20 +223,24 @@ t.test('a segment that a kill has left unsynced stays marked until the next star
   t.match(w.open(), { logEndOffset: 6, damage: { found: 0 } })
 })
 
-t.test('a torn segment costs no later one if its records were deleted, or if the disk is full', (t) => {
-  for (const [logStartOffset, isFull, expected] of [
-    [8, false, []],
-    [0, true, ['6-7']],
-  ] as const) {
-    const w = new LogWorld({ 'internal.segment.bytes': 400 })
-    for (let i = 0; i < 14; i++) w.append(batchOf(100))
-    w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
-    if (isFull) w.disk.capacityBytes = w.disk.usedBytes + 4096
-    const log = w.reopenUnclean({ logStartOffset })
-    t.same([log.logEndOffset, spans(log.damage.ranges)], [14, expected])
-  }
-  t.end()
-})
+t.test(
+  'a torn segment costs no later one if its records were deleted, the disk is full, or its mark may be outdated',
+  (t) => {
+    for (const [facts, isFull, expected] of [
+      [{ logStartOffset: 8 }, false, []],
+      [{}, true, ['6-7']],
+      [{ lastWriter: 'others' }, false, ['6-7']],
+    ] as const) {
+      const w = new LogWorld({ 'internal.segment.bytes': 400 })
+      for (let i = 0; i < 14; i++) w.append(batchOf(100))
+      w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
+      if (isFull) w.disk.capacityBytes = w.disk.usedBytes + 4096
+      const log = w.reopenUnclean(facts)
+      t.same([log.logEndOffset, spans(log.damage.ranges)], [14, expected])
+    }
+    t.end()
+  },
+)
 
 t.test('after a kill, no flipped bit in the list of gaps costs the last batch of a follower', async (t) => {
   const w = new LogWorld()
@@ -245,4 +254,14 @@ t.test('after a kill, no flipped bit in the list of gaps costs the last batch of
     return new LogWorld({}, { disk, lastWriter: 'us', highWatermark: 3 }).log.logEndOffset
   })
   t.same([...new Set(ends)], [8])
+})
+
+t.test('without a list of gaps, the high watermark still exposes a raised base offset of the last batch', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 400 })
+  for (let i = 0; i < 7; i++) w.append(batchOf(100))
+  await w.log.flush()
+  w.disk.lose(`${DIR}/segment-gap-checkpoint`)
+  flipBit(w.disk, fileOf(4), 205)
+  t.match(w.reopenUnclean({ lastWriter: 'us', highWatermark: 7 }), { logEndOffset: 6 })
+  t.match(w.environment.setAside.list(), [{ start: 6, end: 7, reason: 'damaged' }])
 })
