@@ -14,6 +14,8 @@ interface Witnesses {
   readonly remoteRange: RemoteRange | undefined
   /** Where the first leader epoch begins. */
   readonly firstEpoch: number | undefined
+  /** Returns whether the segments below `offset` lead up to it without a gap. */
+  leadUpTo(offset: number): boolean
 }
 
 export interface LogStart {
@@ -28,15 +30,22 @@ export interface LogStart {
 
 /** `first` is the base offset of the oldest segment that is there. */
 export function judgeStart(first: number, witnesses: Witnesses): LogStart {
-  const { files, facts, mark, remoteRange, firstEpoch = NONE } = witnesses
+  const { files, facts, mark, firstEpoch = NONE } = witnesses
   const isMarked = facts.lastWriter === 'us' || (mark.offset > 0 && facts.lastWriter !== 'others')
-  // A name has no checksum, so it loses against the leader epochs of a clean shutdown. A tiered log's begin earlier.
-  const isDisputed = facts.clean && remoteRange === undefined && first <= firstEpoch && firstEpoch < mark.offset
-  if (isMarked && !isDisputed && mark.offset > first && files.has(mark.offset, LOG_SUFFIX))
+  if (isMarked && mark.offset > first && files.has(mark.offset, LOG_SUFFIX) && !isDisputed(first, witnesses))
     return { offset: mark.offset, isProven: false }
   const expected = expectedStart(first, isMarked, witnesses)
   if (Math.max(expected, facts.logStartOffset) >= first) return { offset: first, isProven: false }
   return { offset: expected, isProven: facts.clean && isMarked && (mark.offset > 0 || firstEpoch < first) }
+}
+
+/**
+ * The mark has no checksum, and may be left from an earlier topic. It loses if the segments below it and the leader
+ * epochs of a clean shutdown both contradict it. The epochs of a tiered log begin earlier anyway.
+ */
+function isDisputed(first: number, { facts, mark, remoteRange, firstEpoch = NONE, leadUpTo }: Witnesses): boolean {
+  const beginsBelow = first <= firstEpoch && firstEpoch < mark.offset
+  return facts.clean && remoteRange === undefined && beginsBelow && leadUpTo(mark.offset)
 }
 
 /**

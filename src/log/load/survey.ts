@@ -130,7 +130,9 @@ export class Survey {
     }
     const found = files.offsets(LOG_SUFFIX).map(open)
     const first = found[0]?.baseOffset
-    const witnesses = mark && { files, facts, mark, remoteRange, firstEpoch: epochs.entries[0]?.startOffset }
+    const leadUpTo = (offset: number) =>
+      found.every((one, at) => one.baseOffset >= offset || one.readEndOffset() === found[at + 1]?.baseOffset)
+    const witnesses = mark && { files, facts, mark, remoteRange, firstEpoch: epochs.entries[0]?.startOffset, leadUpTo }
     const start = first === undefined || !witnesses ? undefined : judgeStart(first, witnesses)
     const madeUp = start && start.offset < first! ? open(start.offset) : undefined
     const outdated = found.filter(({ baseOffset }) => baseOffset < (start?.offset ?? 0))

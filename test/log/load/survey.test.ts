@@ -104,6 +104,7 @@ t.test('a lost end is reported through restarts, until its file is removed', asy
 t.test('segments of an earlier copy below the mark are set aside, until their topic is deleted', async (t) => {
   const w = await closedLog()
   w.disk.replaceFile(fileOf(0), batchOf(100))
+  w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n0 0\n')
   t.match(w.open(CLOSED), { logStartOffset: 4, wasIncomplete: false })
   const { setAside } = w.environment
   t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated' }])
