@@ -312,6 +312,7 @@ t.test(
 )
 
 t.test('a kill at any step of a truncation or a reassignment does not look like a loss', async (t) => {
+  const reassign = (_: Log, manager: LogManager) => manager.delete('t', 0, 'moved')
   const cuts = [
     (log: Log) => log.truncateTo(5),
     (log: Log) => log.truncateTo(7),
@@ -320,7 +321,7 @@ t.test('a kill at any step of a truncation or a reassignment does not look like 
     (log: Log) => log.truncateTo(5, 'unconfirmed'),
     (log: Log) => log.truncateTo(0, 'refetched'),
     (log: Log) => log.truncateFullyAndStartAt(100),
-    (_: Log, manager: LogManager) => manager.delete('t', 0, 'moved'),
+    reassign,
   ]
   for (const cut of cuts) {
     const w = new World()
@@ -340,7 +341,7 @@ t.test('a kill at any step of a truncation or a reassignment does not look like 
     const starts = []
     for (const disk of [...disks, w.disk.copy()]) starts.push(await w.open({ system: { ...w.options().system, disk } }))
     t.notOk(
-      starts.some((manager) => manager.get('t', 0)?.wasIncomplete),
+      starts.some((manager) => manager.get('t', 0)?.wasIncomplete ?? cut !== reassign),
       String(cut),
     )
   }
