@@ -155,8 +155,8 @@ export class Recovery {
     this.hasCutRecords = true
     segment.release()
     setAside.keep(home.dir, cut, [{ file, baseOffset }])
+    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, behind a torn write`)
     // If the segment came back in another power failure, it would overlap the new records.
-    disk.remove(file)
     disk.syncDir(home.dir)
   }
 

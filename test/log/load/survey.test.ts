@@ -1,5 +1,6 @@
 import t from 'tap'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { findProblems } from '../../../src/log/load/find-problems.ts'
 import type { LogFacts } from '../../../src/log/load/log-facts.ts'
@@ -242,6 +243,18 @@ t.test(
     t.end()
   },
 )
+
+t.test('the segments behind a tear stay if a disk with free bytes refuses to set them aside', (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 400 })
+  for (let i = 0; i < 14; i++) w.append(batchOf(100))
+  w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
+  w.disk.hook = ({ path }) => (path.includes('set-aside') ? new DiskError('ENOSPC', 'no inodes') : undefined)
+  t.throws(() => w.reopenUnclean(), /no room to set aside/)
+  t.same([w.disk.peek(fileOf(8)).length, w.disk.peek(fileOf(12)).length], [400, 200])
+  w.disk.hook = undefined
+  t.equal(w.open().logEndOffset, 6)
+  t.end()
+})
 
 t.test('after a kill, no flipped bit in the list of gaps costs the last batch of a follower', async (t) => {
   const w = new LogWorld()
