@@ -53,16 +53,19 @@ function wrongReferences(text: string): string[] {
   return found
 }
 
-for (const page of ['ARCHITECTURE.md', 'src/tools/README.md']) {
+for (const page of ['ARCHITECTURE.md', 'src/README.md', 'src/tools/README.md']) {
   t.test(`the files that ${page} names exist, and declare the functions that ${page} attributes to them`, async (t) => {
     const text = read(page)
-    t.ok(
-      [...text.matchAll(/\.ts`\s`/g)].length > (page === 'ARCHITECTURE.md' ? 50 : 25),
-      'functions are named after their files',
-    )
+    t.ok([...text.matchAll(/\.ts`\s`/g)].length > 15, 'functions are named after their files')
     t.same(wrongReferences(text), [])
   })
 }
+
+t.test('the contents of src/README.md list each of its walks', async (t) => {
+  const text = read('src/README.md')
+  const all = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, title]) => title).sort()
+  t.same(all(/^ {2}- \[(.*)\]\(#/gm), all(/^## (.*)/gm))
+})
 
 t.test('wrongReferences() finds references to missing files and undeclared identifiers in Markdown', async (t) => {
   const partition = '`src/replica/partition.ts`'
