@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { withoutFileModes } from '../../../platform.ts'
+import { temporaryDir } from '../../../temporary-dir.ts'
 import { runCommand } from '../command.ts'
 
 const SEGMENT = '00000000000000000000.log'
@@ -49,7 +50,7 @@ t.test('dump-log --records goes on after a batch with unreadable records', async
 })
 
 t.test('dump-log reads files for which it has no write permission', { skip: withoutFileModes }, async (t) => {
-  const home = t.testdir()
+  const home = openDir()
   createLog(home)
   chmodSync(join(home, SEGMENT), 0o444)
   const restore = asOtherUser()
@@ -65,7 +66,7 @@ t.test(
   'an unreadable directory is reported as one problem, and the other directories are still checked',
   { skip: withoutFileModes },
   async (t) => {
-    const home = t.testdir()
+    const home = openDir()
     createLog(join(home, 'a-0'))
     createLog(join(home, 'b-0'))
     chmodSync(join(home, 'a-0'), 0o000)
@@ -79,6 +80,13 @@ t.test(
     t.match(verified, { code: 1, stdout: /^\S+a-0 cannot be read: EACCES.*\n$/, stderr: 'odradek: Found 1 problem.\n' })
   },
 )
+
+/** Returns a directory that every user can reach, which a folder of the clone may not be. */
+function openDir(): string {
+  const dir = temporaryDir()
+  chmodSync(dir, 0o755)
+  return dir
+}
 
 /** Drops root privileges, since root can read any file. Returns a function that restores the privileges. */
 function asOtherUser(): () => void {
