@@ -43,7 +43,7 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
-const PROCESS_FOLDERS = /^src\/(?:node|tools\/(?:dump|instruments|console)|entry)\//
+const PROCESS_FOLDERS = /^src\/(?:node|tools\/(?:dump|initial-data|instruments|console)|entry)\//
 
 /**
  * Files that are exempt from the ban on direct disk access. These files have to read an npm package's code from disk,
@@ -55,7 +55,7 @@ const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
  * Code in these folders must use src/tools/client instead of building Kafka requests itself. The client protects the
  * internal topics from harmful changes.
  */
-const CLIENT_USERS = /^src\/(?:entry\/cli|tools\/(?:console|findings|instruments))\//
+const CLIENT_USERS = /^src\/(?:entry\/cli|tools\/(?:console|findings|initial-data|instruments))\//
 /** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
 const BUILDS_REQUEST = /\bAPI_KEY\b|\.(?:send|sendOneWay|call)\(\s*\d/
 
@@ -228,8 +228,6 @@ t.test('each folder imports only folders that are listed above it in the table o
   t.ok(folders.length > 10, 'the table was found')
   for (const [folder, { imports, types }] of ALLOWED_IMPORTS) {
     const above = folders.slice(0, folders.indexOf(folder))
-    // A node's options carry the dump of --load to the tools, so src/node names its type.
-    if (folder === 'src/node') above.push('src/tools/dump')
     for (const path of [...imports, ...types]) {
       t.ok(existsSync(path), `${folder}: ${path} exists`)
       t.ok(above.includes(folderOf(`${path}/`)), `${folder}: ${path} is above`)

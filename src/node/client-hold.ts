@@ -62,8 +62,8 @@ const isFromBroker = ({ connection, header }: IncomingRequest): boolean =>
   isFromNode(connection) || FOLLOWER.test(header.clientId ?? '')
 
 /** Returns a hold for a node that loads a dump or awaits another node's, unless its whole cluster already has one. */
-export function ownHoldOf({ clientHold, loadsDump, config: { values } }: NodeSetup): ClientHold | undefined {
-  const isNeeded = isBroker(values) && (loadsDump || values[AWAIT_LOAD])
+export function ownHoldOf({ clientHold, loadsBackup, config: { values } }: NodeSetup): ClientHold | undefined {
+  const isNeeded = isBroker(values) && (loadsBackup || values[AWAIT_LOAD])
   return isNeeded && clientHold === undefined ? new ClientHold() : undefined
 }
 

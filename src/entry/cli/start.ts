@@ -7,7 +7,7 @@ import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/conf
 import { DEFAULT_CONSOLE_PORT } from '../../node/config/console.ts'
 import { PROFILE_KEY, PROFILES, type Profile } from '../../node/config/profiles.ts'
 import { DEFAULT_REGISTRY_PORT } from '../../registry/config.ts'
-import { maybeOpenDump } from '../../tools/instruments/load-dump/start-load.ts'
+import { maybeOpenBackup } from '../../tools/initial-data/backup.ts'
 import { imageVolume } from '../docker/container/environment.ts'
 import { withVariableNames } from '../docker/container/variables.ts'
 import type { ProcessOptions } from '../process/process.ts'
@@ -228,10 +228,10 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     ...given(args.logLevel, 'logLevel'),
     ...given(args.logFormat, 'logFormat'),
   }
-  const dump = await maybeOpenDump(args.load, plain)
   const restore =
     args.restore === undefined ? undefined : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true }
-  return secured(await withRegistry({ ...plain, dump, restore }, args), args)
+  const backup = await maybeOpenBackup(args.load, restore, plain)
+  return secured(await withRegistry({ ...plain, backup }, args), args)
 }
 
 /**
@@ -275,7 +275,7 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
     const [, name, file] = /^([^=:]+)=(.+)$/s.exec(pair) ?? []
     if (name === undefined)
       throw new CommandError(`--seed ${pair}: write it as topic=file, such as orders=orders.jsonl.`)
-    const { seededTopic } = await import('../../tools/instruments/seeds.ts')
+    const { seededTopic } = await import('../../tools/initial-data/seeds.ts')
     const at = topics.findIndex((topic) => topic.name === name)
     if (at < 0) topics.push(seededTopic({ name, partitions: -1, replicationFactor: -1, configs: {} }, file!))
     else topics[at] = seededTopic(topics[at]!, file!)

@@ -21,10 +21,10 @@ import {
 } from '../../node/storage/data-dirs.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
+import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
+import { type InitialData, startView, writeInitialData } from '../../tools/initial-data/initial-data.ts'
 import type { TestControls } from '../../tools/instruments/controls.ts'
-import { type InitialData, startView, writeInitialData } from '../../tools/instruments/initial-data.ts'
 import { Instruments } from '../../tools/instruments/instruments.ts'
-import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import type { ObservedCluster } from '../../tools/instruments/observed-cluster.ts'
 import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
@@ -69,9 +69,7 @@ export interface ClusterSetup {
   readonly racks?: readonly string[]
   /** The schemas to register when the cluster starts. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /** The data, exported by `odradek dump`, that the cluster imports when it starts. */
-  readonly dump?: InitialData['dump']
-  readonly restore?: InitialData['restore']
+  readonly backup?: InitialData['backup']
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
   readonly logLevel: LogLevel
@@ -119,9 +117,9 @@ export class Cluster {
     refuseTooFew(setup.dataDir, setup.brokers)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
     this.#freshClusterId = commonClusterId(system.disk, this.dataDirs) ?? randomUuid(system.random)
-    refuseUnfinishedLoad(this.dataDirs[0]!, setup.dump)
-    const { schemas = [], dump, restore } = setup
-    this.#initialData = { topics: [], schemas, dump, restore, dataDir: this.dataDirs[0] }
+    refuseUnfinishedLoad(this.dataDirs[0]!, setup.backup)
+    const { schemas = [], backup } = setup
+    this.#initialData = { topics: [], schemas, backup, dataDir: this.dataDirs[0] }
     const { values: common, given } = resolveConfig(setup.options)
     this.#common = common
     if (!common['odradek.auto.recover.enable']) refuseTooManyEmpty(system, setup.dataDir, this.dataDirs)

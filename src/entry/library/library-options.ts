@@ -4,9 +4,8 @@ import { nearestName } from '../../base/nearest-name.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
-import type { InitialData } from '../../tools/instruments/initial-data.ts'
-import { maybeOpenDump } from '../../tools/instruments/load-dump/start-load.ts'
-import { seededTopic } from '../../tools/instruments/seeds.ts'
+import { type Backup, maybeOpenBackup } from '../../tools/initial-data/backup.ts'
+import { seededTopic } from '../../tools/initial-data/seeds.ts'
 import type { CommonOptions } from './common.ts'
 import { refuseFakedTicks } from './faked-ticks.ts'
 import type { LocalSecurity, localSecurity } from './local-security.ts'
@@ -35,11 +34,11 @@ export async function commonSetup(options: CommonOptions) {
     ...registry?.flags,
     ...consoleSetting(options.console, config),
   }
-  const restore = restoreOf(options.restore)
-  return { flags, schemas: registry?.schemas, dump: await maybeOpenDump(options.load, { flags }), restore, logLevel }
+  const backup = await maybeOpenBackup(options.load, restoreOf(options.restore), { flags })
+  return { flags, schemas: registry?.schemas, backup, logLevel }
 }
 
-function restoreOf(option: CommonOptions['restore']): InitialData['restore'] {
+function restoreOf(option: CommonOptions['restore']): Backup['restore'] {
   if (option === undefined || option === false) return undefined
   const given = option === true ? {} : option
   if (typeof given !== 'object' || given === null || typeof (given.clusterId ?? '') !== 'string')

@@ -7,7 +7,6 @@ import { setUp } from '../../node/config/options.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
-import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 import { withLoopbackAddress } from './loopback-address.ts'
@@ -32,7 +31,7 @@ export interface RunningBroker extends Running {
  */
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, dump, restore, logLevel } = await commonSetup(options)
+  const { flags, schemas, backup, logLevel } = await commonSetup(options)
   const { host, dataDir, config = {}, topics = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
@@ -58,7 +57,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   }
   const instrumented = instrumentedNode(
     createSystem(),
-    { ...withLoopbackAddress(setup), dump, restore },
+    { ...withLoopbackAddress(setup), backup },
     { logger, warnings, onFatal },
   )
   const { node: broker, controls } = instrumented
@@ -68,7 +67,6 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   let webConsole: OpenConsole | undefined
   try {
     await awaitDataDirs(setup.dataDirs, logger)
-    refuseUnfinishedLoad(setup.dataDirs[0]!, dump)
     await broker.start()
     webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined })
   } catch (error) {

@@ -31,7 +31,7 @@ export interface RunningCluster extends Running, ChaosControls {
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
-  const { flags: given, schemas, dump, restore, logLevel } = await commonSetup(options)
+  const { flags: given, schemas, backup, logLevel } = await commonSetup(options)
   const { brokers = 3, port = 0, racks, topics = {} } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
@@ -48,8 +48,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     logLevel,
     options: { flags, ...security?.start },
     schemas,
-    dump,
-    restore,
+    backup,
     controlsLogger: warningLogger,
     advertisesAddress: true,
     ...(racks === undefined ? {} : { racks }),

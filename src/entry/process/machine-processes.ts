@@ -4,7 +4,6 @@ import { ClientHold } from '../../node/client-hold.ts'
 import { machineNodes } from '../../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../../node/config/options.ts'
 import { PROFILE_KEY } from '../../node/config/profiles.ts'
-import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { noteListener } from '../docker/container/readiness.ts'
 import { banner } from './banner.ts'
@@ -26,8 +25,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const end = new ProcessShutdown(options)
   const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
   const { first, others, unused } = machineNodes(withContainerDefaults(inProduction, false), count)
-  const { clientDir, dump, restore } = options
-  refuseUnfinishedLoad(first.dataDirs[0]!, dump)
+  const { clientDir, backup } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
   for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
@@ -37,9 +35,10 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   })
   end.beforeStop = () => children.stop()
   // A cluster with nodes on other machines may be in use, and its clients must not wait for the load.
-  const holdsClients = (dump ?? restore) !== undefined && isWholeCluster(first)
+  const holdsClients = backup !== undefined && isWholeCluster(first)
   const clientHold = holdsClients ? new ClientHold() : undefined
-  const { node, openConsole } = await runNode({ ...first, topics: [], clientHold }, logger, end)
+  const setup = { ...first, topics: [], clientHold, backup, loadsWhileServing: true }
+  const { node, openConsole } = await runNode(setup, logger, end)
   const reports = await Promise.all(
     others.map((other) => children.start({ options: other, clusterId: node.clusterId, holdsClients })),
   )
@@ -47,7 +46,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     end.begin()
     throw error
   })
-  await loadWhileServing(node, { ...first, dump, restore }, logger, end)
+  await loadWhileServing(node, setup, logger, end)
   clientHold?.release()
   if (holdsClients) await children.releaseClients()
   noteListener(node, logger, clientDir)

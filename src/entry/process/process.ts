@@ -14,9 +14,8 @@ import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole } from '../../tools/console/open.ts'
-import { type InitialData, type SetupWithDump, withInitialData } from '../../tools/instruments/initial-data.ts'
+import { type InitialData, type SetupWithBackup, withInitialData } from '../../tools/initial-data/initial-data.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
-import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { inContainer, withExtraPorts } from '../docker/container/network.ts'
 import { awaitedLogLines, noteListener } from '../docker/container/readiness.ts'
@@ -27,7 +26,7 @@ import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
-export interface ProcessOptions extends StartOptions, Pick<InitialData, 'dump' | 'restore'> {
+export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup'> {
   /**
    * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
    * and stops the node by closing its stdin.
@@ -53,14 +52,13 @@ const HAND_OVER_WITHIN_MS = 35_000
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
-  const setup = { ...setUp(completed), dump: options.dump, restore: options.restore }
+  const plain = setUp(completed)
+  const setup = { ...plain, backup: options.backup, loadsWhileServing: !isWholeCluster(plain) }
   refuseRemoteSeeds(setup)
-  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.dump)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined, restore: undefined }
-  const { node, openConsole } = await runNode(ofNode, logger, end, completed.extraPorts)
-  if (ofNode !== setup) await loadWhileServing(node, setup, logger, end)
+  const { node, openConsole } = await runNode(setup, logger, end, completed.extraPorts)
+  if (setup.loadsWhileServing) await loadWhileServing(node, setup, logger, end)
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
@@ -87,7 +85,7 @@ interface RunningNode {
  * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
  */
 export async function runNode(
-  setup: SetupWithDump,
+  setup: SetupWithBackup,
   logger: Logger,
   end: ProcessShutdown,
   extraPorts: readonly number[] = [],
@@ -174,8 +172,7 @@ export async function prepareCluster(
     logLevel,
     clusterId,
     schemas: options.schemas,
-    dump: options.dump,
-    restore: options.restore,
+    backup: options.backup,
     maxTailBytes,
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),

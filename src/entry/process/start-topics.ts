@@ -5,7 +5,7 @@ import { formatHostPort } from '../../net/listener.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import type { Node } from '../../node/node.ts'
-import { type SetupWithDump, startView, writeInitialData } from '../../tools/instruments/initial-data.ts'
+import { type SetupWithBackup, startView, writeInitialData } from '../../tools/initial-data/initial-data.ts'
 import type { ProcessShutdown } from './process-shutdown.ts'
 
 /** Returns whether the node is the only broker and the only controller of its cluster. */
@@ -22,15 +22,15 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
  * after the node has begun to serve requests, so that the followers can replicate the imported records. If the import
  * fails, the process stops.
  */
-export async function loadWhileServing(node: Node, setup: SetupWithDump, logger: Logger, end: ProcessShutdown) {
-  const { dump, restore } = setup
-  if ((dump ?? restore) === undefined) return
+export async function loadWhileServing(node: Node, setup: SetupWithBackup, logger: Logger, end: ProcessShutdown) {
+  const { backup } = setup
+  if (backup === undefined) return
   const system = createSystem()
   const view = startView(system, () => (node.components ? [node.components] : []))
   try {
     if (!node.components?.broker)
-      throw new ConfigError(`${dump ? '--load' : '--restore'} needs a broker, but process.roles lacks broker.`)
-    await writeInitialData(view, system, { topics: [], dump, restore, dataDir: setup.dataDirs[0] }, logger)
+      throw new ConfigError(`${backup.dump ? '--load' : '--restore'} needs a broker, but process.roles lacks broker.`)
+    await writeInitialData(view, system, { topics: [], backup, dataDir: setup.dataDirs[0] }, logger)
   } catch (error) {
     end.begin()
     throw error

@@ -52,8 +52,8 @@ export interface NodeSetup {
   readonly topics: readonly TopicToCreate[]
   /** The schemas that the schema registry registers when the node starts. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /** True if the `beforeServing` hook loads the output of `odradek dump`. */
-  readonly loadsDump?: boolean
+  /** True if the `beforeServing` hook loads a dump or restores from tiered storage. */
+  readonly loadsBackup?: boolean
   readonly clusterId: string | undefined
   /**
    * The cluster id to give a brand-new node when the user has not specified `clusterId`. If neither field is set, the

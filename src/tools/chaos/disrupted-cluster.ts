@@ -4,12 +4,12 @@ import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { VERSION } from '../../node/version.ts'
 import { Client } from '../client/client.ts'
 import { alterConfigs } from '../client/configs.ts'
-import { applied, withController } from '../instruments/cluster-admin.ts'
-import { ClusterView, expectNone } from '../instruments/cluster-view.ts'
+import { applied, withController } from '../initial-data/local-cluster/cluster-admin.ts'
+import { ClusterView, expectNone } from '../initial-data/local-cluster/cluster-view.ts'
+import { transportTo } from '../initial-data/local-cluster/local-connection.ts'
+import { Waits } from '../initial-data/local-cluster/waits.ts'
 import type { RunningNode } from '../instruments/controls.ts'
-import { transportTo } from '../instruments/local-connection.ts'
 import type { ObservedCluster } from '../instruments/observed-cluster.ts'
-import { Waits } from '../instruments/waits.ts'
 
 const LOOK_AGAIN_MS = 50
 /** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */

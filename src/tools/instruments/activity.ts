@@ -4,7 +4,7 @@ import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { TransactionDescription } from '../../coordinator/transaction/ports.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import { transactionsOf } from './cluster-view.ts'
+import { transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
 import type { Activity, ConnectedClient, SeenGroupEvent, SeenProducer, SeenTransaction } from './controls.ts'
 
 const MAX_EVENTS = 1000

@@ -2,11 +2,28 @@ import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request
 import type { Faults } from '../../api/faults/fault.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { Finding, FindingKind } from '../findings/finding.ts'
+import type {
+  DecodedMessage,
+  GroupState,
+  Message,
+  ProducedRecord,
+  StoredMessage,
+  WaitOptions,
+} from '../initial-data/local-cluster/types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
 // with the package, and so are the types that they import. So the file must not import the broker's implementation.
 
-export type { RequestFilter, SeenRequest }
+export type {
+  DecodedMessage,
+  GroupState,
+  Message,
+  ProducedRecord,
+  RequestFilter,
+  SeenRequest,
+  StoredMessage,
+  WaitOptions,
+}
 
 export interface ConnectedClient {
   readonly clientId: string
@@ -83,11 +100,6 @@ export interface FindingsOptions {
   readonly ignore?: readonly FindingKind[] | undefined
 }
 
-export interface WaitOptions {
-  /** How long to wait, in milliseconds. The default is 10,000. */
-  readonly timeoutMs?: number
-}
-
 export interface MessageWaitOptions extends WaitOptions {
   /** When `waitForMessages` is called with a predicate, it waits until this many records match. The default is 1. */
   readonly count?: number
@@ -106,41 +118,7 @@ export interface LagWaitOptions extends WaitOptions {
   readonly topics?: readonly string[]
 }
 
-/** A record whose key, value and headers are read as UTF-8. If a header is repeated, its last value is used. */
-export interface Message {
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-  readonly timestamp: Date
-  readonly key: string | null
-  readonly value: string | null
-  readonly headers: Readonly<Record<string, string | null>>
-}
-
-/** A record that was read from a topic. */
-export interface StoredMessage extends Message {
-  /**
-   * The record's key, value and headers as undecoded Buffers. The headers are in their original order. This property is
-   * not enumerable, so equality assertions ignore it.
-   */
-  readonly bytes: {
-    readonly key: Uint8Array | null
-    readonly value: Uint8Array | null
-    readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
-  }
-}
-
 export type MessageTest = (message: StoredMessage) => unknown
-
-/**
- * A record whose key and value were decoded by their schemas. To avoid rounding, integers beyond 2^53 are returned as
- * bigints, and decimals with too many digits for a JavaScript number are returned as strings. A key or value without a
- * schema id is returned as text.
- */
-export interface DecodedMessage<Value = unknown> extends Omit<StoredMessage, 'key' | 'value'> {
-  readonly key: unknown
-  readonly value: Value
-}
 
 export interface DecodeOptions {
   /** Asks for keys and values to be decoded with their schemas from the schema registry. */
@@ -184,23 +162,11 @@ export interface RecordFields {
 /** A record to produce. A plain string or byte array is shorthand for a record with that value and no key. */
 export type RecordToProduce = RecordFields | string | Uint8Array
 
-export interface ProducedRecord {
-  readonly partition: number
-  readonly offset: number
-}
-
 export interface CommittedOffset {
   readonly topic: string
   readonly partition: number
   /** The offset of the next record that the group will read. */
   readonly offset: number
-}
-
-/** The state and the members of a consumer group. */
-export interface GroupState {
-  readonly groupId: string
-  readonly state: string
-  readonly members: readonly { readonly memberId: string; readonly clientId: string }[]
 }
 
 /** Lets a test inject faults, set the clock, and write, read and reset the data of a broker or a cluster. */

@@ -9,10 +9,10 @@ import { Client, type Transport } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
 import { FINDING_KINDS, type Finding, type FindingKind } from '../findings/finding.ts'
-import type { ClusterView } from './cluster-view.ts'
+import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
+import { transportTo } from '../initial-data/local-cluster/local-connection.ts'
+import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
 import type { FindingsOptions } from './controls.ts'
-import { transportTo } from './local-connection.ts'
-import { checkOptionNames } from './waits.ts'
 
 /** How long to wait for a coordinator that is being elected or is loading its state. */
 const TIMEOUT_MS = 2000

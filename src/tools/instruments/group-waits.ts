@@ -1,10 +1,10 @@
 import type { Partition } from '../../replica/partition.ts'
-import { type ClusterView, withRefusal } from './cluster-view.ts'
+import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
+import { type DescribedGroup, findGroup, findOffsets, groupIdsOf } from '../initial-data/local-cluster/groups.ts'
+import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
-import { type DescribedGroup, findGroup, findOffsets, groupIdsOf } from './groups.ts'
 import { committedBatches } from './messages.ts'
 import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
-import { checkOptionNames } from './waits.ts'
 
 /** The number of bytes to read in order to find the first batch after an offset. */
 const PEEK_BYTES = 4096

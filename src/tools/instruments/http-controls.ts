@@ -4,9 +4,9 @@ import { longJsonReply } from '../../http/long-reply.ts'
 import { openApiOf } from '../../http/openapi.ts'
 import { jsonReply, type Route, type RouteTable, statusOf } from '../../http/routes.ts'
 import { VERSION } from '../../node/version.ts'
+import { WaitTimeout } from '../initial-data/local-cluster/waits.ts'
 import { ALL_ROUTES, type ControlEndpoint, type Controlled } from './http-routes.ts'
 import { SCHEMAS } from './http-schemas.ts'
-import { WaitTimeout } from './waits.ts'
 
 const MAX_BODY_BYTES = 64 * 1024
 

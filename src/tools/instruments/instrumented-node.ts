@@ -1,8 +1,8 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { Node } from '../../node/node.ts'
+import { type SetupWithBackup, withInitialData } from '../initial-data/initial-data.ts'
 import type { TestControls } from './controls.ts'
-import { type SetupWithDump, withInitialData } from './initial-data.ts'
 import { Instruments } from './instruments.ts'
 
 export interface InstrumentedNodeOptions {
@@ -25,7 +25,7 @@ export interface InstrumentedNode {
 /** Creates a single node, together with the API through which a test controls that node. */
 export function instrumentedNode(
   system: System,
-  setup: SetupWithDump,
+  setup: SetupWithBackup,
   { logger, warnings = logger, onFatal }: InstrumentedNodeOptions,
 ): InstrumentedNode {
   const instruments = new Instruments(system, {

@@ -7,20 +7,20 @@ import type { System } from '../../base/ports.ts'
 import { endOfTurn } from '../../base/time.ts'
 import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
+import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
+import { moveLeader, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
+import { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
+import { produce } from '../initial-data/local-cluster/produce.ts'
+import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import type { HttpChaos } from './chaos-routes.ts'
-import { moveLeader, replaceTopics } from './cluster-admin.ts'
-import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
-import { type InitialData, writeInitialData } from './initial-data.ts'
 import { messagePages, messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
-import { produce } from './produce.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
-import { checkOptionNames, Waits } from './waits.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
 
@@ -170,18 +170,18 @@ export class Instruments {
   }
 
   async #reset(): Promise<void> {
-    const { topics, schemas = [], dump } = this.#options.initialData()
+    const { topics, schemas = [], backup } = this.#options.initialData()
     await this.#options.chaos?.reset()
     this.#endTest()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)
-    await writeInitialData(this.#view, this.#system, { topics, schemas, dump }, silentLogger)
+    await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
     this.#activity.clear()
   }
 
   /** Queues the calls to `reset`, `snapshot` and `restore`, so that only one of them runs at a time. */
   #inTurn(change: () => Promise<void>): Promise<void> {
-    if (this.#options.initialData().restore === undefined) return this.#changes.run('all', change)
+    if (this.#options.initialData().backup?.restore === undefined) return this.#changes.run('all', change)
     return Promise.reject(
       new RangeError(
         'a restored cluster has no resets and snapshots: they would delete its records from tiered storage',

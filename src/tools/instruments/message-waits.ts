@@ -1,10 +1,10 @@
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { type ClusterView, withRefusal } from './cluster-view.ts'
+import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
+import { codecOf, decodedMessages } from '../initial-data/local-cluster/framed-records.ts'
+import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from './controls.ts'
-import { codecOf, decodedMessages } from './framed-records.ts'
 import { committedPages, countCommitted } from './messages.ts'
-import { checkOptionNames } from './waits.ts'
 
 /**
  * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too

@@ -1,8 +1,8 @@
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { System } from '../../base/ports.ts'
 import type { AppendListener } from '../../replica/types.ts'
+import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
-import type { ClusterView } from './cluster-view.ts'
 
 /**
  * The interface through which the nodes report to the recorder of a chaos run (a test that injects failures).

@@ -1,16 +1,15 @@
 import { BatchView } from '../../../protocol/records/batch.ts'
 import type { ClockShift } from '../../base/adjustable-time.ts'
 import type { Offset } from '../../base/brand.ts'
-import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type CommittedOffset, commitOffsets } from '../client/group-offsets.ts'
 import { hasSucceeded } from '../client/outcomes.ts'
-import { replaceTopics } from './cluster-admin.ts'
-import type { ClusterView } from './cluster-view.ts'
-import { fillPartition } from './fill-partition.ts'
-import { findOffsets, groupIdsOf } from './groups.ts'
-import { connectionTo } from './local-connection.ts'
+import { creationOf, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
+import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
+import { fillPartition } from '../initial-data/local-cluster/fill-partition.ts'
+import { findOffsets, groupIdsOf } from '../initial-data/local-cluster/groups.ts'
+import { connectionTo } from '../initial-data/local-cluster/local-connection.ts'
 import { committedBatches } from './messages.ts'
 import { restoreShareProgress, type ShareProgress, shareProgress } from './share-groups.ts'
 
@@ -135,11 +134,3 @@ export class Snapshots {
     await this.#view.waits.until(commit, () => `the offsets of group ${groupId} could not be committed`)
   }
 }
-
-/** Returns the settings that are needed to recreate a topic as it is now. */
-export const creationOf = ({ name, partitions }: TopicImage, { configs }: MetadataImage): TopicToCreate => ({
-  name,
-  partitions: partitions.size,
-  replicationFactor: partitions.get(0)!.replicas.length,
-  configs: Object.fromEntries(configs.of(RESOURCE.TOPIC, name)),
-})

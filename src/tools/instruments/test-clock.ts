@@ -2,9 +2,9 @@ import { durationMs } from '../../base/duration.ts'
 import { ageMs } from '../../base/time.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
-import { type ClusterView, transactionsOf } from './cluster-view.ts'
+import { type ClusterView, transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
+import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
 import type { TestClock } from './controls.ts'
-import { checkOptionNames } from './waits.ts'
 
 /**
  * The clock cannot be set past the year 9999, since later dates have no four-digit year and eventually overflow `Date`.

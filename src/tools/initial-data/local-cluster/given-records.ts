@@ -2,10 +2,10 @@
 // JavaScript objects or as JSON.
 
 import { types } from 'node:util'
-import type { PlacedRecord } from '../../base/json/record-file.ts'
-import { fromRecordJson, RecordJsonError } from '../../base/json/record-json.ts'
-import { isObject } from '../../base/json/value.ts'
-import type { StoredMessage } from './controls.ts'
+import type { PlacedRecord } from '../../../base/json/record-file.ts'
+import { fromRecordJson, RecordJsonError } from '../../../base/json/record-json.ts'
+import { isObject } from '../../../base/json/value.ts'
+import type { StoredMessage } from './types.ts'
 
 /**
  * Record conversion yields to the event loop after this many units of work, which takes a few milliseconds. A record

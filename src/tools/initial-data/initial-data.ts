@@ -1,20 +1,18 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
-import type { Dump } from '../dump/reader.ts'
-import { prepareRegistry } from './cluster-admin.ts'
-import { ClusterView } from './cluster-view.ts'
+import { type Backup, refuseUnfinishedLoad } from './backup.ts'
+import { prepareRegistry } from './local-cluster/cluster-admin.ts'
+import { ClusterView } from './local-cluster/cluster-view.ts'
+import { Waits } from './local-cluster/waits.ts'
 import { writeSeeds } from './seeds.ts'
-import { Waits } from './waits.ts'
 
 /**
  * The data that the user has configured for a new cluster: topics, schemas, and the files written by `odradek dump`.
  * The cluster is filled with this data at startup, and whenever a test calls `reset()`.
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'clientHold'> {
-  readonly dump?: Dump | undefined
-  /** Brings the topics of tiered storage back, before the dump is loaded. */
-  readonly restore?: { readonly owner: string | undefined; readonly acceptsLoss: boolean } | undefined
+  readonly backup?: Backup | undefined
   /**
    * The broker's data directory. After the output of `odradek dump` has been imported, a marker file in this directory
    * keeps a restarted broker from repeating the import. If no directory is given, the import always runs.
@@ -22,7 +20,10 @@ export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'cli
   readonly dataDir?: string | undefined
 }
 
-export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump' | 'restore'>
+export interface SetupWithBackup extends NodeSetup, Pick<InitialData, 'backup'> {
+  /** True if the backup is loaded only once the node serves requests, because followers must fetch the records. */
+  readonly loadsWhileServing?: boolean
+}
 
 /**
  * Fills a cluster with its initial data. It imports the files written by `odradek dump`, registers the configured
@@ -32,9 +33,9 @@ export type SetupWithDump = NodeSetup & Pick<InitialData, 'dump' | 'restore'>
  * @throws ConfigError
  */
 export async function writeInitialData(view: ClusterView, system: System, data: InitialData, logger: Logger) {
-  const { topics, schemas, dump, restore, dataDir } = data
+  const { topics, schemas, backup: { dump, restore } = {}, dataDir } = data
   const isRestored = restore !== undefined
-  if (isRestored) await (await import('./load-dump/restore.ts')).restoreTopics(view, system, data, logger)
+  if (isRestored) await (await import('./restore.ts')).restoreTopics(view, system, data, logger)
   else if (data.clientHold === undefined) suggestRestore(view, logger)
   if (dump !== undefined)
     await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, isRestored, logger })
@@ -54,16 +55,20 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
 /**
  * Returns a copy of `setup` that makes the node write the initial schemas and records before it serves clients. The
  * node must be the leader of every partition that receives records.
+ *
+ * @throws ConfigError if an earlier load was interrupted
  */
-export function withInitialData(setup: SetupWithDump, system: System, logger: Logger): NodeSetup {
+export function withInitialData(setup: SetupWithBackup, system: System, logger: Logger): NodeSetup {
+  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.backup)
+  const backup = setup.loadsWhileServing ? undefined : setup.backup
   // When a dump (the output of `odradek dump`) is imported, register the configured schemas only after the import.
   // Otherwise they could take ids that belong to the dump's schemas.
-  const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
-  const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
+  const [ofNode, afterDump] = backup?.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
+  const data = { ...setup, backup, schemas: afterDump, dataDir: setup.dataDirs[0] }
   return {
     ...setup,
     schemas: ofNode,
-    loadsDump: (setup.dump ?? setup.restore) !== undefined,
+    loadsBackup: backup !== undefined,
     beforeServing: (node) =>
       writeInitialData(
         startView(system, () => [node]),

@@ -1,13 +1,13 @@
 // Looks up and deletes consumer groups through the brokers of this process. Each broker knows only the groups that it
 // coordinates.
-import { ErrorCode } from '../../../protocol/errors.ts'
-import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
-import { deleteGroups, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
-import { hasSucceeded } from '../client/outcomes.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { BrokerPart } from '../../../node/broker/broker-part.ts'
+import { type CommittedOffset, committedOffsets } from '../../client/group-offsets.ts'
+import { deleteGroups, tryDescribeGroup, tryListGroups } from '../../client/groups.ts'
+import { hasSucceeded } from '../../client/outcomes.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
-import type { GroupState } from './controls.ts'
 import { connectionTo } from './local-connection.ts'
+import type { GroupState } from './types.ts'
 
 const RESET = 'the broker was reset'
 /**

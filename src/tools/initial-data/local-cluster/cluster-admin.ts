@@ -1,11 +1,11 @@
-import { ErrorCode } from '../../../protocol/errors.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
-import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import type { TopicToCreate } from '../../node/config/config-sources.ts'
-import type { StartSchema } from '../../registry/schema-files.ts'
-import { ClientError } from '../client/client-error.ts'
-import { electLeaders, reassignPartitions } from '../client/replicas.ts'
-import { deleteTopics } from '../client/topics.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { type MetadataImage, RESOURCE, type TopicImage } from '../../../metadata/image.ts'
+import type { BrokerPart } from '../../../node/broker/broker-part.ts'
+import type { TopicToCreate } from '../../../node/config/config-sources.ts'
+import type { StartSchema } from '../../../registry/schema-files.ts'
+import { ClientError } from '../../client/client-error.ts'
+import { electLeaders, reassignPartitions } from '../../client/replicas.ts'
+import { deleteTopics } from '../../client/topics.ts'
 import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
 import { deleteAllGroups } from './groups.ts'
 import { connectionTo } from './local-connection.ts'
@@ -118,3 +118,11 @@ async function abortTransactions(broker: BrokerPart): Promise<void> {
     }),
   )
 }
+
+/** Returns the settings that are needed to recreate a topic as it is now. */
+export const creationOf = ({ name, partitions }: TopicImage, { configs }: MetadataImage): TopicToCreate => ({
+  name,
+  partitions: partitions.size,
+  replicationFactor: partitions.get(0)!.replicas.length,
+  configs: Object.fromEntries(configs.of(RESOURCE.TOPIC, name)),
+})

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { Disk } from '../../../base/disk.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
 import type { Dump } from '../../dump/reader.ts'
-import { unfinishedLoadFile } from './start-load.ts'
+import { unfinishedLoadFile } from '../backup.ts'
 
 interface LoadNote {
   readonly dir: string

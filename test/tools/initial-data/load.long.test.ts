@@ -13,13 +13,13 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { BrokerPart } from '../../../src/node/broker/broker-part.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { Dump } from '../../../src/tools/dump/reader.ts'
+import { unfinishedLoadFile } from '../../../src/tools/initial-data/backup.ts'
 import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
-import { unfinishedLoadFile } from '../../../src/tools/instruments/load-dump/start-load.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { ROOT } from '../../node/broker-process.ts'
 import { until } from '../../until.ts'
 import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf, rangesOf, schemaAt } from '../dump/setup.ts'
-import { QUICK, start } from './setup.ts'
+import { QUICK, start } from '../instruments/setup.ts'
 
 const ORDERS = { name: 'orders', partitions: [[batchAt([7, 9]), batchAt([41_207])], 5, 0] }
 const DAY_MS = 86_400_000
@@ -42,7 +42,7 @@ async function withBroker<T>(
 function nodeWith(t: Test, dump: Dump, dataDir: string) {
   const warned: string[] = []
   const warnings = { ...silentLogger, warn: (text: string) => void warned.push(text) }
-  const setup = { ...setUp({ port: 0, dataDir }), dump }
+  const setup = { ...setUp({ port: 0, dataDir }), backup: { dump } }
   return { warned, ...instrumentedNode(createSystem(), setup, { logger: silentLogger, warnings, onFatal: t.threw }) }
 }
 
