@@ -131,7 +131,9 @@ class TargetState {
     this.removing = request.removing ?? partition.removing
     this.#maybeCompleteReassignment()
     this.elr = elrFor(request, this.isr, this.replicas)
-    this.recovery = request.leaderRecoveryState ?? partition.leaderRecoveryState
+    // A leader with a follower in its ISR has recovered. Earlier releases could leave such a partition RECOVERING.
+    const recovery = partition.isr.length > 1 ? LEADER_RECOVERY.RECOVERED : partition.leaderRecoveryState
+    this.recovery = request.leaderRecoveryState ?? recovery
   }
 
   /**

@@ -158,3 +158,11 @@ t.test('without ELR, the last member stays in the ISR when it goes offline, whic
   for (const leader of [1, 2, 3])
     t.strictSame(change({ isr: [leader], leader }, [], { isr: [], elrEnabled: false }), { leader: -1 })
 })
+
+t.test('a partition that is RECOVERING with followers in its ISR has recovered at its next change', async (t) => {
+  t.strictSame(change({ leaderRecoveryState: 1 }, [2, 3], { isr: [2, 3] }), {
+    isr: [2, 3],
+    leader: 2,
+    leaderRecoveryState: 0,
+  })
+})

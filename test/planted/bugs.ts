@@ -13,6 +13,17 @@ export interface KnownBug {
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   {
+    name: 'local-call-without-defaults',
+    breaks: "the first change of the ISR ends RECOVERING, also if the leader is on the active controller's node",
+    patches: [
+      {
+        file: 'src/api/dispatch/dispatcher.ts',
+        find: 'withDefaults(handler.request, apiVersion, request)',
+        replace: 'request',
+      },
+    ],
+  },
+  {
     name: 'lock-ignores-other-hosts',
     breaks: 'a log directory is used by only one process, even if another one has a different host name',
     patches: [

@@ -1,4 +1,3 @@
-import { LEADER_RECOVERY } from '../../src/metadata/image.ts'
 import type { SimNode } from './sim-node.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
@@ -56,9 +55,8 @@ function watchCleanReplicas(world: World): ReadonlySet<string> {
     if (topics === undefined || topics === seen) return
     seen = topics
     for (const { name, partitions } of topics.byName.values())
-      for (const [index, { replicas, isr, elr, leaderRecoveryState }] of partitions)
-        if (isr.length + elr.length === 0 || leaderRecoveryState === LEADER_RECOVERY.RECOVERING)
-          withoutClean.add(`${name}-${index}`)
+      for (const [index, { replicas, isr, elr }] of partitions)
+        if (isr.length + elr.length === 0) withoutClean.add(`${name}-${index}`)
         else if (isr.length === replicas.length) withoutClean.delete(`${name}-${index}`)
   }
   world.checkers.push({ check })

@@ -4,6 +4,7 @@ import { ImageChecker } from './checkers/image-checker.ts'
 import { PartitionChecker } from './checkers/partition-checker.ts'
 import { PlacementChecker } from './checkers/placement-checker.ts'
 import { QuorumChecker } from './checkers/quorum-checker.ts'
+import { RecoveryChecker } from './checkers/recovery-checker.ts'
 import { CLEANUP_TOPICS } from './cleanup.ts'
 import { addNodes, type ClusterPlan, planCluster } from './cluster.ts'
 import { diskCrashTopics } from './disk-crashes.ts'
@@ -101,6 +102,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
 }
 
 function run(world: World, options: SimulationOptions): Promise<History> {
+  world.checkers.push(new RecoveryChecker(world))
   if (options.tiered) return runTiered(world, options.minutes)
   const profile = options.seed % DEVELOPMENT_EVERY === 0 ? 'development' : 'production'
   world.count(`profile: ${profile}`)

@@ -2,6 +2,7 @@ import { ApiVersionsResponse } from '../../../protocol/api/18-api-versions.ts'
 import { apiByKey } from '../../../protocol/api/index.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { KafkaRelease } from '../../../protocol/kafka-releases.ts'
+import { withDefaults } from '../../../protocol/schema/with-defaults.ts'
 import { AssertionFailure } from '../../base/assert.ts'
 import type { Logger } from '../../base/logger.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode, type Reply } from '../../base/request.ts'
@@ -192,16 +193,16 @@ export class Dispatcher {
 
   /**
    * Handles a request that comes from this process, without encoding it. `version` defaults to the newest version of
-   * the API. If the handler throws, the returned promise rejects with that error.
+   * the API. Request and response get the defaults that the wire would give them. If the handler throws, the returned
+   * promise rejects with that error.
    */
   async call(apiKey: number, request: unknown, version?: number): Promise<unknown> {
     const handler = this.#handlers.get(apiKey)
     if (handler === undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
-    return this.#run(handler, request, {
-      apiVersion: version ?? handler.versions[1],
-      clientId: '',
-      connection: IN_PROCESS,
-    })
+    const apiVersion = version ?? handler.versions[1]
+    const context = { apiVersion, clientId: '', connection: IN_PROCESS }
+    const response = await this.#run(handler, withDefaults(handler.request, apiVersion, request), context)
+    return response instanceof CloseConnection ? response : withDefaults(handler.response, apiVersion, response)
   }
 
   /** Handles a client's request that a broker has forwarded in an Envelope (KIP-590). */
