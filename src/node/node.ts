@@ -12,7 +12,6 @@ import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
 import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
-import { addressesOf, namesOtherControllers } from '../quorum/setup.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
@@ -23,6 +22,7 @@ import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
 import { tlsUses } from './config/tls-uses.ts'
+import { namesOtherControllers, topologyOf } from './config/topology.ts'
 import { type NodeConnectors, nodeConnectors } from './connectors.ts'
 import { heapBytesOf, maxSchemasBytesOf, queuedBytesOf } from './heap-share.ts'
 import type { OpenAdmin } from './hooks.ts'
@@ -134,10 +134,7 @@ export class Node {
    * `start()` instead of being configured do not count.
    */
   get hasOtherNodes(): boolean {
-    const { values } = this.#setup.config
-    const isMember =
-      values['controller.quorum.voters'].length > 1 || values['controller.quorum.bootstrap.servers'].length > 0
-    return isMember || !this.#roles.controller || !this.#roles.broker
+    return topologyOf(this.#setup.config.values) !== 'alone'
   }
 
   /**
@@ -496,12 +493,8 @@ export class Node {
     const { dir, directoryId, logs } = loaded
     const config = this.#setup.config.values
     const endpoints = (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised }))
-    const isCombined = this.#roles.controller && this.#roles.broker
-    if (
-      voters === undefined &&
-      isCombined &&
-      !namesOtherControllers({ nodeId: this.nodeId, endpoints }, addressesOf(config))
-    )
+    const withVoters = { ...config, ...(voters && { 'controller.quorum.voters': voters }) }
+    if (voters === undefined && topologyOf(config) !== 'has-others')
       recoverIfNeeded(this.#system, [loaded], config, this.#logger)
     return MetadataQuorum.open({
       environment: {
@@ -516,11 +509,8 @@ export class Node {
       clusterId: logs.clusterId!,
       storageArguments: this.#setup.storageArguments,
       isController: this.#roles.controller,
-      config: {
-        ...config,
-        ...(voters && { 'controller.quorum.voters': voters }),
-        ...(logs.wasShutDownCleanly && { 'odradek.quorum.start.wait.ms': 0 }),
-      },
+      config: { ...withVoters, ...(logs.wasShutDownCleanly && { 'odradek.quorum.start.wait.ms': 0 }) },
+      hasOtherControllers: namesOtherControllers(withVoters),
       endpoints,
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
       hasPartitions: !logs.all().next().done,

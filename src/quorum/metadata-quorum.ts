@@ -21,14 +21,7 @@ import { QuorumError } from './quorum-error.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
 import { RaftDriver } from './raft-driver.ts'
 import { LogCleaner } from './retention.ts'
-import {
-  type Addresses,
-  addressesOf,
-  formatIfEmpty,
-  namesOtherControllers,
-  raftConfigOf,
-  validateNode,
-} from './setup.ts'
+import { type Addresses, addressesOf, formatIfEmpty, raftConfigOf, validateNode } from './setup.ts'
 import { SnapshotGenerator } from './snapshot-generator.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 
@@ -49,6 +42,8 @@ export interface QuorumOptions {
   /** Whether the node has the controller role. Other nodes only follow the log. */
   readonly isController: boolean
   readonly config: QuorumConfig
+  /** Whether `config` names a controller other than this node. */
+  readonly hasOtherControllers: boolean
   /** This node's controller listeners. The list is empty if no other process needs to reach the controller. */
   readonly endpoints: readonly VoterEndpoint[]
   /** Connections to other nodes; undefined if there are none. */
@@ -128,7 +123,7 @@ export class MetadataQuorum {
     let log: MetadataLog | undefined
     try {
       const addresses = addressesOf(options.config)
-      log = new MetadataLog({ ...options, hasOtherControllers: namesOtherControllers(options, addresses) })
+      log = new MetadataLog(options)
       return new MetadataQuorum(options, addresses, log)
     } catch (error) {
       log?.log.abandon()

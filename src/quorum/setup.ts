@@ -1,5 +1,5 @@
 import type { HostPort } from '../base/network.ts'
-import type { RaftConfig, Voter, VoterEndpoint, VoterSet } from '../raft/types.ts'
+import type { RaftConfig, Voter, VoterSet } from '../raft/types.ts'
 import { KRAFT_VERSIONS } from '../raft/voters.ts'
 import { parseBootstrapServers, parseStaticVoters } from './addresses.ts'
 import type { QuorumConfig } from './config.ts'
@@ -21,17 +21,6 @@ export const raftConfigOf = (config: QuorumConfig): RaftConfig => ({
 })
 
 const DEFAULT_LISTENER = 'CONTROLLER'
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/
-
-/**
- * Returns whether every bootstrap server in `servers` is one of this node's own `endpoints`. In that case the quorum
- * has no other node.
- */
-function areAllLocal(servers: readonly HostPort[], endpoints: readonly VoterEndpoint[]): boolean {
-  return servers.every(({ host, port }) =>
-    endpoints.some((own) => own.port === port && (own.host === host || LOOPBACK.test(host))),
-  )
-}
 
 export interface Addresses {
   readonly listenerName: string
@@ -48,23 +37,12 @@ export function addressesOf(config: QuorumConfig): Addresses {
   }
 }
 
-/** Returns whether the configuration names a controller other than this node. */
-export const namesOtherControllers = (
-  { nodeId, endpoints }: Pick<QuorumOptions, 'nodeId' | 'endpoints'>,
-  { staticVoters, bootstrapServers }: Addresses,
-): boolean =>
-  staticVoters.length > 0 ? staticVoters.some(({ id }) => id !== nodeId) : !areAllLocal(bootstrapServers, endpoints)
-
 /**
  * Formats a controller's directory if its metadata log is empty. Writes the cluster's initial metadata records to
  * bootstrap.checkpoint, unless the directory already has such records. Returns the files that it has written, which
  * are not synced yet.
  */
-export function formatIfEmpty(
-  log: MetadataLog,
-  options: QuorumOptions,
-  { staticVoters, bootstrapServers }: Addresses,
-): string[] {
+export function formatIfEmpty(log: MetadataLog, options: QuorumOptions, { staticVoters }: Addresses): string[] {
   const { environment, dir, nodeId: id, directoryId, isController, endpoints, freshRecords } = options
   if (log.endOffset > 0 || log.latestSnapshot || !isController) return []
   const { disk, clock, logger } = environment
@@ -76,7 +54,7 @@ export function formatIfEmpty(
   if (log.voterSet === undefined && staticVoters.length === 0 && !isForgetful) {
     // No voters are known yet. If controller.quorum.bootstrap.servers points to other nodes, join their quorum as an
     // observer. Otherwise start a new quorum, with this node as the only voter.
-    if (areAllLocal(bootstrapServers, endpoints)) {
+    if (!options.hasOtherControllers) {
       const voter: Voter = { id, directoryId, endpoints: [...endpoints], kRaftVersionFeature: KRAFT_VERSIONS }
       files.push(formatVoters(disk, dir, [voter], { nowMs }, records))
       log.formatted()

@@ -219,6 +219,8 @@ export class QuorumNode {
     const { time, random } = this.#cluster
     const outside = { ...createMemorySystem(1), clock: time, timers: time, random: random.fork(), disk: this.disk }
     const system = new KillableSystem(outside)
+    const merged = { ...this.#cluster.config, ...config }
+    const named = [...merged['controller.quorum.voters'], ...merged['controller.quorum.bootstrap.servers']]
     const quorum = MetadataQuorum.open({
       environment: createLogEnvironment(system, silentLogger),
       dir: DIR,
@@ -226,7 +228,8 @@ export class QuorumNode {
       directoryId: this.directoryId,
       clusterId: CLUSTER_ID,
       isController: this.isController,
-      config: { ...this.#cluster.config, ...config },
+      config: merged,
+      hasOtherControllers: named.some((address) => !address.endsWith(`:${FIRST_PORT + this.id}`)),
       endpoints: this.isController ? endpointsOf(this.id) : [],
       peers: this.#peers(system),
       freshRecords: freshFeatureRecords,

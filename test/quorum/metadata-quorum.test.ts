@@ -64,6 +64,7 @@ function loaded(system: Omit<System, 'network'>, change: Partial<QuorumOptions> 
     isController: true,
     peers: undefined,
     config: defaultsOf(quorumConfig),
+    hasOtherControllers: false,
     endpoints,
     freshRecords: freshFeatureRecords,
     onFailure: (cause) => {

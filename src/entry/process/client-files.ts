@@ -6,7 +6,7 @@ import { loopbackHost } from '../../base/loopback.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { ConfigError, resolveConfig } from '../../node/config/config.ts'
-import { isController } from '../../node/config/listeners.ts'
+import { namesOtherControllers } from '../../node/config/topology.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { NODE_LISTENER } from '../library/cluster.ts'
 import { isLocalCa, type LocalSecurity, localSecurity, loginModule, newCa, quoted } from '../library/local-security.ts'
@@ -61,11 +61,7 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
  */
 function listenerForProcesses(options: ProcessOptions): { listeners: string } {
   const { values } = resolveConfig(withContainerDefaults(options, false))
-  const quorum = Math.max(
-    values['controller.quorum.voters'].length,
-    values['controller.quorum.bootstrap.servers'].length,
-  )
-  if (quorum > 1 || !isController(values))
+  if (namesOtherControllers(values))
     throw new ConfigError(
       '--tls and --sasl make secrets for this machine alone, but the quorum has other nodes: set ssl.* and sasl.* in --config.',
     )

@@ -1,21 +1,19 @@
 import { type ClusterCommands, clusterCommands } from '../../base/advice.ts'
 import type { Logger } from '../../base/logger.ts'
 import { createSystem } from '../../base/system/create-system.ts'
+import { createSystemDisk } from '../../base/system/disk.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
+import { topologyOf } from '../../node/config/topology.ts'
 import type { Node } from '../../node/node.ts'
+import { metadataDirOf, storedVoters } from '../../node/storage/data-dirs.ts'
 import { type SetupWithBackup, startView, writeInitialData } from '../../tools/initial-data/initial-data.ts'
 import type { ProcessShutdown } from './process-shutdown.ts'
 
 /** Returns whether the node is the only broker and the only controller of its cluster. */
-export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
-  const quorum = Math.max(
-    values['controller.quorum.voters'].length,
-    values['controller.quorum.bootstrap.servers'].length,
-  )
-  return quorum <= 1 && values['process.roles'].length === 2
-}
+export const isWholeCluster = (setup: NodeSetup): boolean =>
+  topologyOf(setup.config.values, () => storedVoters(createSystemDisk(), metadataDirOf(setup))) !== 'has-others'
 
 /**
  * Imports the dump given with --load, if any, into a cluster that spans several processes. Call this function only

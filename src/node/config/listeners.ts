@@ -23,18 +23,27 @@ export const isController = (config: BrokerConfig): boolean => config['process.r
  * Returns the node ids in controller.quorum.voters. The list is empty if the voters are stored in the metadata log
  * instead (KIP-853).
  */
-const staticVoterIds = (config: BrokerConfig): number[] =>
+export const staticVoterIds = (config: BrokerConfig): number[] =>
   config['controller.quorum.voters'].map((voter) => Number.parseInt(voter, 10))
+
+const controllerNamesOf = (config: BrokerConfig): string[] =>
+  (config['controller.listener.names'] ?? '')
+    .split(',')
+    .map((name) => name.trim().toUpperCase())
+    .filter((name) => name !== '')
+
+/** Returns the valid listeners for requests to this controller. `nodeListeners` reports the invalid ones. */
+export function controllerListeners(config: BrokerConfig): ListenerSpec[] {
+  const names = controllerNamesOf(config)
+  return parseListeners(config, names).listeners.filter(({ name }) => names.includes(name))
+}
 
 /**
  * Parses the `listeners` setting and checks the listeners against `process.roles`, as Apache Kafka does. Throws a
  * ConfigError if they are invalid or do not fit the node's roles.
  */
 export function nodeListeners(config: BrokerConfig): NodeListeners {
-  const controllerNames = (config['controller.listener.names'] ?? '')
-    .split(',')
-    .map((name) => name.trim().toUpperCase())
-    .filter((name) => name !== '')
+  const controllerNames = controllerNamesOf(config)
   const { listeners, errors } = parseListeners(config, controllerNames)
   if (errors.length > 0) throw new ConfigError(`${errors.join('.\n')}.`)
   const clients = listeners.filter(({ name }) => !controllerNames.includes(name))

@@ -102,13 +102,13 @@ export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefi
   }
 }
 
-/** Returns how many voters the metadata log in a data directory names, or 0 if it cannot be read. */
-export function storedVoters(disk: Disk, dir: string): number {
+/** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
+export function storedVoters(disk: Disk, dir: string): number[] {
   try {
-    return surveyLog(disk, metadataLogDir(dir), { epoch: 0, endOffset: 0 }).voters?.length ?? 0
+    return surveyLog(disk, metadataLogDir(dir), { epoch: 0, endOffset: 0 }).voters?.map(({ id }) => id) ?? []
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
-    return 0
+    return []
   }
 }
 

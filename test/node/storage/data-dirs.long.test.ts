@@ -73,7 +73,7 @@ t.test('a sole voter with bootstrap servers recovers in development', async (t) 
   ]
   const args = ['-d', dir, '--profile', 'development', '--topic', 'orders:1', ...settings.flatMap((one) => ['-c', one])]
   await complaintsOf(args)
-  t.strictSame([containerFiles.storedVoters(dir), containerFiles.storedVoters(join(dir, 'none'))], [1, 0])
+  t.strictSame([containerFiles.storedVoters(dir), containerFiles.storedVoters(join(dir, 'none'))], [[1], []])
   const segment = join(dir, '__cluster_metadata-0', `${'0'.repeat(20)}.log`)
   truncateSync(segment, statSync(segment).size - 1)
   t.match(await complaintsOf(args), [/rebuilt the metadata.*retention and compaction are off/])

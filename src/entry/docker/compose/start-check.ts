@@ -17,7 +17,7 @@ const NEW_CONTAINER: Container = {
     isMountPoint: () => false,
     isWritable: () => true,
     list: () => [],
-    storedVoters: () => 0,
+    storedVoters: () => [],
     read() {
       throw new Error('there is no such file')
     },

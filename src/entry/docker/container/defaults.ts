@@ -1,13 +1,13 @@
 // The defaults that apply only in the Docker image. Any command-line flag, environment variable or config file
 // overrides these defaults.
-import { hostname } from 'node:os'
-import { isLoopback } from '../../../base/loopback.ts'
+
 import { isWildcard } from '../../../net/listener.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../../../node/config/config.ts'
 import { mergeSources } from '../../../node/config/config-sources.ts'
-import { isBroker, isController, nodeListeners } from '../../../node/config/listeners.ts'
+import { nodeListeners } from '../../../node/config/listeners.ts'
 import { DEFAULT_PORT, type StartOptions, setUp } from '../../../node/config/options.ts'
 import { PROFILE_KEY } from '../../../node/config/profiles.ts'
+import { topologyOf } from '../../../node/config/topology.ts'
 import { metadataDirOf } from '../../../node/storage/data-dirs.ts'
 import { imageCredentials } from './credentials.ts'
 import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
@@ -59,7 +59,8 @@ export function withContainerDefaults<T extends StartOptions>(
   const options = withFallbacks({ ...given, environment }, mounted === undefined ? {} : readPropertiesFile(mounted))
   const warned = { ...options, warnings: variableWarnings(environment, settingsOf(options)) }
   const bound = withListeners(withDataDir(warned, container), isCluster)
-  return withConsoleDefault(withRegistryDefaults(withAddresses(withProfile(withCredentials(bound, files), files))))
+  const profiled = withProfile(withCredentials(bound, files), files)
+  return withConsoleDefault(withRegistryDefaults(withAddresses(profiled, files)))
 }
 
 function settingsOf({ flags = {}, environment = {}, file = {} }: StartOptions): Setting {
@@ -104,41 +105,28 @@ function withCredentials<T extends StartOptions>(options: T, files: ContainerFil
   }
 }
 
+const hasOthers = (options: StartOptions, values: BrokerConfig, files: ContainerFiles): boolean =>
+  topologyOf(values, () => files.storedVoters(metadataDirOf(setUp(options)))) === 'has-others'
+
 /** Compose files give even a single container a quorum configuration, since Apache Kafka needs one. */
 function withProfile<T extends StartOptions>(options: T, files: ContainerFiles): T {
   const { values } = resolveConfig(options)
-  const ownHosts = [hostname(), ...(values['advertised.listeners'] ?? []).concat(values.listeners).map(hostOf)]
-  const isOwn = (server: string) => isLoopback(hostOf(server)) || ownHosts.includes(hostOf(server))
-  const isSoleVoter =
-    isBroker(values) &&
-    isController(values) &&
-    values['controller.quorum.voters'].length <= 1 &&
-    values['controller.quorum.bootstrap.servers'].length <= 1 &&
-    values['controller.quorum.bootstrap.servers'].every(isOwn) &&
-    // The first node of a dynamic quorum may name only itself.
-    !values['controller.quorum.auto.join.enable'] &&
-    (values['controller.quorum.bootstrap.servers'].length === 0 ||
-      files.storedVoters(metadataDirOf(setUp(options))) <= 1)
-  return isSoleVoter ? withFallbacks(options, { [PROFILE_KEY]: 'development' }) : options
-}
-
-const hostOf = (address: string): string => address.replace(/^.*:\/\/|:\d+$/g, '')
-
-function withAddresses<T extends StartOptions>(options: T): T {
-  if (settingsOf(options)('advertised.listeners') !== undefined) return options
-  const advertised = defaultAddresses(setUp(options).config.values)
-  return advertised === '' ? options : withFallbacks(options, { 'advertised.listeners': advertised })
+  // The first node of a dynamic quorum may name only itself.
+  const isMember = values['controller.quorum.auto.join.enable'] || hasOthers(options, values, files)
+  return isMember ? options : withFallbacks(options, { [PROFILE_KEY]: 'development' })
 }
 
 /**
- * Returns the default value of advertised.listeners in the Docker image. If the cluster spans several containers, the
- * default is empty, so that the node advertises its host name as Apache Kafka does.
+ * Sets the default of advertised.listeners in the Docker image. If the cluster spans several containers, there is no
+ * default, so that the node advertises its host name as Apache Kafka does.
  */
-function defaultAddresses(config: BrokerConfig): string {
-  const quorum = [...config['controller.quorum.voters'], ...config['controller.quorum.bootstrap.servers']]
-  if (!isController(config) || quorum.length > 1) return ''
-  const onAllInterfaces = nodeListeners(config).clients.filter(({ host }) => isWildcard(host))
-  return onAllInterfaces.map(({ name }) => `${name}${DEFAULT_ADDRESS}`).join()
+function withAddresses<T extends StartOptions>(options: T, files: ContainerFiles): T {
+  if (settingsOf(options)('advertised.listeners') !== undefined) return options
+  const { values } = setUp(options).config
+  if (hasOthers(options, values, files)) return options
+  const onAllInterfaces = nodeListeners(values).clients.filter(({ host }) => isWildcard(host))
+  const advertised = onAllInterfaces.map(({ name }) => `${name}${DEFAULT_ADDRESS}`).join()
+  return advertised === '' ? options : withFallbacks(options, { 'advertised.listeners': advertised })
 }
 
 /**

@@ -19,8 +19,8 @@ export interface ContainerFiles {
    * add the prefix "cannot be read: ".
    */
   read(path: string): string
-  /** Returns how many voters the metadata log in a data directory names, or 0 if it cannot be read. */
-  storedVoters(dir: string): number
+  /** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
+  storedVoters(dir: string): readonly number[]
 }
 
 const MOUNTS = '/proc/self/mounts'

@@ -13,7 +13,7 @@ interface Situation {
   mounts?: string[]
   isWritable?: boolean
   isHidden?: boolean
-  storedVoters?: number
+  storedVoters?: number[]
   isStartedByScript?: boolean
   options?: StartOptions
 }
@@ -33,7 +33,7 @@ function started(environment: Record<string, string>, situation: Situation = {})
       user: '1000:1000',
       isWritable: () => isWritable,
       isHidden: () => situation.isHidden ?? false,
-      storedVoters: () => situation.storedVoters ?? 0,
+      storedVoters: () => situation.storedVoters ?? [],
       list: (dir) =>
         Object.keys(files).flatMap((path) =>
           path.startsWith(`${dir}/`) ? path.slice(dir.length + 1).split('/', 1) : [],
@@ -274,7 +274,7 @@ t.test('ODRADEK_USERS_DIR gives a user for each file, and only nodes may log in 
 })
 
 t.test('a container is in development if it is a broker and the sole voter', async (t) => {
-  const profileOf = (variables: Record<string, string>, storedVoters = 1) =>
+  const profileOf = (variables: Record<string, string>, storedVoters: number[] = []) =>
     started({ KAFKA_LISTENERS: 'PLAINTEXT://:9092,CONTROLLER://kafka:9093', ...variables }, { storedVoters }).values[
       'odradek.profile'
     ]
@@ -287,7 +287,7 @@ t.test('a container is in development if it is a broker and the sole voter', asy
   t.equal(started({}).values['odradek.profile'], 'development')
   t.equal(profileOf(sole), 'development')
   t.equal(profileOf(servers('kafka:9093')), 'development')
-  t.equal(profileOf(servers('kafka:9093'), 3), 'production')
+  t.equal(profileOf(servers('kafka:9093'), [1, 2, 3]), 'production')
   t.equal(profileOf({ ...servers('kafka:9093'), KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE: 'true' }), 'production')
   t.equal(profileOf(servers('other:9093')), 'production')
   t.equal(profileOf({ ...sole, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka:9093,2@b:9093,3@c:9093' }), 'production')
