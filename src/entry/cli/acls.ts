@@ -1,54 +1,28 @@
-import type { Argv, CommandModule } from 'yargs'
 import { groupBy } from '../../base/group-by.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../tools/client/acls.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
 import {
   bindingsOf,
   type Entry,
-  type EntryArguments,
   entryText,
   patternOf,
   patternText,
   principalOf,
-  type ResourceArguments,
   resourcesOf,
   resourceText,
 } from './acl-words.ts'
+import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { bootstrapServer } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
-type ListArguments = BootstrapArguments & ResourceArguments & { principal: string[] }
-type ChangeArguments = BootstrapArguments & EntryArguments
-
-/** Implements `odradek acls list|add|remove`, which has the same options and output as Kafka's kafka-acls. */
-export const aclsCommand: CommandModule = {
-  command: 'acls',
-  describe: 'list, add and remove ACLs',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command('list', 'list all ACLs, or those of the given resources', listOptions, (args) =>
-        list(args as unknown as ListArguments),
-      )
-      .command('add', 'add ACLs that allow or deny operations', changeOptions(['literal', 'prefixed']), (args) =>
-        add(args as unknown as ChangeArguments),
-      )
-      .command(
-        'remove',
-        'remove ACLs; without a principal, all ACLs of the given resources',
-        changeOptions(PATTERNS),
-        (args) => remove(args as unknown as ChangeArguments),
-      )
-      .demandCommand(1, 'Missing command: acls list, add or remove.'),
-  handler: () => {},
-}
+type ChangeArguments = ArgumentsOf<ReturnType<typeof changeOptions>>
 
 const PATTERNS = ['literal', 'prefixed', 'match', 'any'] as const
 const several = { type: 'string', array: true, nargs: 1, default: [] as string[] } as const
 const flag = { type: 'boolean', default: false } as const
 
-const resourceOptions = (yargs: Argv, patterns: readonly string[]) =>
+const resourceOptions = (yargs: ClusterArgv, patterns: readonly string[]) =>
   yargs
     .option('topic', { ...several, describe: 'a topic, or * for all; may be repeated' })
     .option('group', { ...several, describe: 'a consumer group, or * for all; may be repeated' })
@@ -62,13 +36,13 @@ const resourceOptions = (yargs: Argv, patterns: readonly string[]) =>
       describe: 'literal for exact names, prefixed for all names that begin with the given ones',
     })
 
-const listOptions = (yargs: Argv) =>
+const listOptions = (yargs: ClusterArgv) =>
   resourceOptions(yargs, PATTERNS).option('principal', {
     ...several,
     describe: 'only ACLs of this principal, such as User:alice',
   })
 
-const changeOptions = (patterns: readonly string[]) => (yargs: Argv) =>
+const changeOptions = (patterns: readonly string[]) => (yargs: ClusterArgv) =>
   resourceOptions(yargs, patterns)
     .option('allow-principal', { ...several, describe: 'principal to allow, such as User:alice, or User:* for all' })
     .option('deny-principal', { ...several, describe: 'principal to deny, even if another ACL allows it' })
@@ -82,7 +56,7 @@ const changeOptions = (patterns: readonly string[]) => (yargs: Argv) =>
     .option('consumer', { ...flag, describe: 'the operations that a consumer of --topic in --group needs' })
     .option('idempotent', { ...flag, describe: 'with --producer: also what an idempotent producer needs' })
 
-async function list({ bootstrapServer, principal, ...args }: ListArguments): Promise<void> {
+async function list({ bootstrapServer, principal, ...args }: ArgumentsOf<typeof listOptions>): Promise<void> {
   const resources = resourcesOf(args)
   const filters = resources.length > 0 ? resources.map(patternOf) : [{}]
   const wanted = new Set(principal.map(principalOf))
@@ -133,3 +107,15 @@ function show(verb: string, resource: string, entries: readonly Entry[]): void {
   const lines = entries.map((entry) => `\t${entryText(entry)}`).join('\n')
   process.stdout.write(`${verb} ACLs for resource \`${resource}\`: \n ${lines} \n\n`)
 }
+
+/** Implements `odradek acls list|add|remove`, which has the same options and output as Kafka's kafka-acls. */
+export const aclsCommand = commandGroup('acls', 'list, add and remove ACLs', bootstrapServer, [
+  command('list', 'list all ACLs, or those of the given resources', listOptions, list),
+  command('add', 'add ACLs that allow or deny operations', changeOptions(['literal', 'prefixed']), add),
+  command(
+    'remove',
+    'remove ACLs; without a principal, all ACLs of the given resources',
+    changeOptions(PATTERNS),
+    remove,
+  ),
+])

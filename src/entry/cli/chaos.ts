@@ -1,32 +1,18 @@
-import type { CommandModule, Options } from 'yargs'
+import type { Argv, Options } from 'yargs'
 import { systemRandom } from '../../base/system/random.ts'
 import type { ChaosFeed, ChaosOptions } from '../../tools/chaos/controls.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { processOptions, START_OPTIONS, type StartArguments } from './start.ts'
+import { processOptions, START_OPTIONS } from './start.ts'
 
-interface ChaosArguments extends StartArguments {
-  '--': string[] | undefined
-  for: string
-  seeds: number
-  killApp: boolean
-  expect: string[] | undefined
-  exactlyOnce: boolean
-  eachRecord: boolean | undefined
-  match: string | undefined
-  feed: string[] | undefined
-  feedRate: number | undefined
-  allow: string[] | undefined
-  strict: boolean | undefined
-  patience: string
-  json: boolean
-}
+type ChaosArguments = ArgumentsOf<typeof chaosFlags> & { '--'?: string[] }
 
 const EXAMPLE = 'odradek chaos --topic orders:3 -- npm run worker'
 
 /**
  * These flags of `odradek start` do not apply to `odradek chaos`, which runs the whole cluster inside its own process.
  */
-const OTHER_LAYOUTS = ['processes', 'owned', 'child', 'node-id']
+const { processes: _processes, owned: _owned, child: _child, 'node-id': _nodeId, ...SHARED_OPTIONS } = START_OPTIONS
 
 const CHAOS_OPTIONS = {
   seed: {
@@ -71,31 +57,37 @@ const CHAOS_OPTIONS = {
 } satisfies Record<string, Options>
 
 const CLUSTER_OPTIONS = {
-  ...Object.fromEntries(Object.entries(START_OPTIONS).filter(([name]) => !OTHER_LAYOUTS.includes(name))),
+  ...SHARED_OPTIONS,
   port: { ...START_OPTIONS.port, default: 0, describe: 'port of the first node; 0 for free ports' },
   brokers: { ...START_OPTIONS.brokers, default: 3, describe: 'number of nodes, at least 3' },
   controls: { type: 'string', default: '0', describe: 'port of the HTTP controls, which take POST /processed' },
   'schema-registry': { type: 'string', describe: 'also run a schema registry [default port: a free port]' },
-  'log-level': { ...START_OPTIONS['log-level'], default: 'error', describe: 'least severe level that the nodes log' },
+  'log-level': {
+    ...START_OPTIONS['log-level'],
+    default: 'error' as const,
+    describe: 'least severe level that the nodes log',
+  },
 } satisfies Record<string, Options>
+
+const chaosFlags = (yargs: Argv) =>
+  yargs
+    .usage('$0 chaos [options] -- COMMAND')
+    .parserConfiguration({ 'populate--': true, 'parse-positional-numbers': false })
+    .options({ ...CHAOS_OPTIONS, ...CLUSTER_OPTIONS, seed: CHAOS_OPTIONS.seed })
+    .epilogue(
+      'The exit code is 0 if nothing was found, 2 for a verdict, 3 if a strict run proved nothing, and 1 if the run itself failed.',
+    )
 
 /**
  * `odradek chaos -- COMMAND` runs a program against a cluster, injects failures into that cluster, and reports what
  * happened to the program's records.
  */
-export const chaosCommand: CommandModule = {
-  command: 'chaos',
-  describe: 'run a program against a cluster that fails, and say which records it lost or doubled',
-  builder: (yargs) =>
-    yargs
-      .usage('$0 chaos [options] -- COMMAND')
-      .parserConfiguration({ 'populate--': true, 'parse-positional-numbers': false })
-      .options({ ...CHAOS_OPTIONS, ...CLUSTER_OPTIONS, seed: CHAOS_OPTIONS.seed })
-      .epilogue(
-        'The exit code is 0 if nothing was found, 2 for a verdict, 3 if a strict run proved nothing, and 1 if the run itself failed.',
-      ),
-  handler: (args) => chaos(args as unknown as ChaosArguments),
-}
+export const chaosCommand = command(
+  'chaos',
+  'run a program against a cluster that fails, and say which records it lost or doubled',
+  chaosFlags,
+  chaos,
+)
 
 async function chaos(args: ChaosArguments): Promise<void> {
   const { '--': command = [], seeds, brokers } = args
@@ -108,6 +100,10 @@ async function chaos(args: ChaosArguments): Promise<void> {
   const needsRegistryPort = args.schemaRegistry === '' || (args.schemaRegistry === undefined && args.schema)
   const cluster = await processOptions({
     ...args,
+    processes: undefined,
+    owned: false,
+    child: undefined,
+    nodeId: undefined,
     seed: args.seed?.filter(isRecordFile),
     ...(needsRegistryPort && { schemaRegistry: '0' }),
   })

@@ -1,31 +1,22 @@
-import type { CommandModule } from 'yargs'
 import type { Client } from '../../tools/client/client.ts'
 import { type BrokerInfo, clusterInfo } from '../../tools/client/cluster-info.ts'
 import { describeFeatures } from '../../tools/client/features.ts'
 import { hasQuorum, quorumLeader } from '../../tools/client/quorum-info.ts'
+import { command } from './common/command.ts'
 import type { Outage } from './common/controller-watch.ts'
-import { type BootstrapArguments, bootstrapServer, table } from './common/options.ts'
+import { bootstrapServer, table } from './common/options.ts'
 import { fromController, withClient } from './common/with-client.ts'
-import { unregister, unregisterOptions } from './unregister.ts'
+import { unregisterCommand } from './unregister.ts'
 
 /** `odradek cluster` describes the cluster; `odradek cluster unregister ID` removes a broker from it. */
-export const clusterCommand: CommandModule = {
-  command: 'cluster',
-  describe: 'show id, controller, features and brokers; unregister brokers',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command(
-        'unregister <id>',
-        'remove a stopped broker or controller from the cluster for good',
-        unregisterOptions,
-        unregister,
-      ),
-  handler: async (args) => {
-    const { bootstrapServer } = args as unknown as BootstrapArguments
+export const clusterCommand = command(
+  'cluster',
+  'show id, controller, features and brokers; unregister brokers',
+  (yargs) => yargs.options(bootstrapServer).command(unregisterCommand),
+  async ({ bootstrapServer }) => {
     process.stdout.write(await withClient(bootstrapServer, describeCluster))
   },
-}
+)
 
 async function describeCluster(client: Client): Promise<string> {
   const { clusterId, controllerId, brokers } = await clusterInfo(client)

@@ -1,10 +1,10 @@
-import type { Argv, CommandModule } from 'yargs'
 import { RESOURCE } from '../../metadata/image.ts'
 import type { Client } from '../../tools/client/client.ts'
 import { alterConfigs, CONFIG_SOURCE, type Config, describeConfigs } from '../../tools/client/configs.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
+import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { allowInternalOption, type BootstrapArguments, bootstrapServer, keyValue } from './common/options.ts'
+import { allowInternalOption, bootstrapServer, keyValue } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
 const ENTITIES = { topic: RESOURCE.TOPIC, broker: RESOURCE.BROKER, group: RESOURCE.GROUP } as const
@@ -21,50 +21,11 @@ const DYNAMIC_SOURCE = {
   group: CONFIG_SOURCE.DYNAMIC_GROUP_CONFIG,
 } as const
 
-interface EntityArguments extends BootstrapArguments {
-  entity: string | undefined
-  name: string | undefined
-  topic: string | undefined
-  broker: string | undefined
-  group: string | undefined
-  entityType: string | undefined
-  entityName: string | undefined
-  entityDefault: boolean
-}
-interface DescribeArguments extends EntityArguments {
-  all: boolean
-}
-interface AlterArguments extends EntityArguments {
-  addConfig: string[]
-  deleteConfig: string[]
-  allowInternal: boolean
-}
-
-/** Implements `odradek configs describe|alter`, which prints the same output as Kafka's kafka-configs. */
-export const configsCommand: CommandModule = {
-  command: 'configs',
-  describe: 'show and change dynamic configs of topics, brokers and groups',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command(
-        'describe [entity] [name]',
-        'show dynamic configs, or with --all every config',
-        describeOptions,
-        (args) => describe(args as unknown as DescribeArguments),
-      )
-      .command('alter [entity] [name]', 'set and delete dynamic configs', alterOptions, (args) =>
-        alter(args as unknown as AlterArguments),
-      )
-      .demandCommand(1, 'Missing command: configs describe or alter.'),
-  handler: () => {},
-}
-
 /**
  * Defines the options that name a topic, broker or other entity. Names are parsed as strings rather than numbers,
  * because a topic may be called 007.
  */
-const entityOptions = (yargs: Argv) =>
+const entityOptions = (yargs: ClusterArgv) =>
   yargs
     .positional('entity', { type: 'string', describe: 'topic, broker or group' })
     .positional('name', {
@@ -78,14 +39,14 @@ const entityOptions = (yargs: Argv) =>
     .option('entity-name', { type: 'string', describe: 'topic name, broker id or group id, with --entity-type' })
     .option('entity-default', { type: 'boolean', default: false, describe: 'the default of all brokers' })
 
-const describeOptions = (yargs: Argv) =>
+const describeOptions = (yargs: ClusterArgv) =>
   entityOptions(yargs).option('all', {
     type: 'boolean',
     default: false,
     describe: 'also show static and default configs',
   })
 
-const alterOptions = (yargs: Argv) =>
+const alterOptions = (yargs: ClusterArgv) =>
   entityOptions(yargs)
     .option('add-config', { ...several, describe: 'a config to set, key=value; may be repeated' })
     .option('delete-config', { ...several, describe: 'key of a config to delete; may be repeated' })
@@ -93,7 +54,7 @@ const alterOptions = (yargs: Argv) =>
 
 const several = { type: 'string', array: true, nargs: 1, default: [] as string[] } as const
 
-async function describe({ bootstrapServer, all, ...args }: DescribeArguments): Promise<void> {
+async function describe({ bootstrapServer, all, ...args }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   const { entity, name } = entityOf(args)
   await withClient(bootstrapServer, async (client) => {
     const names = name === undefined && entity === 'topic' ? await topicNames(client) : [nameOf(entity, name)]
@@ -130,7 +91,7 @@ async function alter({
   deleteConfig,
   allowInternal,
   ...args
-}: AlterArguments): Promise<void> {
+}: ArgumentsOf<typeof alterOptions>): Promise<void> {
   const { entity, name } = entityOf(args)
   const resourceName = nameOf(entity, name)
   if (addConfig.length + deleteConfig.length === 0)
@@ -160,7 +121,10 @@ function setting(pair: string) {
 }
 
 /** Returns the entity named by the arguments or the options. Throws CommandError unless there is exactly one. */
-function entityOf(args: Omit<EntityArguments, 'bootstrapServer'>): { entity: Entity; name: string | undefined } {
+function entityOf(args: Omit<ArgumentsOf<typeof entityOptions>, 'bootstrapServer'>): {
+  entity: Entity
+  name: string | undefined
+} {
   const { topic, broker, group, entityType, entityName, entityDefault } = args
   if (args.entity?.includes('=')) throw new CommandError(`${args.entity}: write it as --add-config ${args.entity}.`)
   const ways: { entity: string; name: string | undefined }[] = []
@@ -189,3 +153,14 @@ function nameOf(entity: Entity, name = ''): string {
     throw new CommandError(`"${name}" is not a broker id: write a whole number.`)
   return name
 }
+
+/** Implements `odradek configs describe|alter`, which prints the same output as Kafka's kafka-configs. */
+export const configsCommand = commandGroup(
+  'configs',
+  'show and change dynamic configs of topics, brokers and groups',
+  bootstrapServer,
+  [
+    command('describe [entity] [name]', 'show dynamic configs, or with --all every config', describeOptions, describe),
+    command('alter [entity] [name]', 'set and delete dynamic configs', alterOptions, alter),
+  ],
+)

@@ -1,23 +1,17 @@
-import type { Argv, CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { isLoopback, loopbackHost } from '../../base/loopback.ts'
 import { createSystem } from '../../base/system/create-system.ts'
 import { DEFAULT_CONSOLE_PORT } from '../../node/config/console.ts'
 import { type Registry, remoteRegistry } from '../../tools/console/registry.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { bootstrapServer } from './common/options.ts'
 import { stopSignal } from './common/stop-signal.ts'
 import { parseServers, withClient } from './common/with-client.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 
 const PASSWORD = 'ODRADEK_CONSOLE_PASSWORD'
 const KEEP_ALIVE_MS = 3_600_000
-
-interface ConsoleArguments extends BootstrapArguments, RegistryArguments {
-  port: number
-  host: string | undefined
-  login: string | undefined
-  readOnly: boolean
-}
 
 const options = (yargs: Argv) =>
   yargs
@@ -38,17 +32,15 @@ const options = (yargs: Argv) =>
     })
     .option('read-only', { type: 'boolean', default: false, describe: 'refuse all changes' })
     .options(registryOptions)
-    .option('schema-registry', { defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or none' })
+    .option('schema-registry', {
+      ...registryOptions['schema-registry'],
+      defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or none',
+    })
 
 /** Implements `odradek console`, which serves the web console for a cluster until a signal ends the process. */
-export const consoleCommand: CommandModule = {
-  command: 'console',
-  describe: 'serve the web console for any Kafka cluster',
-  builder: options,
-  handler: (args) => serve(args as unknown as ConsoleArguments),
-}
+export const consoleCommand = command('console', 'serve the web console for any Kafka cluster', options, serve)
 
-async function serve(args: ConsoleArguments): Promise<void> {
+async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
   const { bootstrapServer: bootstrap, port, host = loopbackHost(), login, readOnly } = args
   const password = process.env[PASSWORD] || null
   if (!(Number.isInteger(port) && port >= 0 && port <= 65_535))

@@ -1,41 +1,26 @@
-import type { Argv, CommandModule, Options } from 'yargs'
+import type { InferredOptionTypes, Options } from 'yargs'
 import { fieldsByPlace, namesInPath } from '../../http/endpoint.ts'
 import type { Field, Fields } from '../../http/fields.ts'
 import { ROUTES } from '../../tools/instruments/http-routes.ts'
+import { type ArgumentsOf, type Command, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 
 type Route = (typeof ROUTES)[number]
 
-interface ControlArguments {
-  readonly at: string
-  readonly token: string | undefined
-  readonly [option: string]: unknown
-}
+const CONTROL_OPTIONS = {
+  at: {
+    type: 'string',
+    default: process.env.ODRADEK_CONTROLS || 'localhost:9404',
+    defaultDescription: '$ODRADEK_CONTROLS, or localhost:9404',
+    describe: 'address of the controls of the broker',
+  },
+  token: { type: 'string', describe: 'odradek.controls.token of the broker' },
+} as const
 
-/**
- * Implements `odradek control OPERATION`, which calls the HTTP API through which tests control a broker. A broker
- * serves that API if it was started with --controls. The API can inject faults, advance the clock and reset the broker.
- */
-export const controlCommand: CommandModule = {
-  command: 'control',
-  describe: 'make a broker under test misbehave, set its clock, see and reset what it holds',
-  builder: (yargs) =>
-    ROUTES.reduce(addOperation, yargs)
-      .option('at', {
-        type: 'string',
-        default: process.env.ODRADEK_CONTROLS || 'localhost:9404',
-        defaultDescription: '$ODRADEK_CONTROLS, or localhost:9404',
-        describe: 'address of the controls of the broker',
-      })
-      .option('token', { type: 'string', describe: 'odradek.controls.token of the broker' })
-      .demandCommand(1, `Missing command: control ${ROUTES.map(({ command }) => command).join(', ')}.`),
-  handler: () => {},
-}
-
-function addOperation(yargs: Argv, route: Route): Argv {
+function operation(route: Route): Command<InferredOptionTypes<typeof CONTROL_OPTIONS>> {
   const required = Object.entries(route.fields ?? {}).filter(([, { required }]) => required)
   const words = [...namesInPath(route.path), ...required.map(([name]) => name)].map((name) => ` <${kebab(name)}>`)
-  return yargs.command(
+  return command(
     `${route.command}${words.join('')}`,
     asHelp(route.doc),
     (one) => {
@@ -46,7 +31,7 @@ function addOperation(yargs: Argv, route: Route): Argv {
       }
       return one
     },
-    (args) => ask(route, args as unknown as ControlArguments),
+    (args) => ask(route, args),
   )
 }
 
@@ -71,7 +56,7 @@ const originOf = (at: string): string =>
     .replace(/^(?!https?:\/\/)/, 'http://')
 
 /** Sends one request to the HTTP API through which tests control a broker, and prints the response. */
-async function ask(route: Route, args: ControlArguments): Promise<void> {
+async function ask(route: Route, args: ArgumentsOf<typeof CONTROL_OPTIONS> & Record<string, unknown>): Promise<void> {
   const { method, path } = route
   const { query, body } = fieldsByPlace(route)
   const given = (fields: Fields) =>
@@ -94,3 +79,14 @@ async function ask(route: Route, args: ControlArguments): Promise<void> {
   if (!response.ok) throw new CommandError((json as { readonly error: string }).error)
   process.stdout.write(`${JSON.stringify(json, null, 2)}\n`)
 }
+
+/**
+ * Implements `odradek control OPERATION`, which calls the HTTP API through which tests control a broker. A broker
+ * serves that API if it was started with --controls. The API can inject faults, advance the clock and reset the broker.
+ */
+export const controlCommand = commandGroup(
+  'control',
+  'make a broker under test misbehave, set its clock, see and reset what it holds',
+  CONTROL_OPTIONS,
+  ROUTES.map(operation),
+)

@@ -1,9 +1,10 @@
-import type { CommandModule } from 'yargs'
-import { FINDING_KINDS, type Finding } from '../../tools/findings/finding.ts'
+import type { Argv } from 'yargs'
+import { FINDING_KINDS } from '../../tools/findings/finding.ts'
 import type { Report } from '../../tools/findings/report.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
-import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { bootstrapServer } from './common/options.ts'
 import { parseDuration } from './common/times.ts'
 import { DOCTOR_ID, withClient } from './common/with-client.ts'
 
@@ -13,49 +14,45 @@ import { DOCTOR_ID, withClient } from './common/with-client.ts'
  */
 const WATCH_MS = { least: 1, most: 5 * 60_000 }
 
-interface DoctorArguments extends BootstrapArguments {
-  json: boolean
-  watch: string | undefined
-  ignore: Finding['kind'][]
-}
+const doctorOptions = (yargs: Argv) =>
+  yargs
+    .options(bootstrapServer)
+    .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .option('watch', {
+      type: 'string',
+      describe: 'look again after this time, such as 1m, to find stuck groups on brokers other than Odradek',
+    })
+    .option('ignore', {
+      type: 'string',
+      array: true,
+      nargs: 1,
+      choices: FINDING_KINDS,
+      default: [],
+      describe: 'leave out the findings of this kind; may be repeated',
+    })
 
 /** `odradek doctor`: prints findings, which are the problems detected in a cluster and its clients. */
-export const doctorCommand: CommandModule = {
-  command: 'doctor',
-  describe:
-    'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check has failed',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
-      .option('watch', {
-        type: 'string',
-        describe: 'look again after this time, such as 1m, to find stuck groups on brokers other than Odradek',
-      })
-      .option('ignore', {
-        type: 'string',
-        array: true,
-        nargs: 1,
-        choices: FINDING_KINDS,
-        default: [],
-        describe: 'leave out the findings of this kind; may be repeated',
-      }),
-  handler: async (args) => {
-    const { bootstrapServer, json, watch, ignore } = args as unknown as DoctorArguments
-    const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
-    if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
-      throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
-    const { examine } = await import('../../tools/findings/examine.ts')
-    const report = await withClient(
-      bootstrapServer,
-      (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
-      DOCTOR_ID,
-    )
-    const { findings, unchecked, failures, undecided, refused } = report
-    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
-    if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
-    else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
-  },
+export const doctorCommand = command(
+  'doctor',
+  'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check has failed',
+  doctorOptions,
+  doctor,
+)
+
+async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<typeof doctorOptions>): Promise<void> {
+  const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
+  if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
+    throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
+  const { examine } = await import('../../tools/findings/examine.ts')
+  const report = await withClient(
+    bootstrapServer,
+    (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
+    DOCTOR_ID,
+  )
+  const { findings, unchecked, failures, undecided, refused } = report
+  process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
+  if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
+  else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
 }
 
 const section = (title: string, items: readonly string[] = []): string[] =>

@@ -1,46 +1,43 @@
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { checkAll, hasSucceeded } from '../../tools/client/outcomes.ts'
 import { electLeaders } from '../../tools/client/replicas.ts'
 import { ledPartitions } from '../../tools/client/topic-partitions.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { bootstrapServer } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
-interface ElectArguments extends BootstrapArguments {
-  preferred: boolean
-  unclean: boolean
-  topic: string | undefined
-  partition: number[]
-  all: boolean
-}
+const electOptions = (yargs: Argv) =>
+  yargs
+    .options(bootstrapServer)
+    .option('preferred', { type: 'boolean', default: false, describe: 'elect the first replica of each partition' })
+    .option('unclean', {
+      type: 'boolean',
+      default: false,
+      describe: 'elect any live replica of partitions without a leader; may lose records',
+    })
+    .option('topic', { type: 'string', describe: 'only partitions of this topic' })
+    .option('partition', {
+      type: 'number',
+      array: true,
+      nargs: 1,
+      default: [],
+      describe: 'only this partition of --topic; may be repeated',
+    })
+    .option('all', { type: 'boolean', default: false, describe: 'partitions of all topics' })
 
 /** `odradek elect`: elects partition leaders, as kafka-leader-election does. */
-export const electCommand: CommandModule = {
-  command: 'elect',
-  describe: 'elect partition leaders, preferred or unclean',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .option('preferred', { type: 'boolean', default: false, describe: 'elect the first replica of each partition' })
-      .option('unclean', {
-        type: 'boolean',
-        default: false,
-        describe: 'elect any live replica of partitions without a leader; may lose records',
-      })
-      .option('topic', { type: 'string', describe: 'only partitions of this topic' })
-      .option('partition', {
-        type: 'number',
-        array: true,
-        nargs: 1,
-        default: [],
-        describe: 'only this partition of --topic; may be repeated',
-      })
-      .option('all', { type: 'boolean', default: false, describe: 'partitions of all topics' }),
-  handler: (args) => elect(args as unknown as ElectArguments),
-}
+export const electCommand = command('elect', 'elect partition leaders, preferred or unclean', electOptions, elect)
 
-async function elect({ bootstrapServer, preferred, unclean, topic, partition, all }: ElectArguments): Promise<void> {
+async function elect({
+  bootstrapServer,
+  preferred,
+  unclean,
+  topic,
+  partition,
+  all,
+}: ArgumentsOf<typeof electOptions>): Promise<void> {
   if (preferred === unclean) throw new CommandError('Choose one kind of election: --preferred or --unclean.')
   if ((topic === undefined) !== all) throw new CommandError('Choose the partitions: --topic NAME or --all.')
   if (all && partition.length > 0)

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { createSystem } from '../../base/system/create-system.ts'
 import { systemClock } from '../../base/system/time.ts'
 import { formatHostPort } from '../../net/listener.ts'
@@ -7,8 +7,9 @@ import { QUORUM_REMEDY } from '../../node/cluster-events.ts'
 import { readPropertiesFile } from '../../node/config/config.ts'
 import { clientSecurity } from '../../node/connectors.ts'
 import type { HealthTarget } from '../docker/container/readiness.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer as bootstrapOption } from './common/options.ts'
+import { bootstrapServer as bootstrapOption } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
 /**
@@ -17,42 +18,40 @@ import { withClient } from './common/with-client.ts'
  */
 const TIMEOUT_MS = 5_000
 
+const healthOptions = (yargs: Argv) =>
+  yargs
+    .options(bootstrapOption)
+    .option('timeout', {
+      describe: 'time limit for an answer: milliseconds, or a duration such as 5s [default: 5s]',
+    })
+    .option('container', {
+      type: 'boolean',
+      describe: 'in the Docker image: ask the broker of this container, wherever it listens, and require a quorum',
+    })
+
 /**
  * Defines `odradek healthcheck`, which exits with 0 if a broker answers and with 1 otherwise. It is meant for health
  * checks in Docker and Docker Compose.
  */
-export const healthcheckCommand: CommandModule = {
-  command: 'healthcheck',
-  describe: 'succeed if a broker answers',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapOption)
-      .option('timeout', {
-        describe: 'time limit for an answer: milliseconds, or a duration such as 5s [default: 5s]',
-      })
-      .option('container', {
-        type: 'boolean',
-        describe: 'in the Docker image: ask the broker of this container, wherever it listens, and require a quorum',
-      }),
-  handler: async (args) => {
-    const { bootstrapServer, container } = args as unknown as BootstrapArguments & { container?: boolean }
-    const timeoutMs = bootstrapServer.timeoutMs ?? TIMEOUT_MS
-    const target = container ? await containerTarget() : undefined
-    const properties = target?.clientProperties
-    if (target?.isOpen === false && properties === undefined) {
-      // Without credentials, the only possible check of a secured listener is that it accepts a connection.
-      const socket = await createSystem().network.connect(target, { timeoutMs })
-      socket.destroy()
-    } else {
-      const servers = target ? formatHostPort(target) : bootstrapServer.servers
-      const security =
-        properties === undefined
-          ? bootstrapServer.security
-          : await clientSecurity(createSystem(), readPropertiesFile(properties))
-      await withClient({ servers, security, timeoutMs }, (client) => client.topics([]))
-    }
-    process.stdout.write('healthy\n')
-  },
+export const healthcheckCommand = command('healthcheck', 'succeed if a broker answers', healthOptions, checkHealth)
+
+async function checkHealth({ bootstrapServer, container }: ArgumentsOf<typeof healthOptions>): Promise<void> {
+  const timeoutMs = bootstrapServer.timeoutMs ?? TIMEOUT_MS
+  const target = container ? await containerTarget() : undefined
+  const properties = target?.clientProperties
+  if (target?.isOpen === false && properties === undefined) {
+    // Without credentials, the only possible check of a secured listener is that it accepts a connection.
+    const socket = await createSystem().network.connect(target, { timeoutMs })
+    socket.destroy()
+  } else {
+    const servers = target ? formatHostPort(target) : bootstrapServer.servers
+    const security =
+      properties === undefined
+        ? bootstrapServer.security
+        : await clientSecurity(createSystem(), readPropertiesFile(properties))
+    await withClient({ servers, security, timeoutMs }, (client) => client.topics([]))
+  }
+  process.stdout.write('healthy\n')
 }
 
 async function containerTarget(): Promise<HealthTarget> {

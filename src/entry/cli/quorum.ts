@@ -1,36 +1,13 @@
-import type { CommandModule } from 'yargs'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Client } from '../../tools/client/client.ts'
 import { clusterInfo } from '../../tools/client/cluster-info.ts'
 import { type QuorumInfo, type QuorumReplica, quorumInfo } from '../../tools/client/quorum-info.ts'
+import { type ClusterArguments, command, commandGroup, noOptions } from './common/command.ts'
 import type { Outage } from './common/controller-watch.ts'
-import { type BootstrapArguments, bootstrapServer, tabbedTable } from './common/options.ts'
+import { bootstrapServer, tabbedTable } from './common/options.ts'
 import { fromController, withClient } from './common/with-client.ts'
 
-/**
- * Defines `odradek quorum status|replication`, which prints the state of the metadata quorum in the format of
- * `kafka-metadata-quorum describe`.
- */
-export const quorumCommand: CommandModule = {
-  command: 'quorum',
-  describe: 'show the leader, voters and observers of the metadata quorum',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command('status', 'show leader, epoch, lag, voters and observers', {}, (args) =>
-        show(args as unknown as BootstrapArguments, quorumStatus),
-      )
-      .command('replication', 'show log end and lag of each voter and observer', {}, (args) =>
-        show(args as unknown as BootstrapArguments, quorumReplication),
-      )
-      .demandCommand(1, 'Missing command: quorum status or replication.'),
-  handler: () => {},
-}
-
-async function show(
-  { bootstrapServer }: BootstrapArguments,
-  textOf: (client: Client) => Promise<string>,
-): Promise<void> {
+async function show({ bootstrapServer }: ClusterArguments, textOf: (client: Client) => Promise<string>): Promise<void> {
   process.stdout.write(await withClient(bootstrapServer, textOf))
 }
 
@@ -133,3 +110,19 @@ function nodeJson({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: Quor
   ]
   return `{${fields.join(', ')}}`
 }
+
+/**
+ * Defines `odradek quorum status|replication`, which prints the state of the metadata quorum in the format of
+ * `kafka-metadata-quorum describe`.
+ */
+export const quorumCommand = commandGroup(
+  'quorum',
+  'show the leader, voters and observers of the metadata quorum',
+  bootstrapServer,
+  [
+    command('status', 'show leader, epoch, lag, voters and observers', noOptions, (args) => show(args, quorumStatus)),
+    command('replication', 'show log end and lag of each voter and observer', noOptions, (args) =>
+      show(args, quorumReplication),
+    ),
+  ],
+)

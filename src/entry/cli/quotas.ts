@@ -1,7 +1,7 @@
-import type { Argv, CommandModule } from 'yargs'
 import { alterQuotas, DEFAULT_ENTITY, describeQuotas, entityText, type QuotaEntity } from '../../tools/client/quotas.ts'
+import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer, keyValue, table } from './common/options.ts'
+import { bootstrapServer, keyValue, table } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
 const TYPES = ['user', 'client-id', 'ip'] as const
@@ -13,25 +13,7 @@ const QUOTAS = [
   'connection_creation_rate',
 ]
 
-type Arguments = BootstrapArguments & Record<string, unknown> & { quotas: string[]; json: boolean }
-
-/** Defines `odradek quotas list|set|remove`, which manages client quotas. */
-export const quotasCommand: CommandModule = {
-  command: 'quotas',
-  describe: 'list, set and remove quotas of clients',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command('list', 'list all quotas, or those of an entity', listOptions, (args) => list(args as never))
-      .command('set <quotas..>', 'set quotas of an entity', changeOptions('key=value'), (args) => set(args as never))
-      .command('remove [quotas..]', 'remove these or all quotas of an entity', changeOptions('key'), (args) =>
-        remove(args as never),
-      )
-      .demandCommand(1, 'Missing command: quotas list, set or remove.'),
-  handler: () => {},
-}
-
-const entityOptions = (yargs: Argv) =>
+const entityOptions = (yargs: ClusterArgv) =>
   yargs
     .option('user', { type: 'string', nargs: 1, describe: 'a user, such as alice' })
     .option('client-id', { type: 'string', nargs: 1, describe: 'a client id; may be combined with a user' })
@@ -44,24 +26,30 @@ const entityOptions = (yargs: Argv) =>
     })
     .option('ip-defaults', { type: 'boolean', conflicts: 'ip', describe: 'each address without own quota' })
 
-const listOptions = (yargs: Argv) => entityOptions(yargs).option('json', { type: 'boolean', describe: 'print JSON' })
+const listOptions = (yargs: ClusterArgv) =>
+  entityOptions(yargs).option('json', { type: 'boolean', describe: 'print JSON' })
 
-const changeOptions = (form: string) => (yargs: Argv) =>
-  entityOptions(yargs).positional('quotas', {
-    type: 'string',
-    array: true,
-    describe: `${form}; keys: ${QUOTAS.join(', ')}`,
-  })
+const quotasPositional = (form: string) =>
+  ({ type: 'string', array: true, describe: `${form}; keys: ${QUOTAS.join(', ')}` }) as const
 
-function entityIn(args: Arguments): QuotaEntity {
-  return TYPES.flatMap((entityType) => {
-    const name = args[`${entityType.replace('-id', '')}-defaults`] ? null : args[entityType]
-    if (Array.isArray(name)) throw new CommandError(`--${entityType} can be given only once.`)
-    return name === undefined ? [] : { entityType, entityName: name as string | null }
-  })
+const setOptions = (yargs: ClusterArgv) =>
+  entityOptions(yargs).positional('quotas', { ...quotasPositional('key=value'), demandOption: true })
+
+const removeOptions = (yargs: ClusterArgv) =>
+  entityOptions(yargs).positional('quotas', { ...quotasPositional('key'), default: [] })
+
+function entityIn(args: ArgumentsOf<typeof entityOptions>): QuotaEntity {
+  const names = {
+    user: args.userDefaults ? null : args.user,
+    'client-id': args.clientDefaults ? null : args.clientId,
+    ip: args.ipDefaults ? null : args.ip,
+  }
+  return Object.entries(names).flatMap(([entityType, entityName]) =>
+    entityName === undefined ? [] : { entityType, entityName },
+  )
 }
 
-async function list(args: Arguments): Promise<void> {
+async function list(args: ArgumentsOf<typeof listOptions>): Promise<void> {
   const filter = entityIn(args)
   const entries = await withClient(args.bootstrapServer, (client) => describeQuotas(client, filter))
   const found = entries
@@ -78,7 +66,7 @@ async function list(args: Arguments): Promise<void> {
   process.stdout.write(args.json ? `${JSON.stringify(found, null, 2)}\n` : table(header, rows))
 }
 
-async function set(args: Arguments): Promise<void> {
+async function set(args: ArgumentsOf<typeof setOptions>): Promise<void> {
   const ops = args.quotas.map((pair) => {
     if (!pair.includes('=')) throw new CommandError(`${pair}: write a quota as key=value.`)
     const [key, text] = keyValue('quotas', pair)
@@ -89,10 +77,10 @@ async function set(args: Arguments): Promise<void> {
   await alter(args, ops, 'set')
 }
 
-async function remove(args: Arguments): Promise<void> {
+async function remove(args: ArgumentsOf<typeof removeOptions>): Promise<void> {
   const isAddress = entityIn(args).some(({ entityType }) => entityType === 'ip')
   const all = QUOTAS.filter((key) => key.startsWith('connection') === isAddress)
-  const keys = args.quotas?.length > 0 ? args.quotas : all
+  const keys = args.quotas.length > 0 ? args.quotas : all
   await alter(
     args,
     keys.map((key) => ({ key, value: null })),
@@ -100,7 +88,11 @@ async function remove(args: Arguments): Promise<void> {
   )
 }
 
-async function alter(args: Arguments, ops: { key: string; value: number | null }[], done: string) {
+async function alter(
+  args: ArgumentsOf<typeof entityOptions>,
+  ops: { key: string; value: number | null }[],
+  done: string,
+) {
   const entity = entityIn(args)
   if (entity.length === 0)
     throw new CommandError(
@@ -111,3 +103,10 @@ async function alter(args: Arguments, ops: { key: string; value: number | null }
   await withClient(args.bootstrapServer, (client) => alterQuotas(client, entity, ops))
   process.stdout.write(`Quotas of ${entityText(entity)} are ${done}.\n`)
 }
+
+/** Defines `odradek quotas list|set|remove`, which manages client quotas. */
+export const quotasCommand = commandGroup('quotas', 'list, set and remove quotas of clients', bootstrapServer, [
+  command('list', 'list all quotas, or those of an entity', listOptions, list),
+  command('set <quotas..>', 'set quotas of an entity', setOptions, set),
+  command('remove [quotas..]', 'remove these or all quotas of an entity', removeOptions, remove),
+])

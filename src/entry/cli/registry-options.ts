@@ -1,4 +1,5 @@
 import { RegistryClient } from '../../registry/records/registry-client.ts'
+import type { ArgumentsOf } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { readTextFile } from './common/text-input.ts'
 
@@ -15,10 +16,7 @@ export const registryOptions = {
   'schema-registry-ca': { type: 'string', nargs: 1, describe: 'PEM file with the certificates to trust for it' },
 } as const
 
-export interface RegistryArguments {
-  schemaRegistry: string | undefined
-  schemaRegistryCa: string | undefined
-}
+export type RegistryArguments = ArgumentsOf<typeof registryOptions>
 
 /** Returns a client for the schema registry given in the options. No request is sent yet. */
 export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArguments): RegistryClient {

@@ -1,24 +1,26 @@
-import type { CommandModule } from 'yargs'
+import { type Command, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { START_OPTIONS } from './start.ts'
 
 const { owned: _owned, child: _child, ...OPTIONS } = START_OPTIONS
 
 /** `odradek run [flags of start] -- COMMAND` keeps a broker or cluster running for as long as a command runs. */
-export const runCommand = (words: readonly string[]): CommandModule => ({
-  command: 'run',
-  describe: 'start a broker, run a command such as npm test, stop, and exit with its code',
-  builder: (yargs) =>
-    yargs
-      .usage('$0 run [options] -- COMMAND')
-      .parserConfiguration({ 'populate--': true })
-      .options(OPTIONS)
-      .epilogue('The command gets the variables KAFKA_BOOTSTRAP_SERVERS and, with a registry, SCHEMA_REGISTRY_URL.'),
-  handler: async () => {
-    const end = words.includes('--') ? words.indexOf('--') : words.length
-    const [flags, command] = [words.slice(0, end).toSpliced(words.indexOf('run'), 1), words.slice(end + 1)]
-    if (!command[0]) throw new CommandError('Missing command to run: write it after --, as in odradek run -- npm test')
-    const { runWithBroker } = await import('../process/run-with-broker.ts')
-    process.exitCode = await runWithBroker(flags, command)
-  },
-})
+export const runCommand = (words: readonly string[]): Command =>
+  command(
+    'run',
+    'start a broker, run a command such as npm test, stop, and exit with its code',
+    (yargs) =>
+      yargs
+        .usage('$0 run [options] -- COMMAND')
+        .parserConfiguration({ 'populate--': true })
+        .options(OPTIONS)
+        .epilogue('The command gets the variables KAFKA_BOOTSTRAP_SERVERS and, with a registry, SCHEMA_REGISTRY_URL.'),
+    async () => {
+      const end = words.includes('--') ? words.indexOf('--') : words.length
+      const [flags, command] = [words.slice(0, end).toSpliced(words.indexOf('run'), 1), words.slice(end + 1)]
+      if (!command[0])
+        throw new CommandError('Missing command to run: write it after --, as in odradek run -- npm test')
+      const { runWithBroker } = await import('../process/run-with-broker.ts')
+      process.exitCode = await runWithBroker(flags, command)
+    },
+  )

@@ -1,77 +1,49 @@
-import type { Argv, CommandModule } from 'yargs'
+import type { Argv, InferredOptionTypes } from 'yargs'
 import { SCHEMA_TYPES, type SchemaReference, type SchemaType } from '../../registry/formats/schema.ts'
 import type { RegisteredSchema } from '../../registry/records/lookup.ts'
 import { type RegistryClient, subjectPath } from '../../registry/records/registry-client.ts'
 import { typeOfSchemaFile } from '../../registry/schema-files.ts'
+import { type ArgumentsOf, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { keyValue, table } from './common/options.ts'
 import { writeOut } from './common/standard-output.ts'
 import { readTextFile } from './common/text-input.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 
-interface Arguments extends RegistryArguments {
-  subject: string
-  number: string | undefined
-  file: string
-  id: number | undefined
-  type: SchemaType | undefined
-  reference: string[]
-  normalize: boolean
-  permanent: boolean
-  json: boolean
-}
-
+type FileArguments = ArgumentsOf<typeof fileOptions>
 type Version = RegisteredSchema & { readonly subject: string; readonly version: number }
 
-/** Defines `odradek schemas list|show|register|check|delete`, which manages the schemas in a schema registry. */
-export const schemasCommand: CommandModule = {
-  command: 'schemas',
-  describe: 'list, show, register, check and delete the schemas of a schema registry',
-  builder: (yargs) =>
-    yargs
-      .options(registryOptions)
-      .command(
-        'list [subject]',
-        'list the latest version of each subject, or the versions of one',
-        readOptions,
-        run(list),
-      )
-      .command('show [subject] [number]', 'print a version of a subject; the latest by default', showOptions, run(show))
-      .command('register <subject> <file>', 'add the schema of a file to a subject', fileOptions, run(register))
-      .command(
-        'check <subject> <file>',
-        'exit with 1 unless the subject would accept the schema',
-        fileOptions,
-        run(check),
-      )
-      .command('delete <subject> [number]', 'delete a subject, or one version', deleteOptions, run(remove))
-      .demandCommand(1, 'Missing command: schemas list, show, register, check or delete.'),
-  handler: () => {},
-}
+type RegistryArgv = Argv<InferredOptionTypes<typeof registryOptions>>
 
-const run = (command: (client: RegistryClient, args: Arguments) => Promise<string>) => async (args: object) => {
-  await writeOut(Buffer.from(await command(registryClient(args as Arguments), args as Arguments)))
-}
+const run =
+  <Arguments extends RegistryArguments>(textOf: (client: RegistryClient, args: Arguments) => Promise<string>) =>
+  async (args: Arguments) =>
+    writeOut(Buffer.from(await textOf(registryClient(args), args)))
 
-const subjectOptions = (yargs: Argv) =>
-  yargs.positional('subject', { type: 'string', describe: 'such as orders-value' })
-const withNumber = (yargs: Argv) => yargs.positional('number', { type: 'string', describe: 'number of the version' })
+const SUBJECT = { type: 'string', describe: 'such as orders-value' } as const
+const NUMBER = { type: 'string', describe: 'number of the version' } as const
 
-const readOptions = (yargs: Argv) =>
-  subjectOptions(yargs).option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+const readOptions = (yargs: RegistryArgv) =>
+  yargs.positional('subject', SUBJECT).option('json', { type: 'boolean', default: false, describe: 'print JSON' })
 
-const showOptions = (yargs: Argv) =>
-  withNumber(readOptions(yargs))
+const showOptions = (yargs: RegistryArgv) =>
+  readOptions(yargs)
+    .positional('number', NUMBER)
     .option('id', { type: 'number', conflicts: 'subject', describe: 'print the schema with this id instead' })
     .check(({ subject, id }) => subject !== undefined || id !== undefined || 'Missing: a subject, or --id', false)
 
-const fileOptions = (yargs: Argv) =>
-  subjectOptions(yargs)
-    .positional('file', { type: 'string', describe: 'a file such as order.avsc, order.proto or order.json' })
+const fileOptions = (yargs: RegistryArgv) =>
+  yargs
+    .positional('subject', { ...SUBJECT, demandOption: true })
+    .positional('file', {
+      type: 'string',
+      demandOption: true,
+      describe: 'a file such as order.avsc, order.proto or order.json',
+    })
     .option('type', {
       type: 'string',
       choices: SCHEMA_TYPES,
-      coerce: (type: string) => String(type).toUpperCase(),
+      coerce: (type: string) => String(type).toUpperCase() as SchemaType,
       describe: 'by default from the name and the text of the file',
     })
     .option('reference', {
@@ -83,17 +55,20 @@ const fileOptions = (yargs: Argv) =>
     })
     .option('normalize', { type: 'boolean', default: false, describe: 'ignore the order of properties and imports' })
 
-const deleteOptions = (yargs: Argv) =>
-  withNumber(subjectOptions(yargs)).option('permanent', {
-    type: 'boolean',
-    default: false,
-    describe: 'also forget the ids, so that records with them cannot be read any more',
-  })
+const deleteOptions = (yargs: RegistryArgv) =>
+  yargs
+    .positional('subject', { ...SUBJECT, demandOption: true })
+    .positional('number', NUMBER)
+    .option('permanent', {
+      type: 'boolean',
+      default: false,
+      describe: 'also forget the ids, so that records with them cannot be read any more',
+    })
 
 const versionPath = (subject: string, version: string | number = 'latest') =>
   `${subjectPath(subject)}/versions/${encodeURIComponent(version)}`
 
-async function list(client: RegistryClient, { subject, json }: Arguments): Promise<string> {
+async function list(client: RegistryClient, { subject, json }: ArgumentsOf<typeof readOptions>): Promise<string> {
   const versions =
     subject === undefined
       ? await client.request<Version[]>('GET', '/schemas?latestOnly=true&limit=-1')
@@ -109,15 +84,18 @@ async function versionsOf(client: RegistryClient, subject: string): Promise<Vers
   return versions
 }
 
-async function show(client: RegistryClient, { subject, number, id, json }: Arguments): Promise<string> {
+async function show(
+  client: RegistryClient,
+  { subject, number, id, json }: ArgumentsOf<typeof showOptions>,
+): Promise<string> {
   const found = await client.request<Version>(
     'GET',
-    id === undefined ? versionPath(subject, number) : `/schemas/ids/${id}`,
+    id === undefined ? versionPath(subject!, number) : `/schemas/ids/${id}`,
   )
   return `${json ? JSON.stringify(found) : found.schema.trimEnd()}\n`
 }
 
-async function requestOf(client: RegistryClient, { file, type, reference }: Arguments): Promise<object> {
+async function requestOf(client: RegistryClient, { file, type, reference }: FileArguments): Promise<object> {
   const schema = readTextFile(file)
   const references: SchemaReference[] = []
   for (const pair of reference) {
@@ -137,13 +115,13 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
  * users: the new message names the file, and refers to --type instead of the REST field `schemaType`.
  */
 const inFile =
-  ({ file }: Arguments) =>
+  ({ file }: FileArguments) =>
   (cause: Error & { errorCode?: number }): never => {
     if (!/^(?:409|422)/.test(String(cause.errorCode))) throw cause
     throw new CommandError(`${file}: ${cause.message.replace('set schemaType to', 'give --type')}`, { cause })
   }
 
-async function register(client: RegistryClient, args: Arguments): Promise<string> {
+async function register(client: RegistryClient, args: FileArguments): Promise<string> {
   const { subject, normalize } = args
   const request = await requestOf(client, args)
   await client.request('POST', `${subjectPath(subject)}/versions?normalize=${normalize}`, request).catch(inFile(args))
@@ -156,7 +134,7 @@ async function register(client: RegistryClient, args: Arguments): Promise<string
   return `${args.file} is version ${version} of ${subject}, with the id ${id}.\n`
 }
 
-async function check(client: RegistryClient, args: Arguments): Promise<string> {
+async function check(client: RegistryClient, args: FileArguments): Promise<string> {
   const { subject, file, normalize } = args
   const { is_compatible, messages = [] } = await client
     .request<{ is_compatible: boolean; messages?: string[] }>(
@@ -172,7 +150,10 @@ async function check(client: RegistryClient, args: Arguments): Promise<string> {
     : `${file} is compatible with ${subject}.\n`
 }
 
-async function remove(client: RegistryClient, { subject, number, permanent }: Arguments): Promise<string> {
+async function remove(
+  client: RegistryClient,
+  { subject, number, permanent }: ArgumentsOf<typeof deleteOptions>,
+): Promise<string> {
   // Resolve `latest` to a version number first. A permanent deletion takes two requests, and after the first of them
   // (the soft deletion), `latest` would mean another version.
   const version = number === 'latest' ? (await client.request<Version>('GET', versionPath(subject))).version : number
@@ -185,3 +166,27 @@ async function remove(client: RegistryClient, { subject, number, permanent }: Ar
   const numbers = [permanent ? await client.request('DELETE', `${path}?permanent=true`) : soft].flat()
   return `Deleted ${numbers.length === 1 ? 'version' : 'versions'} ${numbers.join(', ')} of ${subject}${permanent ? ' permanently' : ''}.\n`
 }
+
+/** Defines `odradek schemas list|show|register|check|delete`, which manages the schemas in a schema registry. */
+export const schemasCommand = commandGroup(
+  'schemas',
+  'list, show, register, check and delete the schemas of a schema registry',
+  registryOptions,
+  [
+    command(
+      'list [subject]',
+      'list the latest version of each subject, or the versions of one',
+      readOptions,
+      run(list),
+    ),
+    command('show [subject] [number]', 'print a version of a subject; the latest by default', showOptions, run(show)),
+    command('register <subject> <file>', 'add the schema of a file to a subject', fileOptions, run(register)),
+    command(
+      'check <subject> <file>',
+      'exit with 1 unless the subject would accept the schema',
+      fileOptions,
+      run(check),
+    ),
+    command('delete <subject> [number]', 'delete a subject, or one version', deleteOptions, run(remove)),
+  ],
+)

@@ -1,16 +1,16 @@
-import type { CommandModule, Options } from 'yargs'
-import type { LogLevel } from '../../base/logger.ts'
+import type { Options } from 'yargs'
 import { LOG_LEVELS } from '../../base/logger.ts'
 import { brokerConfig } from '../../node/config/config.ts'
 import { readNodeConfig } from '../../node/config/config-files.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { DEFAULT_CONSOLE_PORT } from '../../node/config/console.ts'
-import { PROFILE_KEY, PROFILES, type Profile } from '../../node/config/profiles.ts'
+import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
 import { DEFAULT_REGISTRY_PORT } from '../../registry/config.ts'
 import { maybeOpenBackup } from '../../tools/initial-data/backup.ts'
 import { imageVolume } from '../docker/container/environment.ts'
 import { withVariableNames } from '../docker/container/variables.ts'
 import type { ProcessOptions } from '../process/process.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { keyValue } from './common/options.ts'
 
@@ -22,36 +22,7 @@ const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
 const CONSOLE_KEY = 'odradek.console.listener'
 
-export interface StartArguments {
-  port: number | undefined
-  host: string | undefined
-  dataDir: string | undefined
-  config: string | undefined
-  profile: Profile | undefined
-  asVersion: string | undefined
-  set: string[] | undefined
-  topic: string[] | undefined
-  seed: string[] | undefined
-  load: string | undefined
-  tieredStorage: string | undefined
-  restore: string | undefined
-  acceptLoss: boolean | undefined
-  schemaRegistry: string | undefined
-  schema: string[] | undefined
-  nodeId: number | undefined
-  metrics: string | undefined
-  controls: string | undefined
-  console: string | undefined
-  brokers: number
-  processes: number | undefined
-  owned: boolean
-  child: boolean | undefined
-  tls: boolean | undefined
-  sasl: string[] | undefined
-  clientDir: string | undefined
-  logLevel: LogLevel | undefined
-  logFormat: 'text' | 'json' | undefined
-}
+type StartArguments = ArgumentsOf<typeof START_OPTIONS>
 
 export const START_OPTIONS = {
   port: { alias: 'p', type: 'number', describe: 'port to listen on; 0 for any free port [default: 9092]' },
@@ -163,16 +134,16 @@ export const START_OPTIONS = {
   },
   'node-id': { type: 'number', describe: 'id of this node [default: 1]' },
   'log-level': { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' },
-  'log-format': { choices: ['text', 'json'], describe: 'format of log lines [default: text]' },
+  'log-format': { choices: ['text', 'json'] as const, describe: 'format of log lines [default: text]' },
 } satisfies Record<string, Options>
 
 /** Implements `odradek [start]`, which runs a broker until a signal ends the process. */
-export const startCommand: CommandModule = {
-  command: ['start', '$0'],
-  describe: 'run a broker',
-  builder: (yargs) => yargs.options(START_OPTIONS),
-  handler: (args) => start(args as unknown as StartArguments).catch(nameVariables),
-}
+export const startCommand = command(
+  ['start', '$0'],
+  'run a broker',
+  (yargs) => yargs.options(START_OPTIONS),
+  (args) => start(args).catch(nameVariables),
+)
 
 /**
  * Rethrows a startup error. In the Docker image, users set configs through environment variables, so the message of a

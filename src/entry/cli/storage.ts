@@ -1,4 +1,4 @@
-import type { Argv, CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import type { MetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
 import { createSystem } from '../../base/system/create-system.ts'
 import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
@@ -14,62 +14,11 @@ import {
   storageInfo,
 } from '../../node/storage/format-storage.ts'
 import { recoverStorage } from '../../node/storage/recover-storage.ts'
+import { type ArgumentsOf, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { withTieredCommands } from './tiered.ts'
+import { tieredCommands } from './tiered.ts'
 
-interface DirArguments {
-  config: string | undefined
-  dataDir: string | undefined
-  processes: number | undefined
-}
-
-interface FormatArguments extends DirArguments {
-  clusterId: string
-  standalone: boolean
-  /**
-   * The value of --initial-controllers. It is false if --no-initial-controllers was given, and undefined if neither
-   * option was given.
-   */
-  initialControllers: string | false | undefined
-  /** Set by -N, the short form of --no-initial-controllers. */
-  noInitialControllers: boolean | undefined
-  addScram: string[]
-  ignoreFormatted: boolean
-}
-
-interface RepairArguments extends DirArguments {
-  execute: boolean
-}
-
-/**
- * Defines `odradek storage format|info|random-uuid`, the equivalent of kafka-storage. `odradek start` normally formats
- * the log directories itself. Manual formatting is needed to:
- * - set up several controllers with controller.quorum.bootstrap.servers
- * - add an empty log directory to a node that already has data
- */
-export const storageCommand: CommandModule = {
-  command: 'storage',
-  describe: 'format log directories before the first start, show their ids, and repair them',
-  builder: (yargs) =>
-    withTieredCommands(yargs)
-      .command('random-uuid', 'print a new cluster id', {}, () => {
-        process.stdout.write(`${newUuid(createSystem())}\n`)
-      })
-      .command('info', 'show the cluster, node and directory ids of the log directories', configOption, (args) =>
-        info(args as unknown as FormatArguments),
-      )
-      .command('format', 'format the log directories of a node', formatOptions, (args) =>
-        format(args as unknown as FormatArguments),
-      )
-      .command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, (args) =>
-        recover(args as unknown as RepairArguments & { from: string[] }),
-      )
-      .command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, (args) =>
-        acceptLoss(args as unknown as RepairArguments),
-      )
-      .demandCommand(1, 'Missing command: storage format, info, random-uuid, recover or accept-loss.'),
-  handler: () => {},
-}
+type DirArguments = ArgumentsOf<typeof configOption>
 
 const PROCESSES = {
   type: 'number',
@@ -147,11 +96,14 @@ const recoverOptions = (yargs: Argv) =>
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
-const acceptLoss = (options: RepairArguments): Promise<void> =>
-  acceptStorageLoss(createSystem(), { ...options, config: settingsOf(options), print })
+function acceptLoss(options: ArgumentsOf<typeof lossOptions>): Promise<void> {
+  const { execute, topic, partition, force } = options
+  return acceptStorageLoss(createSystem(), { config: settingsOf(options), execute, topic, partition, force, print })
+}
 
-function recover(options: RepairArguments & { from: string[] }): void {
-  recoverStorage(createSystem(), { ...options, config: settingsOf(options), print })
+function recover(options: ArgumentsOf<typeof recoverOptions>): void {
+  const { execute, from } = options
+  recoverStorage(createSystem(), { config: settingsOf(options), execute, from, print })
 }
 
 function settingsOf({ config, dataDir, processes }: Partial<DirArguments>): BrokerConfig {
@@ -168,7 +120,7 @@ export function configOf(options: Partial<DirArguments>): BrokerConfig {
   return config
 }
 
-function info(options: FormatArguments): void {
+function info(options: DirArguments): void {
   for (const { dir, meta } of storageInfo(createSystem(), configOf(options)))
     process.stdout.write(`${dir}: ${meta ? metaText(meta) : 'not formatted'}\n`)
 }
@@ -176,7 +128,7 @@ function info(options: FormatArguments): void {
 export const metaText = ({ clusterId, directoryId, nodeId, version }: MetaProperties): string =>
   `{cluster.id=${clusterId}, directory.id=${directoryId}, node.id=${nodeId}, version=${version}}`
 
-function format(options: FormatArguments): void {
+function format(options: ArgumentsOf<typeof formatOptions>): void {
   const formatted = formatStorage(createSystem(), {
     config: configOf(options),
     clusterId: options.clusterId,
@@ -192,7 +144,13 @@ export function firstVoters({
   standalone,
   initialControllers,
   noInitialControllers,
-}: Pick<FormatArguments, 'standalone' | 'initialControllers' | 'noInitialControllers'>): FirstVoters | undefined {
+}: {
+  standalone: boolean
+  /** False if --no-initial-controllers was given. */
+  initialControllers: string | false | undefined
+  /** Set by -N, the short form of --no-initial-controllers. */
+  noInitialControllers: boolean | undefined
+}): FirstVoters | undefined {
   const none = initialControllers === false || noInitialControllers === true
   const listed = typeof initialControllers === 'string'
   if (Number(standalone) + Number(none) + Number(listed) > 1)
@@ -201,3 +159,28 @@ export function firstVoters({
   if (none) return { kind: 'none' }
   return listed ? { kind: 'listed', voters: initialControllers } : undefined
 }
+
+/**
+ * Defines `odradek storage format|info|random-uuid`, the equivalent of kafka-storage. `odradek start` normally formats
+ * the log directories itself. Manual formatting is needed to:
+ * - set up several controllers with controller.quorum.bootstrap.servers
+ * - add an empty log directory to a node that already has data
+ */
+export const storageCommand = commandGroup(
+  'storage',
+  'format log directories before the first start, show their ids, and repair them',
+  {},
+  [
+    ...tieredCommands,
+    command(
+      'random-uuid',
+      'print a new cluster id',
+      (yargs) => yargs,
+      () => print(newUuid(createSystem())),
+    ),
+    command('info', 'show the cluster, node and directory ids of the log directories', configOption, info),
+    command('format', 'format the log directories of a node', formatOptions, format),
+    command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, recover),
+    command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, acceptLoss),
+  ],
+)

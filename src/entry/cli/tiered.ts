@@ -1,17 +1,12 @@
 import type { Argv } from 'yargs'
 import type { Client } from '../../tools/client/client.ts'
 import { askStore, scrubStore } from '../../tools/client/tiering.ts'
+import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { bootstrapServer } from './common/options.ts'
 import { progress } from './common/progress.ts'
 import { withClient } from './common/with-client.ts'
 import { hasTieredPartitions, keeperOf, lossesIn, lossLine, storeProgress } from './scrub/store-report.ts'
-
-interface LossArguments extends BootstrapArguments {
-  topic: string
-  partition: number | undefined
-  execute: boolean
-}
 
 const NO_STORE = 'No broker of this cluster has tiered storage, or they run another Kafka or an older release.'
 
@@ -19,29 +14,26 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const lossOptions = (yargs: Argv) =>
   yargs
-    .positional('topic', { type: 'string', describe: 'a tiered topic' })
+    .positional('topic', { type: 'string', demandOption: true, describe: 'a tiered topic' })
     .options(bootstrapServer)
     .option('partition', { type: 'number', requiresArg: true, describe: 'only this partition' })
     .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
 
-/** Adds the commands of `odradek storage` that ask a running cluster about its tiered storage. */
-export const withTieredCommands = (yargs: Argv): Argv =>
-  yargs
-    .command(
-      'take-over',
-      'make a running copy of a cluster the owner of its tiered storage, in place of the other copy',
-      (options) => options.options(bootstrapServer),
-      (args) => withClient((args as unknown as BootstrapArguments).bootstrapServer, takeOver),
-    )
-    .command(
-      'give-up <topic>',
-      'give up the records of a topic that tiered storage has lost or damaged',
-      lossOptions,
-      (args) => {
-        const given = args as unknown as LossArguments
-        return withClient(given.bootstrapServer, (client) => acceptLoss(client, given)).finally(() => progress(''))
-      },
-    )
+/** The commands of `odradek storage` that ask a running cluster about its tiered storage. */
+export const tieredCommands = [
+  command(
+    'take-over',
+    'make a running copy of a cluster the owner of its tiered storage, in place of the other copy',
+    (yargs) => yargs.options(bootstrapServer),
+    (args) => withClient(args.bootstrapServer, takeOver),
+  ),
+  command(
+    'give-up <topic>',
+    'give up the records of a topic that tiered storage has lost or damaged',
+    lossOptions,
+    (args) => withClient(args.bootstrapServer, (client) => acceptLoss(client, args)).finally(() => progress('')),
+  ),
+]
 
 async function takeOver(client: Client): Promise<void> {
   await client.topics([])
@@ -54,7 +46,10 @@ async function takeOver(client: Client): Promise<void> {
   throw new CommandError(NO_STORE)
 }
 
-async function acceptLoss(client: Client, { topic, partition, execute }: LossArguments): Promise<void> {
+async function acceptLoss(
+  client: Client,
+  { topic, partition, execute }: ArgumentsOf<typeof lossOptions>,
+): Promise<void> {
   const run = async (kind: 'scrub' | 'accept-loss') => {
     // The first run has shown the brokers which segments are damaged.
     const task = { kind, reads: kind === 'scrub', topic, partition }

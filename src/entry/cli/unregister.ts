@@ -1,24 +1,25 @@
-import type { Argv } from 'yargs'
 import { clusterInfo, topicInfos, unregisterBroker, unregisterController } from '../../tools/client/cluster-info.ts'
+import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
-import type { BootstrapArguments } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
-export const unregisterOptions = (yargs: Argv) =>
+const unregisterOptions = (yargs: ClusterArgv) =>
   yargs
     .positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker or controller' })
     .option('controller', { type: 'boolean', default: false, describe: 'unregister a controller instead of a broker' })
 
-type UnregisterArguments = BootstrapArguments & { id: number; controller: boolean }
+type UnregisterArguments = ArgumentsOf<typeof unregisterOptions>
 
 /**
  * Implements `odradek cluster unregister ID`, which removes a stopped node from the cluster. The node is either a
  * controller, or a broker whose replicas have been moved to other brokers.
  */
-export function unregister(args: unknown): Promise<void> {
-  const parsed = args as UnregisterArguments
-  return parsed.controller ? removeController(parsed) : removeBroker(parsed)
-}
+export const unregisterCommand = command(
+  'unregister <id>',
+  'remove a stopped broker or controller from the cluster for good',
+  unregisterOptions,
+  (args) => (args.controller ? removeController(args) : removeBroker(args)),
+)
 
 async function removeController({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
   await withClient(bootstrapServer, (client) => unregisterController(client, id))

@@ -53,10 +53,6 @@ export interface Bootstrap {
   readonly slabs?: ClientOptions['slabs']
 }
 
-export interface BootstrapArguments {
-  bootstrapServer: Bootstrap
-}
-
 /**
  * Combines --bootstrap-server, --command-config and --timeout into one object, and stores it in `args.bootstrapServer`.
  * The --command-config file is read here, so that mistakes in it are reported before connecting.

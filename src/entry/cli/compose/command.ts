@@ -1,37 +1,34 @@
 import { chmodSync, existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
+import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { writeOut } from '../common/standard-output.ts'
 import { readTextFile } from '../common/text-input.ts'
 
 const MAX_FILE_BYTES = 1024 * 1024
 
-interface ComposeArguments {
-  file: string
-  write: boolean
-  image: string
-}
+const composeOptions = (yargs: Argv) =>
+  yargs
+    .positional('file', { type: 'string', demandOption: true, describe: 'a file such as docker-compose.yml' })
+    .option('write', { type: 'boolean', default: false, describe: 'change the file instead of printing it' })
+    .option('image', {
+      type: 'string',
+      default: 'odradek',
+      requiresArg: true,
+      describe: 'name of the image of Odradek',
+    })
 
 /**
  * Implements `odradek compose FILE`, which prints a Docker Compose file with its Kafka services replaced by Odradek.
  */
-export const composeCommand: CommandModule = {
-  command: 'compose <file>',
-  describe: 'print a compose file with Odradek in place of Kafka, ZooKeeper, schema registry and UI',
-  builder: (yargs) =>
-    yargs
-      .positional('file', { type: 'string', demandOption: true, describe: 'a file such as docker-compose.yml' })
-      .option('write', { type: 'boolean', default: false, describe: 'change the file instead of printing it' })
-      .option('image', {
-        type: 'string',
-        default: 'odradek',
-        requiresArg: true,
-        describe: 'name of the image of Odradek',
-      }),
-  handler: (args) => compose(args as unknown as ComposeArguments),
-}
+export const composeCommand = command(
+  'compose <file>',
+  'print a compose file with Odradek in place of Kafka, ZooKeeper, schema registry and UI',
+  composeOptions,
+  compose,
+)
 
-async function compose({ file, write, image }: ComposeArguments): Promise<void> {
+async function compose({ file, write, image }: ArgumentsOf<typeof composeOptions>): Promise<void> {
   const { YamlFile } = await import('./yaml-file.ts')
   const { Conversion } = await import('../../docker/compose/convert.ts')
   if (existsSync(file) && statSync(file).size > MAX_FILE_BYTES)

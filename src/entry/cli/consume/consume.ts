@@ -1,127 +1,121 @@
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
+import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from '../common/options.ts'
+import { bootstrapServer } from '../common/options.ts'
 import { progress } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
-import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
+import { registryClient, registryOptions } from '../registry-options.ts'
 import { RecordDecoder } from './consume-decode.ts'
 import { consume, consumeInGroup } from './consume-loops.ts'
-import { FORMAT_TOKENS, type OutputOptions, recordFormat } from './consume-output.ts'
+import { FORMAT_TOKENS, recordFormat } from './consume-output.ts'
 import { Printer } from './consume-printer.ts'
-import { type RangeArguments, rangeOf } from './consume-range.ts'
+import { rangeOf } from './consume-range.ts'
 
-interface ConsumeArguments extends BootstrapArguments, RangeArguments, OutputOptions, RegistryArguments {
-  decode: boolean
-  timesAsText: boolean
-  topics: string[]
-  partition: number | undefined
-  group: string | undefined
-  maxMessages: number
-}
+type ConsumeArguments = ArgumentsOf<typeof consumeOptions>
+
+const consumeOptions = (yargs: Argv) =>
+  yargs
+    .options(bootstrapServer)
+    .positional('topics', {
+      type: 'string',
+      array: true,
+      default: [],
+      alias: 'topic',
+      describe: 'names of topics, or some partitions such as orders:0,2',
+    })
+    .check(({ topics }) => topics.length !== 0 || 'Missing: the name of a topic', false)
+    .option('from-beginning', { type: 'boolean', default: false, describe: 'start at the oldest record' })
+    .option('offset', {
+      alias: 'o',
+      type: 'string',
+      describe: 'where to start: beginning, end, an offset, or -5 for the last five of each partition',
+    })
+    .option('timestamp', {
+      alias: 't',
+      type: 'string',
+      describe: 'start at this time: 2026-01-31T18:30:00 (UTC), -2h for two hours ago, or milliseconds since 1970',
+    })
+    .option('until', {
+      type: 'string',
+      describe: 'like --exit, but stop before the first record at or after this time',
+    })
+    .option('read-committed', {
+      type: 'boolean',
+      default: false,
+      describe: 'leave out the records of aborted and open transactions',
+    })
+    .option('partition', { type: 'number', describe: 'read only this partition' })
+    .option('group', {
+      alias: 'G',
+      type: 'string',
+      describe: 'join this consumer group and commit its offsets; committed offsets take precedence over --offset',
+    })
+    .option('max-messages', {
+      alias: ['n', 'count'],
+      type: 'number',
+      default: Number.POSITIVE_INFINITY,
+      describe: 'stop after this number of records',
+      defaultDescription: 'no limit',
+    })
+    .option('exit', {
+      alias: 'e',
+      type: 'boolean',
+      default: false,
+      describe: 'stop at the end of the topic; without --offset or --timestamp, start at its beginning',
+    })
+    .option('key-separator', {
+      alias: 'K',
+      type: 'string',
+      describe: 'print the key and this text before each value',
+    })
+    .option('format', {
+      alias: 'f',
+      type: 'string',
+      describe: `text to print for each record, such as '%k: %s\\n'; ${FORMAT_TOKENS}`,
+    })
+    .option('json', {
+      alias: 'J',
+      type: 'boolean',
+      default: false,
+      describe: 'print records as JSON; values that are not UTF-8 become base64, marked by valueEncoding',
+    })
+    .option('decode', {
+      type: 'boolean',
+      default: false,
+      describe: 'print Avro, Protobuf and JSON Schema as JSON, by the schema registry; --schema-registry implies it',
+    })
+    .option('times-as-text', {
+      type: 'boolean',
+      default: false,
+      describe: 'print the dates, times and timestamps of Avro as ISO 8601 text and not as numbers; implies --decode',
+    })
+    .options(registryOptions)
 
 /** `odradek consume TOPIC...`: prints records to standard output, one per line. */
-export const consumeCommand: CommandModule = {
-  command: 'consume [topics..]',
-  describe: 'print records, one per line',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .positional('topics', {
-        type: 'string',
-        array: true,
-        alias: 'topic',
-        describe: 'names of topics, or some partitions such as orders:0,2',
-      })
-      .check(({ topics }) => topics?.length !== 0 || 'Missing: the name of a topic', false)
-      .option('from-beginning', { type: 'boolean', default: false, describe: 'start at the oldest record' })
-      .option('offset', {
-        alias: 'o',
-        type: 'string',
-        describe: 'where to start: beginning, end, an offset, or -5 for the last five of each partition',
-      })
-      .option('timestamp', {
-        alias: 't',
-        type: 'string',
-        describe: 'start at this time: 2026-01-31T18:30:00 (UTC), -2h for two hours ago, or milliseconds since 1970',
-      })
-      .option('until', {
-        type: 'string',
-        describe: 'like --exit, but stop before the first record at or after this time',
-      })
-      .option('read-committed', {
-        type: 'boolean',
-        default: false,
-        describe: 'leave out the records of aborted and open transactions',
-      })
-      .option('partition', { type: 'number', describe: 'read only this partition' })
-      .option('group', {
-        alias: 'G',
-        type: 'string',
-        describe: 'join this consumer group and commit its offsets; committed offsets take precedence over --offset',
-      })
-      .option('max-messages', {
-        alias: ['n', 'count'],
-        type: 'number',
-        default: Number.POSITIVE_INFINITY,
-        describe: 'stop after this number of records',
-        defaultDescription: 'no limit',
-      })
-      .option('exit', {
-        alias: 'e',
-        type: 'boolean',
-        default: false,
-        describe: 'stop at the end of the topic; without --offset or --timestamp, start at its beginning',
-      })
-      .option('key-separator', {
-        alias: 'K',
-        type: 'string',
-        describe: 'print the key and this text before each value',
-      })
-      .option('format', {
-        alias: 'f',
-        type: 'string',
-        describe: `text to print for each record, such as '%k: %s\\n'; ${FORMAT_TOKENS}`,
-      })
-      .option('json', {
-        alias: 'J',
-        type: 'boolean',
-        default: false,
-        describe: 'print records as JSON; values that are not UTF-8 become base64, marked by valueEncoding',
-      })
-      .option('decode', {
-        type: 'boolean',
-        default: false,
-        describe: 'print Avro, Protobuf and JSON Schema as JSON, by the schema registry; --schema-registry implies it',
-      })
-      .option('times-as-text', {
-        type: 'boolean',
-        default: false,
-        describe: 'print the dates, times and timestamps of Avro as ISO 8601 text and not as numbers; implies --decode',
-      })
-      .options(registryOptions),
-  handler: async (args) => {
-    const options = { ...args, exit: args.exit || args.until !== undefined } as unknown as ConsumeArguments
-    const range = rangeOf(options)
-    const { topics, partition, group } = options
-    if (group !== undefined && (partition !== undefined || topics.some((topic) => topic.includes(':'))))
-      throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
-    const decodes = options.decode || options.timesAsText || options.schemaRegistry !== undefined
-    const decoder = decodes ? new RecordDecoder(registryClient(options), options) : undefined
-    const printer = new Printer({
-      format: recordFormat(options),
-      decoder,
-      exit: options.exit,
-      maxMessages: options.maxMessages,
-      onProgress: (count) => progress(`${count} records`),
-      onEnd: (count) => progress(`${count} records read`, { last: true }),
-    })
-    await withClient(options.bootstrapServer, (client) =>
-      group === undefined
-        ? consume(client, range, printer, options)
-        : consumeInGroup(client, range, printer, { topics, group, commits: true, isStartNamed: isStartNamed(options) }),
-    )
-    decoder?.finish()
-  },
+export const consumeCommand = command('consume [topics..]', 'print records, one per line', consumeOptions, printRecords)
+
+async function printRecords(args: ConsumeArguments): Promise<void> {
+  const options = { ...args, exit: args.exit || args.until !== undefined }
+  const range = rangeOf(options)
+  const { topics, partition, group } = options
+  if (group !== undefined && (partition !== undefined || topics.some((topic) => topic.includes(':'))))
+    throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
+  const decodes = options.decode || options.timesAsText || options.schemaRegistry !== undefined
+  const decoder = decodes ? new RecordDecoder(registryClient(options), options) : undefined
+  const printer = new Printer({
+    format: recordFormat(options),
+    decoder,
+    exit: options.exit,
+    maxMessages: options.maxMessages,
+    onProgress: (count) => progress(`${count} records`),
+    onEnd: (count) => progress(`${count} records read`, { last: true }),
+  })
+  await withClient(options.bootstrapServer, (client) =>
+    group === undefined
+      ? consume(client, range, printer, { topics, partition })
+      : consumeInGroup(client, range, printer, { topics, group, commits: true, isStartNamed: isStartNamed(options) }),
+  )
+  decoder?.finish()
 }
 
 const isStartNamed = ({ offset, fromBeginning, timestamp }: ConsumeArguments): boolean =>

@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { DiskError } from '../../../base/disk.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
@@ -9,42 +9,35 @@ import { createLogEnvironment } from '../../../log/environment.ts'
 import { PARTITION_METADATA_FILE } from '../../../log/file-names.ts'
 import { findProblems, findSharedProblems } from '../../../log/load/find-problems.ts'
 import { SET_ASIDE_DIR } from '../../../log/set-aside.ts'
+import { command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { dumpFile, isKnownFile } from './dump-file.ts'
 
-interface DumpArguments {
-  files: string[]
-  records: boolean
-  verify: boolean
-}
+const dumpLogOptions = (yargs: Argv) =>
+  yargs
+    .positional('files', {
+      type: 'string',
+      array: true,
+      demandOption: true,
+      describe: 'files such as 00000000000000000000.log, or directories',
+    })
+    .option('records', { type: 'boolean', default: false, describe: 'also print the records' })
+    .option('verify', {
+      type: 'boolean',
+      default: false,
+      describe: 'print only what is wrong with the logs in these directories',
+    })
 
 /**
  * Defines `odradek dump-log FILE...`, which prints the contents of log files. With --verify, it reports damage in them
  * instead.
  */
-export const dumpLogCommand: CommandModule = {
-  command: 'dump-log <files..>',
-  describe: 'print the files of logs, or check them',
-  builder: (yargs) =>
-    yargs
-      .positional('files', {
-        type: 'string',
-        array: true,
-        demandOption: true,
-        describe: 'files such as 00000000000000000000.log, or directories',
-      })
-      .option('records', { type: 'boolean', default: false, describe: 'also print the records' })
-      .option('verify', {
-        type: 'boolean',
-        default: false,
-        describe: 'print only what is wrong with the logs in these directories',
-      }),
-  handler: (args) => {
-    const { files, records, verify } = args as unknown as DumpArguments
-    if (verify) verifyAll(files)
-    else dumpAll(files, records)
-  },
-}
+export const dumpLogCommand = command(
+  'dump-log <files..>',
+  'print the files of logs, or check them',
+  dumpLogOptions,
+  ({ files, records, verify }) => (verify ? verifyAll(files) : dumpAll(files, records)),
+)
 
 /**
  * Prints the log files at or below `paths`. A damaged, unreadable or unrecognized file does not stop the rest: all

@@ -1,72 +1,64 @@
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { SlabPool } from '../../../base/slabs.ts'
+import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer } from '../common/options.ts'
+import { bootstrapServer } from '../common/options.ts'
 import { progress, warn } from '../common/progress.ts'
 import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
-import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
+import { registryClient, registryOptions } from '../registry-options.ts'
 
 const CLIENT_ID = 'odradek-dump'
 const RATE_UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }
 
-interface DumpArguments extends BootstrapArguments, RegistryArguments {
-  output: string
-  topic: string[]
-  group: string[]
-  since: string | undefined
-  until: string | undefined
-  rate: string | undefined
-  sync: boolean
-  skipTiered: boolean
-}
-
 const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
+
+const dumpOptions = (yargs: Argv) =>
+  yargs.options(bootstrapServer).options({
+    output: {
+      alias: 'o',
+      type: 'string',
+      demandOption: true,
+      describe: 'a new or empty directory for the dump, or s3://bucket/prefix',
+    },
+    topic: {
+      ...repeated,
+      defaultDescription: 'the topics of the groups, or else all topics that are not internal',
+      describe: 'a topic to copy; may be repeated',
+    },
+    group: {
+      ...repeated,
+      defaultDescription: 'all groups that have offsets in the topics',
+      describe: 'a group whose offsets to copy; may be repeated',
+    },
+    since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
+    until: { type: 'string', describe: 'end after the last record before this time' },
+    'skip-tiered': {
+      type: 'boolean',
+      default: false,
+      describe: 'leave out the records of tiered topics, which start --restore takes from their store',
+    },
+    rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
+    sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
+    ...registryOptions,
+    'schema-registry': {
+      ...registryOptions['schema-registry'],
+      defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or no schemas',
+    },
+  })
 
 /**
  * `odradek dump` copies the topics, groups and schemas of any Kafka-compatible cluster into a directory, which `odradek
  * start --load` can read.
  */
-export const dumpCommand: CommandModule = {
-  command: 'dump',
-  describe: 'copy topics, groups and schemas of any Kafka with their offsets and ids, for start --load',
-  builder: (yargs) =>
-    yargs.options(bootstrapServer).options({
-      output: {
-        alias: 'o',
-        type: 'string',
-        demandOption: true,
-        describe: 'a new or empty directory for the dump, or s3://bucket/prefix',
-      },
-      topic: {
-        ...repeated,
-        defaultDescription: 'the topics of the groups, or else all topics that are not internal',
-        describe: 'a topic to copy; may be repeated',
-      },
-      group: {
-        ...repeated,
-        defaultDescription: 'all groups that have offsets in the topics',
-        describe: 'a group whose offsets to copy; may be repeated',
-      },
-      since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
-      until: { type: 'string', describe: 'end after the last record before this time' },
-      'skip-tiered': {
-        type: 'boolean',
-        default: false,
-        describe: 'leave out the records of tiered topics, which start --restore takes from their store',
-      },
-      rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
-      sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
-      ...registryOptions,
-      'schema-registry': {
-        ...registryOptions['schema-registry'],
-        defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or no schemas',
-      },
-    }),
-  handler: (args) => dump(args as unknown as DumpArguments),
-}
+export const dumpCommand = command(
+  'dump',
+  'copy topics, groups and schemas of any Kafka with their offsets and ids, for start --load',
+  dumpOptions,
+  dump,
+)
 
-async function dump(args: DumpArguments): Promise<void> {
+async function dump(args: ArgumentsOf<typeof dumpOptions>): Promise<void> {
   const { output, topic: topics, group: groups, since, until, rate } = args
   if (output === '') throw new CommandError('--output is empty: name a directory for the dump.')
   const sinceMs = since === undefined ? undefined : parseTime('since', since)

@@ -1,35 +1,20 @@
-import type { Argv } from 'yargs'
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
 import { type GroupChange, planGroup } from '../../../tools/client/offset-reset.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, table } from '../common/options.ts'
+import { table } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
+import { groupNames } from './group-names.ts'
 import { offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
 import { targetOf } from './reset-target.ts'
 
-export interface ResetArguments extends BootstrapArguments {
-  groups: string[]
-  topic: string[]
-  allTopics: boolean
-  toEarliest: boolean
-  toLatest: boolean
-  toCurrent: boolean
-  toOffset: number | undefined
-  shiftBy: number | undefined
-  toDatetime: string | undefined
-  byDuration: string | undefined
-  fromFile: string | undefined
-  dryRun: boolean
-  execute: boolean
-  export: boolean
-  json: boolean
-}
+type ResetArguments = ArgumentsOf<typeof resetOptions>
 
 const flag = { type: 'boolean', default: false } as const
 
 /** Defines the command-line options for resetting offsets, which match kafka-consumer-groups --reset-offsets. */
-export const resetOptions = (yargs: Argv) =>
-  yargs
+export const resetOptions = (yargs: ClusterArgv) =>
+  groupNames(yargs)
     .option('topic', {
       type: 'string',
       array: true,

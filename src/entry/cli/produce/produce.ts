@@ -1,4 +1,4 @@
-import type { CommandModule } from 'yargs'
+import type { Argv } from 'yargs'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { PlacedRecord } from '../../../base/json/record-file.ts'
 import { RecordCodec } from '../../../registry/records/codec.ts'
@@ -6,11 +6,12 @@ import type { Client } from '../../../tools/client/client.ts'
 import { ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
 import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
 import { parseTopicPartitions } from '../../../tools/client/topic-partitions.ts'
+import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { allowInternalOption, type BootstrapArguments, bootstrapServer, keyValue } from '../common/options.ts'
+import { allowInternalOption, bootstrapServer, keyValue } from '../common/options.ts'
 import { progress, warn } from '../common/progress.ts'
 import { messageOf, withClient } from '../common/with-client.ts'
-import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
+import { registryClient, registryOptions } from '../registry-options.ts'
 import { linesOf } from './lines.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 
@@ -29,98 +30,86 @@ const HELD_JSON_BYTES = 64 * 1024 * 1024
  */
 const LINGER_MS = 1000
 
-interface ProduceArguments extends BootstrapArguments, RegistryArguments {
-  keySubject: string | undefined
-  valueSubject: string | undefined
-  valueMessage: string | undefined
-  topic: string | undefined
-  json: boolean
-  repartition: boolean
-  keySeparator: string | undefined
-  partition: number | undefined
-  codec: keyof typeof CODECS
-  acks: keyof typeof ACKS_BY_NAME
-  header: string[]
-  allowInternal: boolean
-}
+type ProduceArguments = ArgumentsOf<typeof produceOptions>
+
+const produceOptions = (yargs: Argv) =>
+  yargs
+    .options(bootstrapServer)
+    .positional('topic', {
+      type: 'string',
+      describe: 'name of the topic; with --json, by default that of each record',
+    })
+    .check(
+      ({ topic, json }) => Boolean(topic || (json && topic === undefined)) || 'Missing: the name of a topic',
+      false,
+    )
+    .option('json', {
+      alias: 'J',
+      type: 'boolean',
+      default: false,
+      describe: 'read records as consume --json prints them',
+    })
+    .option('repartition', {
+      type: 'boolean',
+      default: false,
+      describe: 'with --json: ignore the partitions of the records, and choose by their keys',
+    })
+    .option('key-separator', {
+      alias: 'K',
+      type: 'string',
+      describe: 'text between key and value in each line, such as : or \\t',
+    })
+    .option('partition', { type: 'number', describe: 'write only to this partition' })
+    .option('codec', {
+      alias: 'z',
+      type: 'string',
+      choices: Object.keys(CODECS) as (keyof typeof CODECS)[],
+      default: 'none' as const,
+      describe: 'compression of batches',
+    })
+    .option('acks', {
+      type: 'string',
+      choices: Object.keys(ACKS_BY_NAME) as (keyof typeof ACKS_BY_NAME)[],
+      default: 'all' as const,
+      describe: 'acknowledgements to wait for: none, the leader, or all in-sync replicas',
+    })
+    .option('header', {
+      alias: 'H',
+      type: 'string',
+      array: true,
+      nargs: 1,
+      default: [],
+      describe: 'a header for each record, key=value; may be repeated',
+    })
+    .option('value-subject', {
+      alias: 'subject',
+      type: 'string',
+      nargs: 1,
+      describe: 'encode each value, which is JSON, by the latest schema of this subject of the schema registry',
+    })
+    .option('key-subject', { type: 'string', nargs: 1, describe: 'encode each key by this subject' })
+    .option('value-message', {
+      type: 'string',
+      nargs: 1,
+      implies: 'value-subject',
+      describe: 'the Protobuf message of the values; by default the first of the schema',
+    })
+    .options(allowInternalOption)
+    .options(registryOptions)
 
 /** `odradek produce TOPIC`: writes each line of standard input as a record. */
-export const produceCommand: CommandModule = {
-  command: 'produce [topic]',
-  describe: 'write each line of standard input as a record',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .positional('topic', {
-        type: 'string',
-        describe: 'name of the topic; with --json, by default that of each record',
-      })
-      .check(
-        ({ topic, json }) => Boolean(topic || (json && topic === undefined)) || 'Missing: the name of a topic',
-        false,
-      )
-      .option('json', {
-        alias: 'J',
-        type: 'boolean',
-        default: false,
-        describe: 'read records as consume --json prints them',
-      })
-      .option('repartition', {
-        type: 'boolean',
-        default: false,
-        describe: 'with --json: ignore the partitions of the records, and choose by their keys',
-      })
-      .option('key-separator', {
-        alias: 'K',
-        type: 'string',
-        describe: 'text between key and value in each line, such as : or \\t',
-      })
-      .option('partition', { type: 'number', describe: 'write only to this partition' })
-      .option('codec', {
-        alias: 'z',
-        type: 'string',
-        choices: Object.keys(CODECS),
-        default: 'none',
-        describe: 'compression of batches',
-      })
-      .option('acks', {
-        type: 'string',
-        choices: Object.keys(ACKS_BY_NAME),
-        default: 'all',
-        describe: 'acknowledgements to wait for: none, the leader, or all in-sync replicas',
-      })
-      .option('header', {
-        alias: 'H',
-        type: 'string',
-        array: true,
-        nargs: 1,
-        default: [],
-        describe: 'a header for each record, key=value; may be repeated',
-      })
-      .option('value-subject', {
-        alias: 'subject',
-        type: 'string',
-        nargs: 1,
-        describe: 'encode each value, which is JSON, by the latest schema of this subject of the schema registry',
-      })
-      .option('key-subject', { type: 'string', nargs: 1, describe: 'encode each key by this subject' })
-      .option('value-message', {
-        type: 'string',
-        nargs: 1,
-        implies: 'value-subject',
-        describe: 'the Protobuf message of the values; by default the first of the schema',
-      })
-      .options(allowInternalOption)
-      .options(registryOptions),
-  handler: async (args) => {
-    const options = args as unknown as ProduceArguments
-    if (options.json && options.keySeparator !== undefined)
-      throw new CommandError('--key-separator cannot be combined with --json: leave out one of them.')
-    const parser = options.json
-      ? new JsonLines()
-      : new TextLines(options.keySeparator, await refusesEmptyValue(options))
-    await withClient(options.bootstrapServer, (client) => produce(client, parser, options))
-  },
+export const produceCommand = command(
+  'produce [topic]',
+  'write each line of standard input as a record',
+  produceOptions,
+  produceLines,
+)
+
+async function produceLines(options: ProduceArguments): Promise<void> {
+  if (options.json && options.keySeparator !== undefined)
+    throw new CommandError('--key-separator cannot be combined with --json: leave out one of them.')
+  const parser = options.json ? new JsonLines() : new TextLines(options.keySeparator, await refusesEmptyValue(options))
+  await withClient(options.bootstrapServer, (client) => produce(client, parser, options))
 }
 
 /**

@@ -1,10 +1,17 @@
-import type { Argv, CommandModule } from 'yargs'
 import { copied, planRebalance } from '../../../controller/balance/plan.ts'
 import type { Move, PlanView } from '../../../controller/balance/view.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { reassignments, topicInfos } from '../../../tools/client/cluster-info.ts'
+import {
+  type ArgumentsOf,
+  type ClusterArguments,
+  type ClusterArgv,
+  command,
+  commandGroup,
+  noOptions,
+} from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer, table } from '../common/options.ts'
+import { bootstrapServer, table } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { planJson, readPlanFile } from './plan-file.ts'
 import { planView } from './plan-view.ts'
@@ -12,44 +19,7 @@ import { checkThrottle, runMoves, startMoves, unthrottle } from './reassignment-
 
 const MAX_MOVES = 5
 
-interface PlanArguments extends BootstrapArguments {
-  drain: number[]
-  topic: string[]
-  json: boolean
-}
-
-interface StartArguments extends PlanArguments {
-  file: string | undefined
-  throttle: number | undefined
-  maxMoves: number
-  wait: boolean
-}
-
-/**
- * Defines `odradek reassign plan|start|status|cancel`. The command either spreads replicas, leaders and disk usage
- * evenly over the brokers, or carries out the reassignments in a plan file.
- */
-export const reassignCommand: CommandModule = {
-  command: 'reassign',
-  describe: 'move replicas between brokers',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command('plan', 'show the moves that would balance the cluster', planOptions, (args) =>
-        plan(args as unknown as PlanArguments),
-      )
-      .command('start', 'balance the cluster, or carry out a plan file', startOptions, (args) =>
-        start(args as unknown as StartArguments),
-      )
-      .command('status', 'show reassignments in progress', {}, (args) => status(args as unknown as BootstrapArguments))
-      .command('cancel', 'cancel reassignments in progress, and remove their throttles', topicOption, (args) =>
-        cancel(args as unknown as BootstrapArguments & { topic: string[] }),
-      )
-      .demandCommand(1, 'Missing command: reassign plan, start, status or cancel.'),
-  handler: () => {},
-}
-
-const topicOption = (yargs: Argv) =>
+const topicOption = (yargs: ClusterArgv) =>
   yargs.option('topic', {
     type: 'string',
     array: true,
@@ -58,7 +28,7 @@ const topicOption = (yargs: Argv) =>
     describe: 'only this topic; may be repeated',
   })
 
-const drainOptions = (yargs: Argv) =>
+const drainOptions = (yargs: ClusterArgv) =>
   topicOption(yargs).option('drain', {
     type: 'number',
     array: true,
@@ -67,14 +37,14 @@ const drainOptions = (yargs: Argv) =>
     describe: 'id of a broker to move all replicas away from; may be repeated',
   })
 
-const planOptions = (yargs: Argv) =>
+const planOptions = (yargs: ClusterArgv) =>
   drainOptions(yargs).option('json', {
     type: 'boolean',
     default: false,
     describe: 'print only the JSON for start --file and kafka-reassign-partitions',
   })
 
-const startOptions = (yargs: Argv) =>
+const startOptions = (yargs: ClusterArgv) =>
   drainOptions(yargs)
     .option('file', { type: 'string', describe: 'plan to carry out, in the JSON of kafka-reassign-partitions' })
     .option('throttle', {
@@ -88,7 +58,7 @@ const startOptions = (yargs: Argv) =>
       describe: 'wait until the moves finish; --no-wait starts all at once',
     })
 
-async function plan({ bootstrapServer, drain, topic: topics, json }: PlanArguments): Promise<void> {
+async function plan({ bootstrapServer, drain, topic: topics, json }: ArgumentsOf<typeof planOptions>): Promise<void> {
   const moves = await withClient(bootstrapServer, (client) => planned(client, { drain, topics }))
   process.stdout.write(json ? `${planJson(moves, 'to')}\n` : planText(moves, drain))
 }
@@ -131,10 +101,10 @@ function planText(moves: readonly Move[], drain: readonly number[]): string {
   ].join('')
 }
 
-async function start(options: StartArguments): Promise<void> {
+async function start(options: ArgumentsOf<typeof startOptions>): Promise<void> {
   const { bootstrapServer, drain, topic: topics, file, throttle, maxMoves, wait } = options
   if (maxMoves < 1) throw new CommandError(`--max-moves must be at least 1, got ${maxMoves}.`)
-  checkThrottle(options)
+  checkThrottle({ throttle, wait })
   if (file !== undefined && drain.length + topics.length > 0)
     throw new CommandError('--file cannot be combined with --drain or --topic: the file holds the whole plan.')
   await withClient(bootstrapServer, async (client) => {
@@ -158,7 +128,7 @@ async function movesOfFile(client: Client, path: string): Promise<Move[]> {
   })
 }
 
-async function status({ bootstrapServer }: BootstrapArguments): Promise<void> {
+async function status({ bootstrapServer }: ClusterArguments): Promise<void> {
   const running = await withClient(bootstrapServer, reassignments)
   if (running.length === 0) process.stdout.write(NOTHING_RUNNING)
   else process.stdout.write(table(COLUMNS, running.map(cellsOf).sort(byTopicAndPartition)))
@@ -186,7 +156,7 @@ function byTopicAndPartition(one: [string, number, ...string[]], other: [string,
   return one[1] - other[1]
 }
 
-async function cancel({ bootstrapServer, topic: topics }: BootstrapArguments & { topic: string[] }): Promise<void> {
+async function cancel({ bootstrapServer, topic: topics }: ArgumentsOf<typeof topicOption>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const running = (await reassignments(client)).filter(({ topic }) => topics.length === 0 || topics.includes(topic))
     if (running.length > 0) {
@@ -203,3 +173,14 @@ async function cancel({ bootstrapServer, topic: topics }: BootstrapArguments & {
     process.stdout.write(running.length === 0 ? NOTHING_RUNNING : `${running.length} reassignments cancelled.\n`)
   })
 }
+
+/**
+ * Defines `odradek reassign plan|start|status|cancel`. The command either spreads replicas, leaders and disk usage
+ * evenly over the brokers, or carries out the reassignments in a plan file.
+ */
+export const reassignCommand = commandGroup('reassign', 'move replicas between brokers', bootstrapServer, [
+  command('plan', 'show the moves that would balance the cluster', planOptions, plan),
+  command('start', 'balance the cluster, or carry out a plan file', startOptions, start),
+  command('status', 'show reassignments in progress', noOptions, status),
+  command('cancel', 'cancel reassignments in progress, and remove their throttles', topicOption, cancel),
+])

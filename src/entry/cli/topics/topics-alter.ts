@@ -1,29 +1,21 @@
-import type { Argv } from 'yargs'
 import { planFactor } from '../../../controller/balance/change-factor.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { topicInfos } from '../../../tools/client/cluster-info.ts'
 import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
 import { addPartitions } from '../../../tools/client/topics.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import type { BootstrapArguments } from '../common/options.ts'
 import { allowInternalOption } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { planView } from '../reassign/plan-view.ts'
 import { checkThrottle, runMoves, startMoves } from '../reassign/reassignment-run.ts'
+import { someTopics } from './topic-names.ts'
 import { parseTopics } from './topic-specs.ts'
 
-interface AlterArguments extends BootstrapArguments {
-  topics: string[]
-  partitions: number | undefined
-  replicationFactor: number | undefined
-  throttle: number | undefined
-  wait: boolean
-  allowInternal: boolean
-}
+type AlterArguments = ArgumentsOf<typeof alterOptions>
 
-export const alterOptions = (yargs: Argv) =>
-  yargs
-    .positional('topics', { describe: 'topic names, or name:partitions[:replication factor]' })
+export const alterOptions = (yargs: ClusterArgv) =>
+  someTopics(yargs, 'topic names, or name:partitions[:replication factor]')
     .option('partitions', { type: 'number', describe: 'new number of partitions, more than now' })
     .option('replication-factor', { type: 'number', describe: 'new number of replicas of each partition' })
     .option('throttle', {
@@ -34,9 +26,9 @@ export const alterOptions = (yargs: Argv) =>
     .options(allowInternalOption)
 
 /** `odradek topics alter TOPIC`: adds partitions, or changes the replication factor by a reassignment. */
-export async function alterTopics(args: unknown): Promise<void> {
-  const { bootstrapServer, topics, throttle, wait, allowInternal, ...counts } = args as AlterArguments
-  const changes = parseTopics(topics, counts)
+export async function alterTopics(args: AlterArguments): Promise<void> {
+  const { bootstrapServer, topics, throttle, wait, allowInternal } = args
+  const changes = parseTopics(topics, { partitions: args.partitions, replicationFactor: args.replicationFactor })
   for (const { name, partitions, replicationFactor } of changes)
     if (partitions === undefined && replicationFactor === undefined)
       throw new CommandError(`Nothing to change for topic ${name}: add --partitions N or --replication-factor N.`)

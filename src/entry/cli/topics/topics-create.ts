@@ -1,23 +1,14 @@
-import type { Argv } from 'yargs'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { checkAll, hasSucceeded } from '../../../tools/client/outcomes.ts'
 import { createTopics } from '../../../tools/client/topics.ts'
-import { allowInternalOption, type BootstrapArguments, keyValue } from '../common/options.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
+import { allowInternalOption, keyValue } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
+import { someTopics } from './topic-names.ts'
 import { parseTopics } from './topic-specs.ts'
 
-interface CreateArguments extends BootstrapArguments {
-  topics: string[]
-  partitions: number | undefined
-  replicationFactor: number | undefined
-  config: string[]
-  ifNotExists: boolean
-  allowInternal: boolean
-}
-
-export const createOptions = (yargs: Argv) =>
-  yargs
-    .positional('topics', { describe: 'topic names, or name:partitions[:replication factor]' })
+export const createOptions = (yargs: ClusterArgv) =>
+  someTopics(yargs, 'topic names, or name:partitions[:replication factor]')
     .option('partitions', {
       type: 'number',
       describe: 'partitions of each topic [default: num.partitions of the broker]',
@@ -37,10 +28,13 @@ export const createOptions = (yargs: Argv) =>
     .options(allowInternalOption)
 
 /** Implements `odradek topics create TOPIC`. */
-export async function create(args: unknown): Promise<void> {
-  const { bootstrapServer, topics: texts, config, ifNotExists, allowInternal, ...counts } = args as CreateArguments
+export async function create(args: ArgumentsOf<typeof createOptions>): Promise<void> {
+  const { bootstrapServer, topics: texts, config, ifNotExists, allowInternal, partitions, replicationFactor } = args
   const given = Object.fromEntries(config.map((pair) => keyValue('config', pair)))
-  const topics = parseTopics(texts, counts).map((topic) => ({ ...topic, configs: { ...topic.configs, ...given } }))
+  const topics = parseTopics(texts, { partitions, replicationFactor }).map((topic) => ({
+    ...topic,
+    configs: { ...topic.configs, ...given },
+  }))
   const outcomes = await withClient(bootstrapServer, (client) => createTopics(client, topics, { allowInternal }))
   for (const { name } of outcomes.filter(hasSucceeded)) process.stdout.write(`Created topic ${name}.\n`)
   checkAll(outcomes, ifNotExists ? [ErrorCode.TOPIC_ALREADY_EXISTS] : [])

@@ -1,4 +1,3 @@
-import type { Argv } from 'yargs'
 import type { Client } from '../../../tools/client/client.ts'
 import { OFFSET_OF, tryOffsetsAt } from '../../../tools/client/offsets.ts'
 import {
@@ -7,17 +6,12 @@ import {
   namedPartitions,
   partitionKey,
 } from '../../../tools/client/topic-partitions.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, table } from '../common/options.ts'
+import { table } from '../common/options.ts'
 import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
-
-interface OffsetsArguments extends BootstrapArguments {
-  topics: string[]
-  time: string | undefined
-  internal: boolean
-  json: boolean
-}
+import { topicNames } from './topic-names.ts'
 
 /**
  * Maps the keywords of --time, such as `latest`, to the special timestamps of ListOffsets. The keywords are the same as
@@ -29,14 +23,8 @@ const NAMED_TIMES: ReadonlyMap<string, number> = new Map([
   ['max-timestamp', OFFSET_OF.MAX_TIMESTAMP],
 ])
 
-export const offsetsOptions = (yargs: Argv) =>
-  yargs
-    .positional('topics', {
-      type: 'string',
-      array: true,
-      alias: 'topic',
-      describe: 'topics, or some partitions such as orders:0,2; all topics unless given',
-    })
+export const offsetsOptions = (yargs: ClusterArgv) =>
+  topicNames(yargs, 'topics, or some partitions such as orders:0,2; all topics unless given')
     .option('time', {
       type: 'string',
       describe: 'offset of the first record at or after 2026-01-31T18:30:00 (UTC), or earliest, latest, max-timestamp',
@@ -55,8 +43,8 @@ type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, n
  * Kafka's kafka-get-offsets needs two runs to print both. With --time, this command prints the offset at the given time
  * instead.
  */
-export async function showOffsets(args: unknown): Promise<void> {
-  const { bootstrapServer, topics, time, internal, json } = args as OffsetsArguments
+export async function showOffsets(args: ArgumentsOf<typeof offsetsOptions>): Promise<void> {
+  const { bootstrapServer, topics, time, internal, json } = args
   const timestamp = time === undefined ? undefined : (NAMED_TIMES.get(time) ?? parseNumberOrTime(time))
   const { rows, failed } = await withClient(bootstrapServer, async (client) => {
     const partitions =

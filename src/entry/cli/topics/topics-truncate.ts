@@ -1,4 +1,3 @@
-import type { Argv } from 'yargs'
 import type { Client } from '../../../tools/client/client.ts'
 import { OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
 import { checkAll, hasSucceeded } from '../../../tools/client/outcomes.ts'
@@ -9,30 +8,20 @@ import {
   partitionText,
 } from '../../../tools/client/topic-partitions.ts'
 import { ALL_RECORDS, deleteRecords, type Truncation } from '../../../tools/client/topics.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { allowInternalOption, type BootstrapArguments, table } from '../common/options.ts'
+import { allowInternalOption, table } from '../common/options.ts'
 import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
 import { readPartitionFile } from '../partition-file.ts'
+import { topicNames } from './topic-names.ts'
 
 const NOTHING_DELETED = 'Nothing was deleted. To delete all records, leave out the option.'
 
-interface TruncateArguments extends BootstrapArguments {
-  topics: string[]
-  toOffset: number | undefined
-  toDatetime: string | undefined
-  offsetJsonFile: string | undefined
-  allowInternal: boolean
-}
+type TruncateArguments = ArgumentsOf<typeof truncateOptions>
 
-export const truncateOptions = (yargs: Argv) =>
-  yargs
-    .positional('topics', {
-      type: 'string',
-      array: true,
-      alias: 'topic',
-      describe: 'topics, or some partitions such as orders:0,2',
-    })
+export const truncateOptions = (yargs: ClusterArgv) =>
+  topicNames(yargs, 'topics, or some partitions such as orders:0,2')
     .option('to-offset', { type: 'number', describe: 'delete records before this offset' })
     .option('to-datetime', { type: 'string', describe: 'delete records before 2026-01-31T18:30:00 (UTC)' })
     .option('offset-json-file', {
@@ -42,16 +31,15 @@ export const truncateOptions = (yargs: Argv) =>
     .options(allowInternalOption)
 
 /** `odradek topics truncate TOPIC`: deletes all records, or those before an offset or a time. */
-export async function truncateTopics(args: unknown): Promise<void> {
-  const options = args as TruncateArguments
-  const { topics, toOffset, toDatetime, offsetJsonFile } = options
+export async function truncateTopics(options: TruncateArguments): Promise<void> {
+  const { topics, toOffset, toDatetime, offsetJsonFile, allowInternal } = options
   if (topics.length > 0 === (offsetJsonFile !== undefined))
     throw new CommandError('Choose what to truncate: either topics, or --offset-json-file.')
   if ([toOffset, toDatetime, offsetJsonFile].filter((value) => value !== undefined).length > 1)
     throw new CommandError('Give only one of --to-offset, --to-datetime and --offset-json-file.')
   if (toOffset !== undefined && toOffset < 0) throw new CommandError(`--to-offset must be at least 0, got ${toOffset}.`)
   const outcomes = await withClient(options.bootstrapServer, async (client) =>
-    deleteRecords(client, await truncationsOf(client, options), options),
+    deleteRecords(client, await truncationsOf(client, options), { allowInternal }),
   )
   const rows = outcomes.filter(hasSucceeded).map(({ topic, partition, startOffset }) => [topic, partition, startOffset])
   process.stdout.write(rows.length > 0 ? table(['TOPIC', 'PARTITION', 'START-OFFSET'], rows) : '')

@@ -1,21 +1,13 @@
-import type { Argv } from 'yargs'
 import type { Client } from '../../../tools/client/client.ts'
 import { abortTransaction, openTransactions, type ProducerToAbort } from '../../../tools/client/open-transactions.ts'
 import { type LedPartition, namedPartitions, partitionText } from '../../../tools/client/topic-partitions.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import type { BootstrapArguments } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 
-export interface AbortArguments extends BootstrapArguments {
-  topic: string
-  partition: number
-  startOffset: number | undefined
-  producerId: number | undefined
-  producerEpoch: number | undefined
-  coordinatorEpoch: number | undefined
-}
+type AbortArguments = ArgumentsOf<typeof abortOptions>
 
-export const abortOptions = (yargs: Argv) =>
+export const abortOptions = (yargs: ClusterArgv) =>
   yargs
     .option('topic', { type: 'string', demandOption: true, describe: 'topic of the partition' })
     .option('partition', { type: 'number', demandOption: true, describe: 'partition with the transaction' })

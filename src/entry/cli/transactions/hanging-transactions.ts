@@ -1,21 +1,16 @@
-import type { Argv } from 'yargs'
 import type { Client } from '../../../tools/client/client.ts'
 import { openTransactions, withoutCoordinator } from '../../../tools/client/open-transactions.ts'
 import type { LedPartition } from '../../../tools/client/topic-partitions.ts'
+import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, tabbedTable } from '../common/options.ts'
+import { tabbedTable } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 
 const MINUTE_MS = 60_000
 
-export interface FindHangingArguments extends BootstrapArguments {
-  brokerId: number | undefined
-  topic: string | undefined
-  partition: number | undefined
-  maxTransactionTimeout: number
-}
+type FindHangingArguments = ArgumentsOf<typeof findHangingOptions>
 
-export const findHangingOptions = (yargs: Argv) =>
+export const findHangingOptions = (yargs: ClusterArgv) =>
   yargs
     .option('topic', { type: 'string', describe: 'only partitions of this topic' })
     .option('partition', { type: 'number', describe: 'only this partition of --topic' })

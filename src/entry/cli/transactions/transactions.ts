@@ -1,44 +1,13 @@
-import type { Argv, CommandModule } from 'yargs'
 import type { Client } from '../../../tools/client/client.ts'
 import { listTransactions, transactionInfo } from '../../../tools/client/transaction-info.ts'
+import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BootstrapArguments, bootstrapServer, tabbedTable } from '../common/options.ts'
+import { bootstrapServer, tabbedTable } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
-import { type AbortArguments, abort, abortOptions } from './abort-transaction.ts'
-import { type FindHangingArguments, findHanging, findHangingOptions } from './hanging-transactions.ts'
+import { abort, abortOptions } from './abort-transaction.ts'
+import { findHanging, findHangingOptions } from './hanging-transactions.ts'
 
-/**
- * Defines `odradek transactions list|describe|find-hanging|abort`. It has the same options and table columns as
- * kafka-transactions.
- */
-export const transactionsCommand: CommandModule = {
-  command: 'transactions',
-  describe: 'list and describe transactions, find hanging ones and abort them',
-  builder: (yargs) =>
-    yargs
-      .options(bootstrapServer)
-      .command('list', 'list transactional ids, their coordinators and states', listOptions, (args) =>
-        list(args as unknown as ListArguments),
-      )
-      .command('describe [transactional-ids..]', 'show the state of transactional ids', describeOptions, (args) =>
-        describe(args as unknown as DescribeArguments),
-      )
-      .command('find-hanging', 'find open transactions that no coordinator will end', findHangingOptions, (args) =>
-        findHanging(args as unknown as FindHangingArguments),
-      )
-      .command('abort', 'abort a hanging transaction in one partition', abortOptions, (args) =>
-        abort(args as unknown as AbortArguments),
-      )
-      .demandCommand(1, 'Missing command: transactions list, describe, find-hanging or abort.'),
-  handler: () => {},
-}
-
-interface ListArguments extends BootstrapArguments {
-  durationFilter: number | undefined
-  transactionalIdPattern: string | undefined
-}
-
-const listOptions = (yargs: Argv) =>
+const listOptions = (yargs: ClusterArgv) =>
   yargs
     .option('duration-filter', {
       type: 'number',
@@ -49,30 +18,27 @@ const listOptions = (yargs: Argv) =>
       describe: 'only transactional ids that match this regular expression as a whole',
     })
 
-async function list({ bootstrapServer, ...filters }: ListArguments): Promise<void> {
+async function list({ bootstrapServer, ...filters }: ArgumentsOf<typeof listOptions>): Promise<void> {
   const { durationFilter: openForMs, transactionalIdPattern: idPattern } = filters
   const listed = await withClient(bootstrapServer, (client) => listTransactions(client, { openForMs, idPattern }))
   const rows = listed.map((one) => [one.transactionalId, one.coordinatorId, String(one.producerId), one.state])
   process.stdout.write(tabbedTable(['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows))
 }
 
-type DescribeArguments = BootstrapArguments & { transactionalIds: string[] }
-
 /**
  * Requires at least one id, as an argument or with --transactional-id. Ids are parsed as strings, so that 007 keeps its
  * zeros.
  */
-const describeOptions = (yargs: Argv) =>
+const describeOptions = (yargs: ClusterArgv) =>
   yargs
     .positional('transactional-ids', {
       type: 'string',
       array: true,
+      default: [],
       alias: 'transactional-id',
       describe: 'transactional ids',
     })
-    .check(
-      ({ transactionalIds }) => (transactionalIds as [] | undefined)?.length !== 0 || 'Missing: a transactional id',
-    )
+    .check((args) => args['transactional-ids'].length !== 0 || 'Missing: a transactional id')
 
 const DESCRIBE_COLUMNS = [
   'CoordinatorId',
@@ -86,7 +52,7 @@ const DESCRIBE_COLUMNS = [
   'TopicPartitions',
 ]
 
-async function describe({ bootstrapServer, transactionalIds }: DescribeArguments): Promise<void> {
+async function describe({ bootstrapServer, transactionalIds }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const rows = []
     for (const id of transactionalIds) rows.push(await describedRow(client, id))
@@ -109,3 +75,19 @@ async function describedRow(client: Client, transactionalId: string): Promise<(s
     info.partitions.join(),
   ]
 }
+
+/**
+ * Defines `odradek transactions list|describe|find-hanging|abort`. It has the same options and table columns as
+ * kafka-transactions.
+ */
+export const transactionsCommand = commandGroup(
+  'transactions',
+  'list and describe transactions, find hanging ones and abort them',
+  bootstrapServer,
+  [
+    command('list', 'list transactional ids, their coordinators and states', listOptions, list),
+    command('describe [transactional-ids..]', 'show the state of transactional ids', describeOptions, describe),
+    command('find-hanging', 'find open transactions that no coordinator will end', findHangingOptions, findHanging),
+    command('abort', 'abort a hanging transaction in one partition', abortOptions, abort),
+  ],
+)
