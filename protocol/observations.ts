@@ -3,6 +3,8 @@
 // Odradek responds with JSON, split across the values of several config entries. Apache Kafka responds with no entries.
 // Times are in milliseconds since 1970, according to the broker's clock.
 
+import type { Offsets } from './offsets.ts'
+
 /** A client that the broker has seen. Connections with the same client id, host and listener count as one client. */
 export interface ObservedClient {
   readonly clientId: string
@@ -340,12 +342,6 @@ export interface NodeEvidence {
 interface OfPartition {
   readonly topic: string
   readonly partition: number
-}
-
-/** The offsets from `start` up to, but not including, `end`. */
-export interface Offsets {
-  readonly start: number
-  readonly end: number
 }
 
 /** Offsets that a broker has copied from the brokers `from`, or from tiered storage if there are none. */

@@ -1,7 +1,8 @@
 // What an Odradek broker tells tools about its tiered storage, as a part of `observations.ts`. With an argument, the
 // question `tiering` is answered with a `StoreEvidence`, or with null by a broker without a store. The argument is the
 // JSON of a `StoreTask`, which needs ALTER on the cluster, or else any text. Earlier releases ignore it.
-import type { Offsets, TieredPartition } from './observations.ts'
+import type { TieredPartition } from './observations.ts'
+import type { Offsets } from './offsets.ts'
 
 /** Earlier releases leave the added fields out. */
 export interface LedTieredPartition extends TieredPartition {

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { Offsets } from '../../protocol/observations.ts'
+import type { Offsets } from '../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { DiskError } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'

@@ -1,4 +1,4 @@
-import type { Offsets } from '../../protocol/observations.ts'
+import type { Offsets } from '../../protocol/offsets.ts'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import type { TaskQueue } from '../base/task-queue.ts'
 import type { Log } from '../log/log.ts'

@@ -1,5 +1,5 @@
 import type { GapList } from '../../../protocol/checkpoint/segment-gaps.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { Logger } from '../../base/logger.ts'
 import { SIDE_FILES } from '../file-names.ts'
 import { type LogHome, SideFile } from '../side-file.ts'

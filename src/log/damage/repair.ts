@@ -1,5 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'

@@ -1,4 +1,4 @@
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { type CheckOptions, checkSegment } from '../damage/check-segment.ts'
 import type { DamagedRange } from '../damage/log-damage.ts'

@@ -5,7 +5,7 @@ import { decodePartitionMetadata } from '../../../protocol/checkpoint/partition-
 import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { defaultsOf } from '../../base/config.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'

@@ -1,5 +1,5 @@
 import type { SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { knownSpace } from '../../base/disk.ts'
 import type { LogParts } from '../damage/check-segment.ts'

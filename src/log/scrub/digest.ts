@@ -1,6 +1,6 @@
 // Replicas roll their segments at different offsets, so they compare digests of ranges of offsets (ADR 31).
 
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { Attribute, type BatchView } from '../../../protocol/records/batch.ts'
 import { isFiller } from '../damage/copies.ts'
 import type { Log } from '../log.ts'

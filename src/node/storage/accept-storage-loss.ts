@@ -1,5 +1,5 @@
 import { basename, join, resolve } from 'node:path'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { defaultsOf } from '../../base/config.ts'
 import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'

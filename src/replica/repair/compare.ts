@@ -1,7 +1,7 @@
 // Compares the committed records of a replica with those of the other replicas, in a round of the scrubber (ADR 31).
 
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { DiskError } from '../../base/disk.ts'
 import type { Stretch } from '../../log/damage/scan-segment.ts'
 import { countWhile } from '../../log/indexes/index-file.ts'

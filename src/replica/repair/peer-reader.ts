@@ -1,6 +1,6 @@
 import { ANY_REPLICA_ID, type FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'

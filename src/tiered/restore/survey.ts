@@ -1,5 +1,5 @@
 // The part of a restore that only reads the store.
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { TieringContext } from '../context.ts'

@@ -1,6 +1,6 @@
 // Finds what is intact of a lost or damaged segment, and plans a segment that has just that.
 import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { buildMarker, parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'

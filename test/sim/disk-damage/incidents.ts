@@ -1,4 +1,4 @@
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { ConfigError, resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'

@@ -1,4 +1,4 @@
-import type { Offsets } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
