@@ -1,7 +1,5 @@
-// This file defines the diagnostic data that an Odradek broker collects about its clients, and how a tool requests that
-// data. Kafka has no API for this purpose, so the tool uses DescribeConfigs to ask for a special broker config key.
-// Odradek responds with JSON, split across the values of several config entries. Apache Kafka responds with no entries.
-// Times are in milliseconds since 1970, according to the broker's clock.
+// This file defines the diagnostic data that an Odradek broker collects. observation-requests.ts says how a tool asks
+// for it. Times are in milliseconds since 1970, according to the broker's clock.
 
 import type { Offsets } from './offsets.ts'
 
@@ -500,31 +498,6 @@ export interface Trends {
   readonly offsets: readonly OffsetTrend[]
 }
 
-/**
- * Maps each kind of diagnostic query to the type of the broker's answer. The query `requests` takes a client id as its
- * argument, and `events` takes a group id.
- */
-export interface Observations {
-  readonly clients: readonly ObservedClient[]
-  readonly requests: readonly ObservedRequests[]
-  readonly events: readonly ObservedGroupEvent[]
-  readonly evidence: Evidence
-  readonly node: NodeEvidence
-  /**
-   * The damage of the node itself. If the argument lists voters, such as `4,5`, the node asks these instead: clients
-   * cannot reach a node that is only a controller, or that waits for its quorum.
-   */
-  readonly damage: readonly (DamageEvidence | SilentVoter)[]
-  /** Starts a round of the scrubber, and then answers as `damage` does. It needs ALTER on the cluster. */
-  readonly scrub: Observations['damage']
-  /**
-   * The recent history of high watermarks and committed offsets. A client can ask for the history of one topic or of
-   * all topics.
-   */
-  readonly trends: Trends
-  readonly tiering: readonly TieredPartition[]
-}
-
 /** A partition with tiered storage, as its leader sees it. */
 export interface TieredPartition {
   readonly topic: string
@@ -544,48 +517,4 @@ export interface ReadFailure {
   readonly offset: number
   readonly reason: string
   readonly atMs: number
-}
-
-/** The questions that controllers answer too. */
-export type DamageQuestion = 'damage' | 'scrub'
-
-export const observationKey = (question: keyof Observations, about = ''): string =>
-  `odradek.observations.${question}:${about}`
-
-/**
- * Parses a DescribeConfigs key that requests diagnostic data, and returns the kind of query and its argument. Returns
- * undefined for an ordinary config key.
- */
-export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
-  const [, question, about = ''] =
-    /^odradek\.observations\.(clients|requests|events|evidence|node|damage|scrub|trends|tiering):(.*)$/s.exec(key) ?? []
-  return question === undefined ? undefined : { question: question as keyof Observations, about }
-}
-
-/**
- * Diagnostic data is sent as DescribeConfigs values, split into strings of this length. The text is ASCII, so each
- * string stays below the protocol's limit of 32767 bytes.
- */
-const VALUE_LENGTH = 32_000
-
-/**
- * Serializes diagnostic data as JSON, and splits the text into strings that each fit in one DescribeConfigs entry. The
- * JSON contains only ASCII, so that no split falls inside a character.
- */
-export function observationValues(answer: unknown): string[] {
-  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  const json = JSON.stringify(answer).replace(/[\u0080-\uffff]/g, escaped)
-  return Array.from({ length: Math.ceil(json.length / VALUE_LENGTH) }, (_, index) =>
-    json.slice(index * VALUE_LENGTH, (index + 1) * VALUE_LENGTH),
-  )
-}
-
-/** Parses the answer to `key` from the entries of a DescribeConfigs response. Returns undefined if there is none. */
-export function observationIn<Question extends keyof Observations>(
-  configs: readonly { readonly name: string; readonly value: string | null }[],
-  key: string,
-): Observations[Question] | undefined {
-  // Some brokers ignore the keys in the request, and return all configs.
-  const json = configs.flatMap(({ name, value }) => (name === key ? value : [])).join('')
-  return json === '' ? undefined : JSON.parse(json)
 }

@@ -1,6 +1,4 @@
-// What an Odradek broker tells tools about its tiered storage, as a part of `observations.ts`. With an argument, the
-// question `tiering` is answered with a `StoreEvidence`, or with null by a broker without a store. The argument is the
-// JSON of a `StoreTask`, which needs ALTER on the cluster, or else any text. Earlier releases ignore it.
+// What an Odradek broker tells tools about its tiered storage, as a part of `observations.ts`.
 import type { TieredPartition } from './observations.ts'
 import type { Offsets } from './offsets.ts'
 
@@ -40,7 +38,10 @@ export function parseStoreTask(text: string): StoreTask | undefined {
     const { kind, id, reads, topic, partition } = JSON.parse(text)
     if (kind === 'take-over') return { kind }
     const isScrub = (kind === 'scrub' || kind === 'accept-loss') && typeof id === 'string'
-    return isScrub ? { kind, id, reads: reads === true, topic, partition } : undefined
+    // A partition of null, which is the JSON of NaN, must not come to mean all partitions.
+    const hasScope =
+      (topic === undefined || typeof topic === 'string') && (partition === undefined || Number.isInteger(partition))
+    return isScrub && hasScope ? { kind, id, reads: reads === true, topic, partition } : undefined
   } catch {
     return undefined
   }

@@ -6,8 +6,8 @@
  * - Returns configuration keys, each with its value and the source of that value. The resource may be a topic, a group,
  *   a client metrics subscription, this broker or this broker's loggers. The broker name '' selects the defaults of all
  *   brokers. Null or an empty list of keys means all keys. A request that names another broker gets INVALID_REQUEST.
- * - Unlike Apache Kafka, this broker also answers the special keys in protocol/observations.ts, with diagnostic data
- *   about its clients, groups and partitions. One of them starts a scrub, and also requires ALTER on the cluster.
+ * - Unlike Apache Kafka, this broker also answers the requests in extensions/requests.ts, which travel as special
+ *   keys of a broker. Some of them change data, and also require ALTER on the cluster.
  *
  * Version notes:
  * - v0 has only a flag for default values. v1 adds the source and synonyms (KIP-226). v3 adds the type and
@@ -20,8 +20,8 @@ import { CONFIG_SOURCE, type ConfigEntry } from '../metadata/effective-config.ts
 import { BROKER_LOGGER, RESOURCE } from '../metadata/image.ts'
 import { refusalOfConfigs } from './authorize.ts'
 import { describeLoggers } from './broker-loggers.ts'
+import { serveExtension } from './extensions/serve.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
-import { describeDamage, describeObservations } from './observer/describe.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
 
@@ -34,11 +34,10 @@ export const describeConfigs = (services: Services) =>
     listeners: ['broker', 'controller'],
 
     handle(request, context) {
-      const respond = (lookUp: (resource: Resource) => Found) => ({
+      const respond = (all: readonly Found[]) => ({
         throttleTimeMs: 0,
-        results: request.resources.map((resource) => {
-          const { resourceType, resourceName, configurationKeys } = resource
-          const { errorCode, entries, message } = lookUp(resource)
+        results: request.resources.map(({ resourceType, resourceName, configurationKeys }, index) => {
+          const { errorCode, entries, message } = all[index]!
           const wanted = configurationKeys?.length ? new Set(configurationKeys) : undefined
           const chosen = entries.filter(({ name }) => wanted?.has(name) ?? true)
           const configs = chosen.map((entry) => show(entry, request, context.apiVersion))
@@ -46,16 +45,12 @@ export const describeConfigs = (services: Services) =>
         }),
       })
       const refusalOf = refusalOfConfigs(services, context, 'DESCRIBE_CONFIGS')
-      const [first, second] = request.resources
-      const isAboutNode = first?.resourceType === RESOURCE.BROKER && first.resourceName === String(services.nodeId)
-      // Only a request with a single resource gets the damage, since that may take requests to other nodes.
-      const isAllowed = isAboutNode && second === undefined && refusalOf(first) === ErrorCode.NONE
-      const damage = isAllowed ? describeDamage(services, first.configurationKeys, context) : undefined
-      if (damage !== undefined) return damage.then((entries) => respond(() => found(entries)))
-      return respond((resource) => {
+      const isAlone = request.resources.length === 1
+      const all = request.resources.map((resource) => {
         const refusal = refusalOf(resource)
-        return refusal === ErrorCode.NONE ? find(services, resource, context) : refused(refusal)
+        return refusal === ErrorCode.NONE ? find(services, resource, context, isAlone) : refused(refusal)
       })
+      return all.every(isFound) ? respond(all) : Promise.all(all).then(respond)
     },
 
     refuse: (request, errorCode) => ({
@@ -76,6 +71,8 @@ interface Found {
   entries: ConfigEntry[]
 }
 
+const isFound = (result: Found | Promise<Found>): result is Found => !(result instanceof Promise)
+
 const found = (entries: ConfigEntry[]): Found => ({ errorCode: ErrorCode.NONE, message: '', entries })
 
 const refused = (errorCode: ErrorCode, message = errorMessage(errorCode)): Found => ({
@@ -87,7 +84,12 @@ const refused = (errorCode: ErrorCode, message = errorMessage(errorCode)): Found
 const anotherBroker = (nodeId: number, name: string): Found =>
   refused(ErrorCode.INVALID_REQUEST, `This is broker ${nodeId}; send the request to broker "${name}".`)
 
-function find(services: Services, resource: Resource, context: RequestContext): Found {
+function find(
+  services: Services,
+  resource: Resource,
+  context: RequestContext,
+  isAlone: boolean,
+): Found | Promise<Found> {
   const { configs, image, logger, nodeId } = services
   const { resourceType, resourceName, configurationKeys } = resource
   switch (resourceType) {
@@ -99,11 +101,13 @@ function find(services: Services, resource: Resource, context: RequestContext): 
         return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       }
       return found(configs.describeTopic(image(), resourceName))
-    case RESOURCE.BROKER:
+    case RESOURCE.BROKER: {
       if (resourceName === '') return found(configs.describeBrokerDefaults(image()))
-      if (resourceName === String(nodeId))
-        return found(describeObservations(services, configurationKeys, context) ?? configs.describeBroker(image()))
-      return anotherBroker(nodeId, resourceName)
+      if (resourceName !== String(nodeId)) return anotherBroker(nodeId, resourceName)
+      const entries = serveExtension(services, configurationKeys, context, isAlone) ?? configs.describeBroker(image())
+      if ('malformed' in entries) return refused(ErrorCode.INVALID_REQUEST, entries.malformed)
+      return entries instanceof Promise ? entries.then(found) : found(entries)
+    }
     case BROKER_LOGGER:
       if (resourceName === String(nodeId)) return found(describeLoggers(logger.levels))
       return anotherBroker(nodeId, resourceName)

@@ -1,6 +1,7 @@
 import type { ApiKey } from '../../protocol/api/index.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
-import type { DamageEvidence, DamageQuestion, Observations } from '../../protocol/observations.ts'
+import type { DamageQuestion, Observations } from '../../protocol/observation-requests.ts'
+import type { DamageEvidence } from '../../protocol/observations.ts'
 import type { ConfigOf } from '../base/config.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'

@@ -1,12 +1,12 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import {
-  type DamageEvidence,
   type DamageQuestion,
   type Observations,
   observationIn,
   observationKey,
-} from '../../protocol/observations.ts'
+} from '../../protocol/observation-requests.ts'
+import type { DamageEvidence } from '../../protocol/observations.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ControllerClient } from './controller-client.ts'

@@ -6,10 +6,13 @@ import {
   type Evidence,
   LOGIN,
   type NodeEvidence,
-  type Observations,
+  type ObservedClient,
+  type ObservedGroupEvent,
+  type ObservedRequests,
   type Refusal,
+  type Trends,
 } from '../../../protocol/observations.ts'
-import type { StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
+import type { LedTieredPartition, StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
 import type { Logger } from '../../base/logger.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
@@ -46,7 +49,7 @@ export interface ObserverOptions {
   isCleanerOn(): boolean
   keepsReceipts(): boolean
   budgets(): readonly BudgetUse[]
-  tiering(): Observations['tiering']
+  tiering(): readonly LedTieredPartition[]
   store?(task: StoreTask | undefined): Promise<StoreEvidence> | undefined
   /** Returns the directories with records that were set aside. */
   setAsideDirs(): readonly string[]
@@ -199,23 +202,30 @@ export class Observer {
     this.#groups.dropped(groupId, this.#options.clock.wallMs())
   }
 
-  answer(
-    question: Exclude<keyof Observations, 'damage' | 'scrub'>,
-    about: string,
-    may: Rights,
-  ): Observations[keyof Observations] {
-    if (question === 'events') return may.group(about) ? this.#groups.events(about) : []
-    if (question === 'trends')
-      return this.#trends.answer(
-        ({ topic, groupId }) =>
-          topic === (about || topic) && may.topic(topic) && (groupId === undefined || may.group(groupId)),
-      )
-    if (question === 'evidence') return this.#evidence(may)
-    if (question === 'tiering') return this.#options.tiering().filter(({ topic }) => may.topic(topic))
-    if (question === 'node') return this.#node(may)
+  clients(may: Rights): ObservedClient[] {
     const clients = [...this.#clients.all(this.#options.connections())]
-    if (question === 'clients') return clients.map(([client, connections]) => client.summary(connections, may))
-    return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests(may))
+    return clients.map(([client, connections]) => client.summary(connections, may))
+  }
+
+  requests(clientId: string, may: Rights): ObservedRequests[] {
+    const clients = [...this.#clients.all(this.#options.connections()).keys()]
+    return clients.filter((client) => client.clientId === clientId).map((client) => client.requests(may))
+  }
+
+  events(groupId: string, may: Rights): readonly ObservedGroupEvent[] {
+    return may.group(groupId) ? this.#groups.events(groupId) : []
+  }
+
+  /** @param wanted a topic, or '' for all topics */
+  trends(wanted: string, may: Rights): Trends {
+    return this.#trends.answer(
+      ({ topic, groupId }) =>
+        topic === (wanted || topic) && may.topic(topic) && (groupId === undefined || may.group(groupId)),
+    )
+  }
+
+  tiering(may: Rights): LedTieredPartition[] {
+    return this.#options.tiering().filter(({ topic }) => may.topic(topic))
   }
 
   /**
@@ -257,7 +267,7 @@ export class Observer {
     this.clear()
   }
 
-  #evidence(may: Rights): Evidence {
+  evidence(may: Rights): Evidence {
     const { clock, connections, isCleanerOn } = this.#options
     const nowMs = clock.wallMs()
     const connected = this.#clients.all(connections())
@@ -284,7 +294,7 @@ export class Observer {
     }
   }
 
-  #node(may: Rights): NodeEvidence {
+  node(may: Rights): NodeEvidence {
     const { clock, image, quorum } = this.#options
     const nowMs = clock.wallMs()
     const outOfSync: NodeEvidence['outOfSync'][number][] = []

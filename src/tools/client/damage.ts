@@ -1,6 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import type { DamageEvidence, DamageQuestion, SilentVoter } from '../../../protocol/observations.ts'
+import type { DamageQuestion } from '../../../protocol/observation-requests.ts'
+import type { DamageEvidence, SilentVoter } from '../../../protocol/observations.ts'
 import type { Client } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
 import { observationsOf } from './observations.ts'

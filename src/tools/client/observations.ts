@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { type Observations, observationIn, observationKey } from '../../../protocol/observations.ts'
+import { type Observations, observationIn, observationKey } from '../../../protocol/observation-requests.ts'
 import { type Client, check, type Sender } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
 

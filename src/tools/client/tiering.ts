@@ -33,8 +33,11 @@ export async function askStore(
   task?: StoreTask,
 ): Promise<StoreEvidence | null | undefined> {
   try {
-    const answer: unknown = await observationsOf(client, nodeId, 'tiering', task ? JSON.stringify(task) : 'store')
-    return Array.isArray(answer) ? undefined : (answer as StoreEvidence | null)
+    const answer = await (task
+      ? observationsOf(client, nodeId, 'storeTask', JSON.stringify(task))
+      : observationsOf(client, nodeId, 'store', 'store'))
+    // An earlier release ignores the argument, and answers as it does to `tiering`.
+    return Array.isArray(answer) ? undefined : answer
   } catch (error) {
     if (error instanceof NotOffered) return undefined
     throw error

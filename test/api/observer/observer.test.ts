@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { observationValues } from '../../../protocol/observations.ts'
+import { observationValues } from '../../../protocol/observation-requests.ts'
 import { IN_PROCESS } from '../../../src/api/handler.ts'
 import { ClientHistories } from '../../../src/api/observer/clients.ts'
 import { hasTopic, subjectOf } from '../../../src/api/observer/failure.ts'

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { type DamageEvidence, observationKey, type SilentVoter } from '../../../protocol/observations.ts'
+import { observationKey } from '../../../protocol/observation-requests.ts'
+import type { DamageEvidence, SilentVoter } from '../../../protocol/observations.ts'
 import { clusterCommands } from '../../../src/base/advice.ts'
 import { damagedDisks } from '../../../src/tools/findings/checks/damage.ts'
 import { Unchecked } from '../../../src/tools/findings/report.ts'

@@ -1,0 +1,56 @@
+import type { Observations } from '../../../protocol/observation-requests.ts'
+import { parseStoreTask } from '../../../protocol/store-observations.ts'
+import { askDamage, parseVoters, scrub } from './damage.ts'
+import { anyText, type Extension, extension } from './extension.ts'
+import { askStore, runStoreTask } from './store.ts'
+
+/**
+ * The requests that travel inside DescribeConfigs. Of the rows that share a key, the first whose decoder accepts the
+ * argument answers. A node that is only a controller has no observer, and answers only `damage` and `scrub`.
+ */
+export const EXTENSIONS: { readonly [Question in keyof Observations]: Extension<Observations[Question]> } = {
+  clients: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (_, { services, may }) => services.observer?.clients(may),
+  }),
+  requests: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (clientId, { services, may }) => services.observer?.requests(clientId, may),
+  }),
+  events: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (groupId, { services, may }) => services.observer?.events(groupId, may),
+  }),
+  evidence: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (_, { services, may }) => services.observer?.evidence(may),
+  }),
+  node: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (_, { services, may }) => services.observer?.node(may),
+  }),
+  trends: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: anyText,
+    answer: (topic, { services, may }) => services.observer?.trends(topic, may),
+  }),
+  damage: extension({ right: 'DESCRIBE_CONFIGS', onlyAlone: true, decode: parseVoters, answer: askDamage }),
+  scrub: extension({ right: 'ALTER', onlyAlone: true, decode: parseVoters, answer: scrub }),
+  tiering: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode: (text) => (text === '' ? text : undefined),
+    answer: (_, { services, may }) => services.observer?.tiering(may),
+  }),
+  store: extension({
+    right: 'DESCRIBE_CONFIGS',
+    onlyAlone: true,
+    decode: (text) => (/^\s*\{/.test(text) ? undefined : text),
+    answer: (_, caller) => askStore(caller),
+  }),
+  storeTask: extension({ right: 'ALTER', onlyAlone: true, decode: parseStoreTask, answer: runStoreTask }),
+}
