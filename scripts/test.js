@@ -2,14 +2,13 @@
 // Files named *.long.test.ts start programs or whole clusters, or try many cases: `npm run test:long` runs only those.
 // Loading the broker takes longer than most test files do, so many files share a process. The processes are plain Node:
 // the runner of tap installs module hooks that make loading three times as slow.
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compile } from './compile.js'
-import { runTestProcess } from './test-process.js'
+import { isLong, runTestProcess } from './test-process.js'
 
-const LONG = '.long.test.ts'
 /** Tests wait for a part of their time, so even two cores get four processes. */
 const PROCESSES = Math.min(Math.max(availableParallelism(), 4), 8)
 /** A process is worth its start for this number of files. */
@@ -34,7 +33,7 @@ if (missing !== undefined) fail(`${missing} does not exist. Name folders or file
 const files = readdirSync('test', { recursive: true })
   .map((file) => `test/${file.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
-  .filter((file) => parts.includes(file) || (file.endsWith(LONG) === options.long && isIn(parts, file)))
+  .filter((file) => parts.includes(file) || (isLong(file) === options.long && isIn(parts, file)))
   .sort()
 if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
 
@@ -53,39 +52,28 @@ process.exitCode = totals.failed > 0 ? 1 : 0
 function readArguments() {
   const flag = { type: 'boolean', default: false }
   try {
-    const options = { long: flag, bail: flag, verbose: flag, grep: { type: 'string' } }
+    const options = { long: flag, bail: flag, verbose: flag, times: flag, grep: { type: 'string' } }
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
-    return fail(`${error.message.split('. ')[0]}. The options are --grep=TITLE, --bail and --verbose.`)
+    return fail(`${error.message.split('. ')[0]}. The options are --grep=TITLE, --bail, --verbose and --times.`)
   }
 }
 
 /** Runs each group of files in a process, and returns the numbers of assertions. */
 async function runAll(groups) {
-  mkdirSync('dist', { recursive: true })
-  const folder = mkdtempSync('dist/groups-')
   const totals = { passed: 0, failed: 0, skipped: 0 }
   // Long tests run clusters in real time, so they get a core for each process.
   const sideBySide = options.long ? Math.max(availableParallelism(), 2) : groups.length
-  const waiting = [...groups.entries()]
+  const waiting = [...groups]
   const work = async () => {
     while (waiting.length > 0 && !(options.bail && totals.failed > 0)) {
-      const [index, group] = waiting.shift()
-      const main = `${folder}/${index}.js`
-      writeFileSync(main, mainOf(group))
-      const counts = await runTestProcess(main, group, { ...options, printsTitles: parts.length > 0 })
+      const { counts, rest } = await runTestProcess(waiting.shift(), { ...options, printsTitles: parts.length > 0 })
+      if (rest.length > 0) waiting.unshift(rest)
       for (const key of Object.keys(totals)) totals[key] += counts[key]
     }
   }
   await Promise.all(Array.from({ length: sideBySide }, work))
-  rmSync(folder, { recursive: true })
   return totals
-}
-
-/** Returns the text of a module that imports test files. */
-function mainOf(group) {
-  const modules = ['test/property-seed.ts', ...group].map((file) => file.replace(/ts$/, 'js'))
-  return modules.map((module) => `import '../${module}'\n`).join('')
 }
 
 /** Returns the texts of test files and of the files in test/ that they import, by path. */

@@ -1,0 +1,23 @@
+// The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
+import { once } from 'node:events'
+import t from 'tap'
+import '../dist/test/property-seed.js'
+
+for (const file of JSON.parse(process.env.TEST_FILES)) {
+  const before = process.cpuUsage()
+  const loaded = import(`../dist/${file.replace(/ts$/, 'js')}`).catch((error) => {
+    console.error(error)
+    process.exit(1)
+  })
+  // tap would end while it has no test to run.
+  await t.waitOn(loaded)
+  if (!t.idle) await once(t, 'idle')
+  const { user, system } = process.cpuUsage(before)
+  const { pass, fail, skip } = t.counts
+  // tap would hold a comment back until its next result.
+  console.log(
+    `# end of file after ${Math.round((user + system) / 1000)} ms: pass: ${pass}, fail: ${fail}, skip: ${skip}`,
+  )
+  // A failed test may have left the process in any state, so the other files get a new one.
+  if (fail > 0) break
+}
