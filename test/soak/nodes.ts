@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import type { HostPort } from '../../src/base/network.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Program, ready, run } from '../node/broker-process.ts'
-import { isFree } from '../ports.ts'
+import { reservePort } from '../ports.ts'
 import { expect, Violation } from './content.ts'
-import { sleep, within } from './waiting.ts'
+import { within } from './waiting.ts'
 
 const START_WITHIN_MS = 180_000
 const STOP_WITHIN_MS = 60_000
@@ -319,11 +319,12 @@ export class Nodes {
 const randomId = (): string => randomBytes(16).fill(1, 0, 1).toString('base64url')
 
 export async function freePorts(random: SeededRandom, count: number): Promise<number[]> {
-  const found = new Set<number>()
-  while (found.size < count) {
-    const port = PORTS.first + random.below(PORTS.count)
-    if (await isFree(port)) found.add(port)
-    else await sleep(1)
+  const found: number[] = []
+  while (found.length < count) {
+    // One draw for each port, so that what else runs on the machine does not change the later draws of a seed.
+    let port = PORTS.first + random.below(PORTS.count)
+    while (!(await reservePort(port))) port++
+    found.push(port)
   }
-  return [...found]
+  return found
 }
