@@ -6,7 +6,5 @@ command -v kcat >/dev/null || { echo "kcat is not installed (Debian: apt-get ins
 cd "$(dirname "$0")"
 source ../lib/jars.sh
 (cd ../apache && download_jars target/jars)
-# The JVMs run for a short time, so they save CPU time without the optimizing compiler.
-export JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
 javac -cp '../apache/target/jars/*' -d ../apache/target/classes Incident.java
 node scenarios.js "$@"

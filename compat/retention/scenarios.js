@@ -59,7 +59,10 @@ async function firstOfKafkaJs(kafka, topic, fromBeginning) {
  * is the consumer's offset reset policy.
  */
 async function firstOfJava(bootstrap, topic, policy) {
-  const reader = new Program({ command: ['java', QUIET, '-cp', CLASSES, 'Reader'], args: [bootstrap, topic, policy] })
+  const reader = new Program({
+    command: ['java', '-XX:TieredStopAtLevel=1', QUIET, '-cp', CLASSES, 'Reader'],
+    args: [bootstrap, topic, policy],
+  })
   const { code } = await reader.exited
   assert.equal(code, 0, reader.stderr)
   const text = reader.stdout.trim()

@@ -64,7 +64,7 @@ function runJava({ stores, commands }) {
     ...Object.entries(settings).map((setting) => setting.join('=')),
   ])
   const input = [...commands, ...loads].map((words) => `${words.join('\t')}\n`).join('')
-  const options = ['-XX:TieredStopAtLevel=1', '--add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED']
+  const options = ['--add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED']
   const output = execFileSync(JAVA[0], [...options, ...JAVA.slice(1), 'Stores'], { input, stdio: 'pipe' })
   return [...String(output).matchAll(/^refused (.+)$/gm)].map(([, name]) => name)
 }
@@ -110,7 +110,7 @@ function nameJaasFile() {
   process.env.KAFKA_OPTS = `-Djava.security.auth.login.config=${resolve('jaas.conf')}`
   // Apache Kafka's start script normally passes KAFKA_OPTS to the JVM, but this suite does not use that script. The
   // options are therefore copied to JAVA_TOOL_OPTIONS, which the JVM reads directly.
-  process.env.JAVA_TOOL_OPTIONS = `${process.env.KAFKA_OPTS} -XX:TieredStopAtLevel=1`
+  process.env.JAVA_TOOL_OPTIONS = process.env.KAFKA_OPTS
 }
 
 /**

@@ -18,7 +18,6 @@ for part; do
   esac
 done
 (cd ../apache && download_jars target/jars)
-export JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
 javac -cp '../apache/target/jars/*' -d ../apache/target/classes Ledger.java
 # MinIO serves TLS with this certificate.
 certs=$(mktemp -d)

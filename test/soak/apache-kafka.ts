@@ -5,6 +5,8 @@ import { expect } from './content.ts'
 import { type NodeProgram, ODRADEK } from './nodes.ts'
 
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
+/** A test runs a JVM for a short time, in which the optimizing compiler and a parallel collector only cost CPU time. */
+export const SHORT_LIVED_JVM = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 /**
  * Returns the directory with Apache Kafka's jars. This is the value of the environment variable APACHE_KAFKA_JARS if it
@@ -28,7 +30,7 @@ export function jarsOf(folder: string): string {
  */
 export function programsOf(
   apache: readonly number[],
-  jvmFlags: readonly string[] = ['-Xmx512M'],
+  jvmFlags: readonly string[] = SHORT_LIVED_JVM,
 ): (id: number) => NodeProgram {
   const jars = apacheKafkaJars()
   return (id) => (apache.includes(id) ? apacheKafka(jars, jvmFlags) : formatted)

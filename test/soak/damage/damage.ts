@@ -42,8 +42,6 @@ const CONFIG = {
   'transaction.state.log.num.partitions': '1',
   'group.initial.rebalance.delay.ms': '0',
 }
-/** These nodes live for a minute, so the optimizing compiler would cost more than it saves. */
-const JVM_FLAGS = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 interface Mode {
   readonly isShort: boolean
@@ -100,7 +98,7 @@ function runCase(
       roles: isSingleBroker ? COMBINED.slice(0, 1) : (LAYOUTS[layout] ?? COMBINED),
       hasDynamicVoters: layout === 'dynamic',
       config: { ...CONFIG, ...(!isSingleBroker && REPLICATED), ...config },
-      ...(isApacheKafka && { program: programsOf([1, 2, 3], JVM_FLAGS) }),
+      ...(isApacheKafka && { program: programsOf([1, 2, 3]) }),
       configOf,
       portKeys: [ADMIN_LISTENER, ...portKeys],
     })
