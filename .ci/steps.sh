@@ -1,35 +1,62 @@
 # Runs the steps of .ci/run, and prints their totals.
 log=$(mktemp -d)
 trap 'rm -rf "$log"' EXIT
-missing=()
+cores=$(nproc)
+# Most steps wait for a part of their time, so the cores stay busy only with more steps than cores.
+places=${PLACES:-$((cores + 1))}
+queued=()
 
 say() { printf '\n=== [%4ds] %s\n' "$SECONDS" "$*"; }
 
-# needs PROGRAM PACKAGE...: notes the packages of Debian for install_missing, unless the program is there.
-needs() { command -v "$1" >/dev/null || missing+=("${@:2}"); }
-
-install_missing() {
-  [ ${#missing[@]} -gt 0 ] || return 0
-  local sudo=$([ "$(id -u)" = 0 ] || echo sudo)
-  $sudo apt-get update -qq && $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}"
-}
-
-# step NAME SECONDS COMMAND...: runs a command with a time limit. Prints its output when it has ended, keeps the output
-# for the totals, and notes a failure.
+# step NAME SECONDS COMMAND...: runs a command with a time limit. Prints its output and its cost when it has ended, keeps
+# both for the totals, and notes a failure.
 step() {
-  local name=$1 seconds=$2 from=$SECONDS
+  local name=$1 seconds=$2 from=$SECONDS TIMEFORMAT='%0U + %0S'
   shift 2
-  env ${SENT_VERSIONS:+"ODRADEK_SENT_VERSIONS=$SENT_VERSIONS/$name"} \
-    timeout --kill-after=10 "$seconds" "$@" >"$log/$name" 2>&1 </dev/null
-  local status=$?
+  { time env ${SENT_VERSIONS:+"ODRADEK_SENT_VERSIONS=$SENT_VERSIONS/$name"} \
+    timeout --kill-after=10 "$seconds" "$@" >"$log/$name" 2>&1 </dev/null; } 2>"$log/cpu-$name"
+  local status=$? took=$((SECONDS - from)) cpu=$(($(tail -1 "$log/cpu-$name")))
   [ "$status" = 124 ] && echo "not ok - $name: not finished after $seconds s" >>"$log/$name"
   [ "$status" = 0 ] || echo "$name" >>"$log/failed"
-  { flock 9 && say "$name, $((SECONDS - from)) s" && cat "$log/$name"; } 9>"$log/printing"
+  printf '%6d %6d %6d  %s\n' "$from" "$took" "$cpu" "$name" >>"$log/times"
+  { flock 9 && say "$name, $took s, $cpu s of CPU" && cat "$log/$name"; } 9>"$log/printing"
   return "$status"
 }
 
-# Prints the totals and the failed seeds of all steps, and exits.
+# queue GROUP NAME COMMAND...: adds a step to the queue, if its group is to run. It takes one place.
+queue() {
+  has "$1" || return 0
+  queued+=("${width:-1} step $(printf '%q ' "$2" 2400 "${@:3}")")
+}
+
+# wide COMMAND...: gives the step that the command queues a place for each core.
+wide() { width=$((cores < places ? cores : places)) "$@"; }
+
+# Runs the queue. Whenever a step ends, the first steps that fit into the free places start.
+run_queue() {
+  local free=$places at width
+  # Each step writes its width to this pipe when it has ended.
+  mkfifo "$log/ended" && exec 8<>"$log/ended" || exit 1
+  while :; do
+    for at in "${!queued[@]}"; do
+      width=${queued[at]%% *}
+      ((width <= free)) || continue
+      { (eval "${queued[at]#* }") 8>&-; echo "$width" >&8; } &
+      free=$((free - width))
+      unset 'queued[at]'
+    done
+    ((free < places)) || return 0
+    read -ru 8 width
+    free=$((free + width))
+  done
+}
+
+# Waits for the running steps, prints the cost, the totals and the failed seeds of all steps, and exits.
 finish() {
+  wait
+  say "seconds"
+  printf '%6s %6s %6s\n' start took CPU
+  sort -n "$log/times" | awk '{ print; cpu += $3 } END { printf "%20d  all steps\n", cpu }'
   say "totals"
   for file in "$log"/compat-* "$log"/soak-* "$log"/test* "$log"/sim*; do
     [ -f "$file" ] || continue

@@ -280,7 +280,7 @@ t.test('every test file for an API handler is named after an existing handler', 
   }
 })
 
-const TEXT = /\.(?:tsx?|js|mjs|cjs|json|md|txt|sh|java|yml|yaml)$|^Dockerfile$|^run$/
+const TEXT = /\.(?:tsx?|js|mjs|cjs|json|md|txt|sh|java|yml|yaml)$|^Dockerfile$|^run$|^install$/
 const texts = ['protocol', 'src', 'test', 'bench', 'scripts', 'compat', 'docs', 'bin', '.ci']
   .flatMap((folder) => filesUnder(folder, TEXT))
   .concat(readdirSync('.').filter((name) => name.endsWith('.md') || name === 'package.json'))

@@ -23,12 +23,15 @@ use_podman() {
 }
 
 install_podman() {
-  apt_install buildah netavark aardvark-dns iptables iproute2 debootstrap || return
+  apt_install buildah netavark aardvark-dns iptables iproute2 debootstrap && locked "$podman_home" prepare_podman
+}
+
+prepare_podman() {
   [ ! -f "$podman_home/prepared" ] || return 0
   # Testcontainers does not understand how Debian's podman 4.3 reports published ports.
   rm -rf --one-file-system "$podman_home"/{engine,node,debian} && mkdir -p "$podman_home/bin" &&
-    micromamba create -qy -p "$podman_home/engine" -c conda-forge podman crun docker-compose &&
-    micromamba create -qy -p "$podman_home/node" -c conda-forge nodejs=24 || return
+    locked "$tools" micromamba create -qy -p "$podman_home/engine" -c conda-forge podman crun docker-compose &&
+    locked "$tools" micromamba create -qy -p "$podman_home/node" -c conda-forge nodejs=24 || return
   ln -sf "$podman_home"/engine/bin/{podman,crun,conmon,docker-compose} "$podman_home/bin"
   # These settings also work inside a container, which has no systemd, no cgroups of its own, and low limits.
   cat >"$CONTAINERS_CONF" <<END

@@ -9,12 +9,12 @@ here=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../.." && pwd)
 source "$repository/compat/lib/checks.sh"
 source "$repository/compat/lib/wrappers.sh"
-export MAVEN_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+source "$repository/compat/lib/jars.sh"
 unset ODRADEK_BIN
 junit_jar=$repository/java/target/odradek-junit-$version.jar
 
 install_jar() {
-  mvn -q -B org.apache.maven.plugins:maven-deploy-plugin:3.2.0:deploy-file -Dfile="$1" -Durl="file:$project/third_party/maven"
+  with_maven mvn -q -B org.apache.maven.plugins:maven-deploy-plugin:3.2.0:deploy-file -Dfile="$1" -Durl="file:$project/third_party/maven"
 }
 # Maven would prefer the copies that it has cached in an earlier run.
 install_jars() {
@@ -23,7 +23,7 @@ install_jars() {
 
 # maven_test MODULE OPTION...: runs the tests of a module. The JVM ends before its broker, so the check for leftovers waits.
 maven_test() {
-  TMPDIR=$data timeout 900 env PATH="$(path_without_node)" mvn -B -P"$boot" -Dodradek.version="$version" \
+  with_maven timeout 900 env TMPDIR="$data" PATH="$(path_without_node)" mvn -B -P"$boot" -Dodradek.version="$version" \
     -Dodradek.platform="$platform" -pl "$@" test && soon_nothing_is_left
 }
 
@@ -66,7 +66,7 @@ cd "$project" || exit 1
 check 'the executable and its jar are built' build_executable || exit 1
 platform_jar=$(build_executable).jar
 platform=$(basename "$platform_jar" .jar) && platform=${platform#odradek-"$version"-}
-check 'java/ compiles with -Xlint:all -Werror' mvn -q -B -f "$repository/java" package || exit 1
+check 'java/ compiles with -Xlint:all -Werror' with_maven mvn -q -B -f "$repository/java" package || exit 1
 check 'the jars are installed' install_jars || exit 1
 cp -r "$here"/{pom.xml,plain,spring} . && cp -r "$repository/test/fixtures/dump-format-1" plain/dump
 export XDG_CACHE_HOME=$project/cache

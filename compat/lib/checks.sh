@@ -1,4 +1,5 @@
 # Shared by the suites that are shell scripts.
+source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
 
 # Downloaded programs are kept in this directory between runs.
 tools=${ODRADEK_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/odradek}
@@ -22,11 +23,15 @@ skip() { skipped=$((skipped + 1)) && echo "ok - $1 # SKIP $2"; }
 # apt_install PACKAGE...: installs Debian's packages, unless all are installed.
 apt_install() {
   dpkg -s "$@" >/dev/null 2>&1 ||
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"; }
+    DEBIAN_FRONTEND=noninteractive apt_get install -y -qq --no-install-recommends "$@"
 }
 
+# apt_get ARGUMENTS...: runs apt-get with current lists of packages. A second apt-get would fail rather than wait.
+apt_get() { locked /var/lib/apt sh -c 'apt-get update -qq && apt-get "$@"' - "$@"; }
+
 # conda FOLDER ARGUMENTS...: installs programs of conda-forge into $tools/FOLDER, once.
-conda() {
+conda() { [ -f "$tools/$1/installed" ] || locked "$tools" create_conda "$@"; }
+create_conda() {
   local folder=$tools/$1
   shift
   [ -f "$folder/installed" ] || { rm -rf "$folder" && micromamba create -qy -p "$folder" -c conda-forge "$@" && touch "$folder/installed"; }

@@ -1,8 +1,12 @@
 # Installs the pinned packages of the current folder, if not yet done. Only lz4 needs a compiler; without one the
 # scenarios that use it are reported as skipped.
-if [ ! -d node_modules ] || [ package-lock.json -nt node_modules/.package-lock.json ]; then
-  npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
+
+install_packages() {
+  [ ! -d node_modules ] || [ package-lock.json -nt node_modules/.package-lock.json ] || return 0
+  npm ci --ignore-scripts --no-audit --no-fund --loglevel=error || return
   if [ -d node_modules/lz4 ] && command -v cc >/dev/null && command -v make >/dev/null; then
     npm rebuild lz4 --loglevel=error || echo "# the package lz4 could not be compiled"
   fi
-fi
+}
+locked . install_packages

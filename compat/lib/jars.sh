@@ -1,14 +1,28 @@
+# Shared by the suites that use Java.
+source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
+
+# Maven and javac run for seconds, in which the optimizing compiler only costs CPU time.
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
+javac() { command javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC "$@"; }
+
+# with_maven COMMAND...: runs a command that uses Maven, which does not lock its cache.
+with_maven() { locked ~/.m2 "$@"; }
+
 # download_jars FOLDER [OPTION...]: copies the dependencies of ./pom.xml to a folder, if not yet done. Options are for mvn.
 download_jars() {
-  local folder=$1 command
+  local command
   for command in javac mvn; do
-    command -v "$command" >/dev/null && continue
+    type -P "$command" >/dev/null && continue
     echo "$command is not installed (Debian: apt-get install default-jdk-headless maven)" >&2
     exit 1
   done
-  if [ ! -e "$folder/.complete" ] || [ pom.xml -nt "$folder/.complete" ]; then
-    rm -rf "$folder"
-    mvn -q -B dependency:copy-dependencies -DoutputDirectory="$folder" "${@:2}"
-    touch "$folder/.complete"
-  fi
+  has_jars "$1" || with_maven copy_jars "$@"
+}
+
+has_jars() { [ -e "$1/.complete" ] && [ ! pom.xml -nt "$1/.complete" ]; }
+
+# Another suite may have copied them while this one waited for Maven.
+copy_jars() {
+  has_jars "$1" ||
+    { rm -rf "$1" && mvn -q -B dependency:copy-dependencies -DoutputDirectory="$1" "${@:2}" && touch "$1/.complete"; }
 }

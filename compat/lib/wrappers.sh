@@ -1,4 +1,4 @@
-# Shared by the suites of the packages for other languages, and of the single executable. Needs $repository.
+# Shared by the suites of the packages for other languages, and of the single executable. Needs $repository and checks.sh.
 
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
@@ -12,12 +12,13 @@ version=$(node -p "require('$repository/package.json').version")
 build_executable() {
   local target=${1:-$(node -p "process.platform.replace('darwin', 'macos') + '-' + process.arch")}
   local file=$repository/dist/release/odradek-$version-$target
-  (
-    cd "$repository" || exit
-    ! command -v flock >/dev/null || flock 9
-    [ -e "$file.jar" ] && [ -z "$(find dist/program/main.cjs bin src/entry/executable scripts -newer "$file.jar")" ] ||
-      node scripts/executable/main.js "$target" --jar >&2
-  ) 9>"$repository/dist/executable.lock" && echo "$file"
+  locked "$repository/dist" renew_executable "$target" "$file" && echo "$file"
+}
+
+renew_executable() {
+  cd "$repository" || return
+  [ -e "$2.jar" ] && [ -z "$(find dist/program/main.cjs bin src/entry/executable scripts -newer "$2.jar")" ] ||
+    node scripts/executable/main.js "$1" --jar >&2
 }
 
 # recipe PAGE FILE: writes the code block of a page that begins with the name of the file.

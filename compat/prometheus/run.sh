@@ -16,7 +16,7 @@ trap 'rm -rf "$WORK_DIR"' EXIT
 export WORK_DIR PATH=$tools/prometheus/bin:$PATH KAFKAJS_NO_PARTITIONER_WARNING=1
 # conda-forge's package lacks promtool. Debian's is only unpacked, since an installation would start a service.
 unpack_promtool() (
-  cd "$WORK_DIR" && apt-get update -qq && apt-get download -qq prometheus && dpkg -x prometheus_*.deb debian &&
+  cd "$WORK_DIR" && apt_get download -qq prometheus && dpkg -x prometheus_*.deb debian &&
     mv debian/usr/bin/promtool "$tools/prometheus/bin"
 )
 if command -v promtool >/dev/null || unpack_promtool; then
