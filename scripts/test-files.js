@@ -1,7 +1,10 @@
 // The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
 import { once } from 'node:events'
+import fc from 'fast-check'
 import t from 'tap'
-import '../dist/test/property-seed.js'
+import { PROPERTY_SEED } from '../dist/test/property-seed.js'
+
+fc.configureGlobal({ seed: PROPERTY_SEED })
 
 for (const file of JSON.parse(process.env.TEST_FILES)) {
   const before = process.cpuUsage()

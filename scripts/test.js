@@ -15,6 +15,8 @@ const PROCESSES = Math.min(Math.max(availableParallelism(), 4), 8)
 const MIN_FILES_PER_PROCESS = 12
 /** What a test or its helpers must name to get the bundles. */
 const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
+/** What a test or its helpers must name to depend on PROPERTY_SEED. */
+const NAMES_SEED = /from '(?:fast-check|.*\/property-seed\.ts)'/
 /** A hook of tap's root test runs for all tests of its process. */
 const HAS_ROOT_HOOK = /^t\.(?:before|after)Each\(/m
 /** A broker that another file has left running would lose the right to its directory. */
@@ -34,12 +36,12 @@ const files = readdirSync('test', { recursive: true })
   .map((file) => `test/${file.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .filter((file) => parts.includes(file) || (isLong(file) === options.long && isIn(parts, file)))
+  .filter((file) => !options.properties || names([file], NAMES_SEED))
   .sort()
 if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
 
 await compile()
-if ([...withHelpers(files).values()].some((text) => NAMES_BUNDLE.test(text)))
-  await (await import('./bundle.js')).bundle()
+if (names(files, NAMES_BUNDLE)) await (await import('./bundle.js')).bundle()
 
 const started = performance.now()
 const totals = await runAll(options.long ? files.map((file) => [file]) : grouped(files))
@@ -52,10 +54,12 @@ process.exitCode = totals.failed > 0 ? 1 : 0
 function readArguments() {
   const flag = { type: 'boolean', default: false }
   try {
-    const options = { long: flag, bail: flag, verbose: flag, times: flag, grep: { type: 'string' } }
+    const options = { long: flag, bail: flag, verbose: flag, times: flag, properties: flag, grep: { type: 'string' } }
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
-    return fail(`${error.message.split('. ')[0]}. The options are --grep=TITLE, --bail, --verbose and --times.`)
+    return fail(
+      `${error.message.split('. ')[0]}. The options are --grep=TITLE, --properties, --bail, --verbose and --times.`,
+    )
   }
 }
 
@@ -74,6 +78,10 @@ async function runAll(groups) {
   }
   await Promise.all(Array.from({ length: sideBySide }, work))
   return totals
+}
+
+function names(files, pattern) {
+  return [...withHelpers(files).values()].some((text) => pattern.test(text))
 }
 
 /** Returns the texts of test files and of the files in test/ that they import, by path. */

@@ -1,4 +1,5 @@
-// This file is loaded before the tests. It gives all property-based tests one seed, so that a run can be repeated.
-import fc from 'fast-check'
+/** The seed of all properties, so that a run can be repeated. The test runner passes it to fast-check. */
+export const PROPERTY_SEED = Number(process.env.PROPERTY_SEED ?? 1)
 
-fc.configureGlobal({ seed: Number(process.env.PROPERTY_SEED ?? 1) })
+/** Returns the seeds for a property that draws its cases without fast-check. */
+export const seedsFor = (cases: number): number[] => Array.from({ length: cases }, (_, index) => PROPERTY_SEED + index)

@@ -298,6 +298,14 @@ t.test(
   },
 )
 
+t.test('no property has a seed of its own, which PROPERTY_SEED would not vary', async (t) => {
+  const hasOwnSeed = (text: string) => text.includes("from 'fast-check'") && /\bseed: \d/.test(text)
+  t.same(
+    texts.filter((path) => hasOwnSeed(read(path))),
+    [],
+  )
+})
+
 t.test('no file cites an architecture decision record (ADR) or a test scenario that does not exist', async (t) => {
   t.ok(SCENARIOS.length >= 40, 'the scenarios were found')
   for (const path of texts) t.same(unknownReferences(path, read(path)), [], path)

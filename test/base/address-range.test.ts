@@ -31,7 +31,7 @@ t.test(
         const other = near ? (one ^ (random & 255)) >>> 0 : random
         return contains(`${text(one)}/${length}`, text(other)) === (prefix(one, length) === prefix(other, length))
       }),
-      { seed: 4, numRuns: 500 },
+      { numRuns: 500 },
     )
   },
 )

@@ -108,6 +108,6 @@ t.test(
       })
       return ours === expected
     })
-    t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }))
   },
 )

@@ -8,6 +8,7 @@ import {
   MAX_BYTES_UNSENT,
   MAX_REQUESTS_IN_FLIGHT,
 } from '../../src/net/connection.ts'
+import { seedsFor } from '../property-seed.ts'
 import { memoryServer, replyTo, requestFrame, smallRequest } from './harness.ts'
 
 t.test('the dispatch callback gets the header, frame and connection of a request', async (t) => {
@@ -27,7 +28,7 @@ t.test('the dispatch callback gets the header, frame and connection of a request
 })
 
 t.test('requests are reassembled however their bytes are split into chunks', async (t) => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of seedsFor(20)) {
     const { connect, time } = await memoryServer({ chunks: 'random', seed, dispatch: (request) => replyTo(request) })
     const client = await connect()
     const frames = Array.from({ length: 30 }, (_, i) => smallRequest(API_KEY.METADATA, i, (i * 97) % 1500))

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
+import { PROPERTY_SEED } from '../property-seed.ts'
 import { switches } from './switches.ts'
 import type { Cost, Order, Progress } from './test-runner.ts'
 import { cpuMs } from './watchdog.ts'
@@ -54,7 +55,7 @@ async function run({ path, tests, bug }: Order, parent: Test): Promise<void> {
   }
 }
 
-fc.configureGlobal({ seed: 1, endOnFailure: true })
+fc.configureGlobal({ seed: PROPERTY_SEED, endOnFailure: true })
 const kill = () => process.kill(process.pid, 'SIGKILL')
 setInterval(() => idleMs() > idleLimitMs && kill(), 250)
 process.on('disconnect', kill)

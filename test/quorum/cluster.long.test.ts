@@ -2,6 +2,7 @@ import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ControlType } from '../../protocol/records/control.ts'
+import { seedsFor } from '../property-seed.ts'
 import { QuorumCluster, topic } from './cluster.ts'
 
 const NOT_CONTROLLER = { code: ErrorCode.NOT_CONTROLLER }
@@ -145,7 +146,7 @@ t.test('a leader that resigns keeps running and learns who wins the next electio
 })
 
 t.test('acknowledged records survive a power failure of all nodes', async (t) => {
-  for (let seed = 1; seed <= 5; seed++) {
+  for (const seed of seedsFor(5)) {
     const cluster = new QuorumCluster({ seed })
     const acknowledged: string[] = []
     for (let life = 0; life < 4; life++) {

@@ -2,6 +2,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { attemptSpreadMs } from '../../src/raft/arithmetic.ts'
+import { seedsFor } from '../property-seed.ts'
 import { CONFIG, type TestNode } from './cluster.ts'
 import { partitionOf, request, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
@@ -25,7 +26,7 @@ for (const count of [3, 4, 5]) {
   // Scenario F12 in test/scenarios/README.md: the active controller is killed.
   t.test(`${count} voters replace a killed leader within the election timeout`, async (t) => {
     const late: string[] = []
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seedsFor(SEEDS)) {
       const { sim, leader } = quorum({ seed, count })
       sim.run(sim.random.below(1000))
       const atMs = sim.time.monotonicMs()

@@ -21,7 +21,7 @@ t.test('the parser accepts every text that JSON.parse accepts, and returns the s
     const own = outcome(() => withNumbers(parse(text), Number))
     return own === undefined || own === outcome(() => JSON.parse(text))
   })
-  t.doesNotThrow(() => fc.assert(agrees, { seed: Number(process.env.PROPERTY_SEED ?? 1), numRuns: 500 }))
+  t.doesNotThrow(() => fc.assert(agrees, { numRuns: 500 }))
 })
 
 t.test('numbers keep their original notation, and object keys keep their order', async (t) => {

@@ -59,7 +59,7 @@ t.test(
       await Promise.all(taken)
       return (await received).equals(Buffer.concat(pieces.flat().map(inMemory))) && writer.queuedBytes === 0
     })
-    await t.resolves(fc.assert(property, { seed: 1, numRuns: 40 }))
+    await t.resolves(fc.assert(property, { numRuns: 40 }))
   },
 )
 

@@ -52,7 +52,7 @@ t.test('writes of any size arrive in order, and a buffer may be changed once its
     await Promise.all(taken)
     return (await received).equals(expected)
   })
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { numRuns: 60 }))
 })
 
 t.test(

@@ -7,6 +7,7 @@ import { SIDE_FILES, segmentFile } from '../../../src/log/file-names.ts'
 import { examineLog } from '../../../src/log/load/examine.ts'
 import { findProblems } from '../../../src/log/load/find-problems.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { seedsFor } from '../../property-seed.ts'
 import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
 const BATCH_BYTES = 128
@@ -155,7 +156,7 @@ t.test('no order of truncations, fetches and crashes makes a healthy log look da
   const lineages = [[2], [2, 3], [2, 4], [2, 3, 5]]
   const starts: Record<number, number> = { 2: 0, 3: 4, 4: 3, 5: 6 }
   const wrong: number[] = []
-  for (let seed = 1; seed <= 100; seed++) {
+  for (const seed of seedsFor(100)) {
     const [w, random] = [new LogWorld(), new SeededRandom(seed)]
     for (let step = 0; step < 12; step++) {
       const lineage = random.pick(lineages)

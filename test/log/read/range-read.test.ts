@@ -63,7 +63,7 @@ t.test(
       }
       return world.environment.files.leasedFiles === 0
     })
-    await t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
+    await t.resolves(fc.assert(property, { numRuns: 100 }))
     t.ok(ranges > 50, `${ranges} reads have returned a range`)
   },
 )

@@ -13,7 +13,7 @@ t.test('integers are encoded to the same bytes that the methods of Buffer write'
       readInt16(buffer, at) === buffer.readInt16BE(at)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 1000 }))
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 1000 }))
 })
 
 t.test('reading or writing an integer outside the bounds of the buffer throws RangeError', async (t) => {

@@ -43,5 +43,5 @@ t.test('the text form of any UUID is the base64url encoding of its bytes', async
     }
     return true
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  t.doesNotThrow(() => fc.assert(property))
 })

@@ -3,6 +3,7 @@ import t from 'tap'
 import type { Json } from '../../../src/registry/formats/json.ts'
 import { interpret } from '../../../src/registry/formats/json-schema/pattern-interpreter.ts'
 import { Budget } from '../../../src/registry/formats/limits.ts'
+import { PROPERTY_SEED } from '../../property-seed.ts'
 import { jsonSchema, problems } from './helpers.ts'
 import { checkChanges, checkValidator } from './json-schema-pairs.ts'
 
@@ -142,13 +143,13 @@ t.test(
 t.test(
   'if a random schema change is reported as compatible, JSON documents that were valid under the old schema are also valid under the new one',
   async (t) => {
-    const { values, wrong } = checkChanges(Number(process.env.PROPERTY_SEED ?? 1), 100)
+    const { values, wrong } = checkChanges(PROPERTY_SEED, 100)
     t.same(wrong, [])
     t.ok(values > 100)
   },
 )
 
-t.test('the validator agrees with Ajv on random values', async (t) => t.same(checkValidator(1, 20), []))
+t.test('the validator agrees with Ajv on random values', async (t) => t.same(checkValidator(PROPERTY_SEED, 20), []))
 
 t.test("patterns support JavaScript's Unicode classes, lookaheads and lookbehinds", async (t) => {
   const cases: [pattern: string, matching: string, other: string][] = [
@@ -183,7 +184,7 @@ t.test("the registry's own regular expression interpreter gives the same results
     const budget = new Budget(1e7, (excess) => new Error(excess))
     return interpret(pattern, budget)(value, budget) === new RegExp(pattern, 'u').test(value)
   })
-  t.doesNotThrow(() => fc.assert(agrees, { seed: Number(process.env.PROPERTY_SEED ?? 1), numRuns: 300 }))
+  t.doesNotThrow(() => fc.assert(agrees, { numRuns: 300 }))
 })
 
 t.test('a $ref may point to the meta-schema of a JSON Schema draft', async (t) => {

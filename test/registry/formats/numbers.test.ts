@@ -74,7 +74,6 @@ t.test('any JSON number either keeps all its digits when it is encoded and decod
   )
   t.doesNotThrow(() =>
     fc.assert(holds, {
-      seed: Number(process.env.PROPERTY_SEED ?? 1),
       numRuns: Number(process.env.PROPERTY_RUNS ?? 300),
     }),
   )

@@ -175,7 +175,7 @@ t.test(
         )
       }
     })
-    t.doesNotThrow(() => fc.assert(isExplained, { seed: 1, numRuns: 150 }))
+    t.doesNotThrow(() => fc.assert(isExplained, { numRuns: 150 }))
   },
 )
 

@@ -7,8 +7,6 @@ import { FieldSearch } from '../../../src/tools/console/records/filter/by-field.
 import { type Hit, marksOf } from '../../../src/tools/console/records/filter/marks.ts'
 import { type Condition, MAX_FILTER_LENGTH, parseFilter } from '../../../src/tools/console/records/filter/parse.ts'
 
-const SEEDED = { seed: 36, numRuns: 300 }
-
 /**
  * Applies a filter to a record whose value is `json`. Returns the filter's result, and the matched text with each match
  * enclosed in « and ».
@@ -55,7 +53,7 @@ t.test(
       return each.kind === 'not' ? `NOT ${print(each.term)}` : `( ${each.terms.map(print).join(` ${each.kind} `)} )`
     }
     const property = fc.property(condition, (each) => deepStrictEqual(parseFilter(print(each)), each))
-    t.doesNotThrow(() => fc.assert(property, SEEDED))
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
   },
 )
 
@@ -85,7 +83,7 @@ t.test(
         ok(Number(/\d+/.exec(error.message)) <= filter.length + 1)
       }
     })
-    t.doesNotThrow(() => fc.assert(property, { ...SEEDED, numRuns: 2000 }))
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 2000 }))
   },
 )
 

@@ -61,6 +61,6 @@ t.test('offsets that are formatted as CSV and then parsed are unchanged, for any
     fc.property(fc.array(row, { minLength: 1 }), (rows) => {
       t.strictSame(read(offsetsCsv(rows, { withGroup: true })), rows)
     }),
-    { numRuns: 50, seed: 7 },
+    { numRuns: 50 },
   )
 })
