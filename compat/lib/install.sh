@@ -5,8 +5,17 @@ source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
 install_packages() {
   [ ! -d node_modules ] || [ package-lock.json -nt node_modules/.package-lock.json ] || return 0
   npm ci --ignore-scripts --no-audit --no-fund --loglevel=error || return
-  if [ -d node_modules/lz4 ] && command -v cc >/dev/null && command -v make >/dev/null; then
+  [ ! -d node_modules/lz4 ] || compile_lz4
+}
+
+# The repository has the same package, which .ci/run has compiled for the quick tests.
+compile_lz4() {
+  local own=../../node_modules/lz4
+  if [ -f $own/build/Release/lz4.node ] && cmp -s {$own,node_modules/lz4}/package.json; then
+    cp -R $own/build node_modules/lz4
+  elif command -v cc >/dev/null && command -v make >/dev/null; then
     npm rebuild lz4 --loglevel=error || echo "# the package lz4 could not be compiled"
   fi
 }
+
 locked . install_packages
