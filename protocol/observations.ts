@@ -64,6 +64,13 @@ export const LOGIN_ERROR = {
   TLS: 'TLS_HANDSHAKE_FAILED',
   OTHER: 'CONNECTION_CLOSED',
 } as const
+export type LoginError = (typeof LOGIN_ERROR)[keyof typeof LOGIN_ERROR]
+
+/** Why a broker has closed a connection before the login or the first valid request. */
+export interface LoginRefusal {
+  readonly error: LoginError
+  readonly message: string
+}
 
 /**
  * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. The

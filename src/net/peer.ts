@@ -58,7 +58,7 @@ export interface PeerOptions {
   login?: SaslClientAuthenticator | undefined
   tls?: TlsClient | undefined
   /** Called when TLS or authentication has failed; the connection fails as well. */
-  onRefused?(reason: string): void
+  onRefused?(reason: string, code: 'ETLS' | 'EAUTH'): void
   /**
    * A pool of buffers for large responses. If a pool is given, the bytes in a response are valid only until the next
    * `send`, unless the caller retains them with `hold` (base/slabs.ts).
@@ -295,7 +295,7 @@ export class Peer {
       if (error instanceof PeerError) throw error
       const where = formatHostPort(this.address)
       const reason = `cannot authenticate to ${where}: ${(error as Error).message}`
-      this.#options.onRefused?.(reason)
+      this.#options.onRefused?.(reason, 'EAUTH')
       throw new PeerError('EAUTH', reason, error as Error)
     }
     this.#authenticating = false
@@ -473,7 +473,7 @@ export class Peer {
 const isOfTls = (error: unknown): error is NetworkError => error instanceof NetworkError && error.code === 'ETLS'
 
 function reported({ onRefused }: PeerOptions, error: unknown): unknown {
-  if (isOfTls(error)) onRefused?.(error.message)
+  if (isOfTls(error)) onRefused?.(error.message, 'ETLS')
   return error
 }
 

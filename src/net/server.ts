@@ -1,3 +1,4 @@
+import { LOGIN_ERROR, type LoginError, type LoginRefusal } from '../../protocol/observations.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
@@ -75,7 +76,7 @@ export interface NetServerOptions {
    * Called when the server closes a connection because the TLS handshake or the login failed, or because the first
    * request was invalid.
    */
-  onRefused?(connection: Connection, reason: string): void
+  onRefused?(connection: Connection, reason: LoginRefusal): void
   /** Called when the server closes a connection during its TLS handshake or its SASL login. */
   onFailedLogin?(listener: string): void
   /** Creates the authenticator for a new connection. Returns undefined if the listener does not use SASL. */
@@ -335,7 +336,7 @@ export class NetServer {
       if (!this.#isProtected(one.listener) && one.lastActiveMs < (oldest?.lastActiveMs ?? Infinity)) oldest = one
     }
     if (oldest === undefined) return
-    this.#problem(oldest, 'another broker needs a connection (max.connections)', undefined)
+    this.#problem(oldest, 'another broker needs a connection (max.connections)', LOGIN_ERROR.OTHER)
     oldest.destroy()
   }
 
@@ -367,7 +368,7 @@ export class NetServer {
       reusesRequestBuffer: reusesRequestBuffer ?? (() => false),
       onProblem: (connection, reason, error) => {
         if (connection.awaitsLogin) this.#options.onFailedLogin?.(listener)
-        this.#problem(connection, reason, error)
+        this.#problem(connection, reason, connection.awaitsLogin ? LOGIN_ERROR.SASL : LOGIN_ERROR.OTHER, error)
       },
       onClosed: (connection) => this.#forget(connection),
     })
@@ -389,7 +390,7 @@ export class NetServer {
       return
     }
     this.#options.onFailedLogin?.(connection.listener)
-    this.#problem(connection, principal, undefined)
+    this.#problem(connection, principal, 'problem' in outcome ? LOGIN_ERROR.TLS : LOGIN_ERROR.OTHER)
     connection.close()
   }
 
@@ -421,9 +422,9 @@ export class NetServer {
     if (this.#connections.size > 0) this.#checkIdleIn(Math.max(oldestMs + maxIdleMs - nowMs, maxIdleMs / IDLE_CHECKS))
   }
 
-  #problem(connection: Connection, reason: string, error: unknown): void {
+  #problem(connection: Connection, reason: string, loginError: LoginError, error?: unknown): void {
     const { clientId, remote, listener } = connection
-    if (connection.isUnproven) this.#options.onRefused?.(connection, reason)
+    if (connection.isUnproven) this.#options.onRefused?.(connection, { error: loginError, message: reason })
     const client = clientId === null ? undefined : cut(clientId)
     const fields = { client, remote: formatHostPort(remote), listener }
     if (error !== undefined) this.#options.logger.error(`connection closed: ${reason}`, { ...fields, error })

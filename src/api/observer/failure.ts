@@ -1,6 +1,5 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { LOGIN_ERROR } from '../../../protocol/observations.ts'
 import { ownError } from '../activity/request-log.ts'
 import { shortened } from './bounded.ts'
 
@@ -89,14 +88,4 @@ function pathTo(value: unknown, code: number): Fields[] | undefined {
     if (path !== undefined) return Array.isArray(value) ? path : [...path, value as Fields]
   }
   return undefined
-}
-
-/**
- * Builds the failure entry for a connection that the broker has closed before the client could send requests. `reason`
- * says why it was closed.
- */
-export function loginFailure(reason: string): Failure {
-  const message = shortened(reason)
-  if (reason.startsWith('TLS handshake failed')) return { error: LOGIN_ERROR.TLS, message }
-  return { error: /authenticat|SASL/i.test(reason) ? LOGIN_ERROR.SASL : LOGIN_ERROR.OTHER, message }
 }

@@ -35,8 +35,6 @@ const SAME_SETBACK_MS = 6000
 const SHUTDOWN_MS = 30_000
 /** A deserted group is not reported for ever, because another application on its host may have the same client id. */
 const DESERTED_MS = 24 * 60 * MINUTE_MS
-/** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
-const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join again|ask for)) /
 
 interface GroupHistory {
   readonly groupId: string
@@ -108,7 +106,7 @@ export class GroupHistories {
     group.deserter = undefined
   }
 
-  addEvent({ groupId, event, reason }: GroupEvent, nowMs: number): void {
+  addEvent({ groupId, event, reason, isLate }: GroupEvent, nowMs: number): void {
     const pauseMs = nowMs - (this.#groups.get(groupId)?.activeMs ?? nowMs)
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
@@ -119,7 +117,7 @@ export class GroupHistories {
     if (event !== 'rebalance') return
     const minute = Math.floor(nowMs / MINUTE_MS)
     if (group.minutes.at(-1) !== minute) pushBounded(group.minutes, minute, RECENT_MS / MINUTE_MS)
-    if (LATE.test(reason)) addDropout(group, shortened(reason), nowMs)
+    if (isLate) addDropout(group, shortened(reason), nowMs)
   }
 
   /** Notes that the coordinator has removed a member whose client had disconnected. */

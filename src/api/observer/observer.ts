@@ -5,6 +5,7 @@ import {
   type BudgetUse,
   type Evidence,
   LOGIN,
+  type LoginRefusal,
   type NodeEvidence,
   type ObservedClient,
   type ObservedGroupEvent,
@@ -24,7 +25,7 @@ import type { Right } from '../authorize.ts'
 import { BoundedMap, shortened } from './bounded.ts'
 import { apiName, ClientHistories, type ClientHistory, isVisible } from './clients.ts'
 import { EarlyAcks } from './early-acks.ts'
-import { type Failure, hasTopic, isNormalStep, loginFailure, subjectOf } from './failure.ts'
+import { type Failure, hasTopic, isNormalStep, subjectOf } from './failure.ts'
 import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
@@ -170,10 +171,10 @@ export class Observer {
    * Notes that the broker has turned a client away, by closing its connection before the login or the first valid
    * request.
    */
-  refused(clientId: string | null, connection: ClientConnection, reason: string): void {
+  refused(clientId: string | null, connection: ClientConnection, { error, message }: LoginRefusal): void {
     if (isFromNode(connection)) return
     const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(clientId, connection, nowMs).loginFailed(loginFailure(reason), nowMs)
+    this.#clients.of(clientId, connection, nowMs).loginFailed({ error, message: shortened(message) }, nowMs)
   }
 
   /** Notes that a topic was created automatically because this client asked for the topic's metadata. */

@@ -10,11 +10,19 @@ export class ClientError extends ExpectedError {
   readonly errorCode: number | undefined
   /** The error message of the response, if it had one. */
   readonly brokerMessage: string | null | undefined
+  /** The topics that the message reports as missing. */
+  readonly missingTopics: readonly string[]
 
-  constructor(message: string, errorCode?: number, brokerMessage?: string | null) {
+  constructor(
+    message: string,
+    errorCode?: number,
+    brokerMessage?: string | null,
+    missingTopics: readonly string[] = [],
+  ) {
     super(message)
     this.errorCode = errorCode
     this.brokerMessage = brokerMessage
+    this.missingTopics = missingTopics
   }
 }
 

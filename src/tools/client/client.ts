@@ -451,13 +451,18 @@ export class Client {
 /** Throws ClientError for any error code but NONE. `about` names what the request was for, such as `Topic orders`. */
 export function check(errorCode: number, about: string, message?: string | null): void {
   if (errorCode === ErrorCode.NONE) return
-  throw new ClientError(errorText(about, errorCode, message), errorCode, message)
+  throw new ClientError(errorText(about, errorCode, message), errorCode, message, missingTopicsOf(about, errorCode))
 }
 
+export const missingTopicsOf = (about: string, errorCode: number): string[] =>
+  errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? (/^Topic (\S+)$/.exec(about)?.slice(1) ?? []) : []
+
+export const noSuchTopic = (name: string): string => `There is no topic ${name}.`
+
 export function errorText(about: string, errorCode: number, message?: string | null): string {
-  const missing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && /^Topic (\S+)$/.exec(about)?.[1]
+  const [missing] = missingTopicsOf(about, errorCode)
   // The error code's standard message is used if the broker's message is missing or empty.
-  const text = missing ? `There is no topic ${missing}.` : `${about}: ${message || errorMessage(errorCode)}`
+  const text = missing ? noSuchTopic(missing) : `${about}: ${message || errorMessage(errorCode)}`
   return `${text} (${errorName(errorCode)})`
 }
 

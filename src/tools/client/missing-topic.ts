@@ -1,11 +1,8 @@
-import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
-import type { Client, TopicMetadata } from './client.ts'
+import { type Client, noSuchTopic, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { isPassingForTopic, NoProgress, retrying } from './retry.ts'
 
-/** Matches the sentence with which `errorText` reports a missing topic. */
-const MISSING = /There is no topic (\S+)\.(?= \()/g
 /** The maximum number of "Did you mean ...?" suggestions in one error message about missing topics. */
 const MAX_SUGGESTIONS = 10
 
@@ -15,15 +12,17 @@ const MAX_SUGGESTIONS = 10
  * will read.
  */
 export async function withNearestTopic(client: Client, error: unknown): Promise<unknown> {
-  if (!(error instanceof ClientError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return error
+  if (!(error instanceof ClientError) || error.missingTopics.length === 0) return error
   const topics = await client.topics(null).catch(() => [])
   const names = new Map(topics.map(({ name }) => [name.toLowerCase(), name]))
-  let suggestions = 0
-  const message = error.message.replace(MISSING, (sentence, missing: string) => {
-    const nearest = suggestions++ < MAX_SUGGESTIONS && names.get(nearestName(names.keys(), missing) ?? '')
-    return nearest && nearest !== missing ? `${sentence} Did you mean ${nearest}?` : sentence
-  })
-  return new ClientError(message, error.errorCode, error.brokerMessage)
+  let { message } = error
+  for (const missing of new Set(error.missingTopics.slice(0, MAX_SUGGESTIONS))) {
+    const nearest = names.get(nearestName(names.keys(), missing) ?? '')
+    // The space keeps the sentence about `orders` apart from that about `orders.eu`.
+    const sentence = `${noSuchTopic(missing)} `
+    if (nearest && nearest !== missing) message = message.split(sentence).join(`${sentence}Did you mean ${nearest}? `)
+  }
+  return new ClientError(message, error.errorCode, error.brokerMessage, error.missingTopics)
 }
 
 /**

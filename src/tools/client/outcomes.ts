@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { errorText } from './client.ts'
+import { errorText, missingTopicsOf } from './client.ts'
 import { ClientError } from './client-error.ts'
 
 /** The result for one item of a request that can partly fail, such as one topic in CreateTopics. */
@@ -22,5 +22,6 @@ export function checkAll(outcomes: readonly Outcome[], harmless: readonly number
   const failed = outcomes.filter((outcome) => !hasSucceeded(outcome) && !harmless.includes(outcome.errorCode))
   if (failed.length === 0) return
   const lines = failed.map(({ about, errorCode, errorMessage }) => errorText(about, errorCode, errorMessage))
-  throw new ClientError(lines.join('\n'), failed[0]!.errorCode, failed[0]!.errorMessage)
+  const missing = failed.flatMap(({ about, errorCode }) => missingTopicsOf(about, errorCode))
+  throw new ClientError(lines.join('\n'), failed[0]!.errorCode, failed[0]!.errorMessage, missing)
 }

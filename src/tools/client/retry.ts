@@ -42,7 +42,8 @@ export class NoProgress extends ClientError {
   override readonly cause: Error
 
   constructor(cause: Error, forMs: number) {
-    super(`No progress for ${forMs / 1000} s: ${cause.message}`, errorCodeOf(cause))
+    const missingTopics = cause instanceof ClientError ? cause.missingTopics : []
+    super(`No progress for ${forMs / 1000} s: ${cause.message}`, errorCodeOf(cause), undefined, missingTopics)
     this.cause = cause
   }
 }

@@ -32,10 +32,13 @@ function statusOf(error: Error, otherwise: number): number {
   return error instanceof ExpectedError || error instanceof EncodeError ? 400 : otherwise
 }
 
-export function failure(error: Error, otherwise: number): Reply {
-  const message =
-    error instanceof InternalTopicError
-      ? `${error.topic} is an internal topic, which the console does not change.`
-      : sentence(error.message)
-  return jsonReply({ error: message }, statusOf(error, otherwise))
+function textOf(error: Error): string {
+  if (error instanceof InternalTopicError)
+    return `${error.topic} is an internal topic, which the console does not change.`
+  // The name of the error code adds nothing to the sentence about a missing topic.
+  if (error instanceof ClientError && error.missingTopics.length > 0) return error.message.replace(/ \([A-Z_]+\)$/, '')
+  return sentence(error.message)
 }
+
+export const failure = (error: Error, otherwise: number): Reply =>
+  jsonReply({ error: textOf(error) }, statusOf(error, otherwise))

@@ -3,6 +3,5 @@
  * parentheses, the full stop goes after the name: "It failed. (CODE)" becomes "It failed (CODE)."
  */
 export function sentence(message: string): string {
-  if (message.startsWith('There is no topic ')) return message.replace(/ \([A-Z_]+\)$/, '')
   return message.replace(/\.( \([A-Z_]+\))$/, '$1').replace(/[^.?!]$/, '$&.')
 }

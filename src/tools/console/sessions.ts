@@ -143,8 +143,8 @@ export class Sessions {
       let isRefused = false
       // This callback is called not only when the broker refuses the login, but also when a TLS handshake fails. A
       // failed handshake must not be reported as wrong credentials.
-      const onRefused = (reason: string) => {
-        isRefused ||= reason.startsWith('cannot authenticate')
+      const onRefused = (_reason: string, code: 'ETLS' | 'EAUTH') => {
+        isRefused ||= code === 'EAUTH'
       }
       try {
         return await Client.connect(system, servers, { ...options, security: { ...security, login: each, onRefused } })

@@ -42,8 +42,8 @@ export class ActivityLog {
         .map(seenTransaction),
   }
 
-  readonly addGroupEvent = (event: GroupEvent): void => {
-    this.#events.push({ at: new Date(this.#wallMs()), ...event })
+  readonly addGroupEvent = ({ groupId, event, reason }: GroupEvent): void => {
+    this.#events.push({ at: new Date(this.#wallMs()), groupId, event, reason })
     if (this.#events.length === 2 * MAX_EVENTS) this.#events = this.#events.slice(-MAX_EVENTS)
   }
 

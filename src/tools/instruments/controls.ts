@@ -32,7 +32,7 @@ export interface ConnectedClient {
   readonly software: string | null
 }
 
-export interface SeenGroupEvent extends GroupEvent {
+export interface SeenGroupEvent extends Omit<GroupEvent, 'isLate'> {
   readonly at: Date
 }
 

@@ -8,6 +8,7 @@ import { hasTopic, subjectOf } from '../../../src/api/observer/failure.ts'
 import { firstError } from '../../../src/api/observer/first-error.ts'
 import { GroupHistories } from '../../../src/api/observer/groups.ts'
 import type { IncomingRequest } from '../../../src/base/request.ts'
+import { rebalanceEvent } from '../../../src/coordinator/group/group-event.ts'
 
 const ALL = { group: () => true, topic: () => true, transactionalId: () => true }
 
@@ -49,6 +50,13 @@ t.test('a broker remembers the history of up to 2,000 groups, with up to 40 even
     groups.evidence({ ...ALL, group: (id) => id === 'g2500' }, new Map(), 3000).map(({ groupId }) => groupId),
     ['g2500'],
   )
+})
+
+t.test('a rebalance is a dropout only if a member was late, whatever reason a client gives', async (t) => {
+  const groups = new GroupHistories()
+  groups.addEvent(rebalanceEvent('g', 'member a joined (it sent no heartbeat for a while)'), 1)
+  groups.addEvent(rebalanceEvent('g', { late: 'member b is late' }), 2)
+  t.same(groups.evidence(ALL, new Map(), 3)[0]!.dropouts, [{ atMs: 2, reason: 'member b is late' }])
 })
 
 t.test(

@@ -20,7 +20,7 @@ t.test(
     t.same(memberIds(g), ['a'], 'the removal could not be written')
     await g.time.run(500)
     t.same(memberIds(g), [], 'it is tried again')
-    t.equal(g.events.at(-1)?.reason, 'member a sent no heartbeat for 45000 ms')
+    t.has(g.events.at(-1), { reason: 'member a sent no heartbeat for 45000 ms', isLate: true })
   },
 )
 

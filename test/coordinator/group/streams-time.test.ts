@@ -42,7 +42,7 @@ t.test(
     await beat(g, 'a', 3)
     await g.time.run(1000)
     t.same(memberIds(g), ['a'])
-    t.equal(g.events.at(-1)?.reason, 'member b sent no heartbeat for 45000 ms')
+    t.has(g.events.at(-1), { reason: 'member b sent no heartbeat for 45000 ms', isLate: true })
   },
 )
 

@@ -50,7 +50,7 @@ t.test(
 t.test('a client that uses TLS at a port without TLS is reported', async (t) => {
   const { broker } = await start(t)
   const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker, { ssl: true })))
-  t.match(finding, { advice: /security.protocol match the listener/ })
+  t.match(finding, { summary: /CONNECTION_CLOSED/, advice: /security.protocol match the listener/ })
 })
 
 t.test(

@@ -25,6 +25,15 @@ interface Circumstances {
   readonly secrets?: readonly string[]
 }
 
+class ResponseError extends ObjectStoreError {
+  readonly status: number
+
+  constructor(status: number, failure: StoreFailure, message: string) {
+    super(failure, message)
+    this.status = status
+  }
+}
+
 export function errorOfResponse(status: number, xml: string, more: Circumstances = {}): ObjectStoreError {
   const { otherRegion, requestId = textOf(xml, 'RequestId'), secrets } = more
   const code = /^[\w.]{1,64}$/.exec(textOf(xml, 'Code') ?? '')?.[0] ?? ''
@@ -33,7 +42,7 @@ export function errorOfResponse(status: number, xml: string, more: Circumstances
   const id = /^[\w+/=-]{1,128}$/.test(String(requestId ?? '')) && `request id ${requestId}`
   const details = [code, id].filter(Boolean).join(', ')
   const message = `HTTP status ${status}${details && ` (${details})`}${hint ? `: ${hint}` : ''}`
-  return new ObjectStoreError(failureOf(status, code), message)
+  return new ResponseError(status, failureOf(status, code), message)
 }
 
 /** Returns the server's message, if it says more than the code, such as the permission that is missing. */
@@ -63,4 +72,4 @@ export const notS3 = (): ObjectStoreError =>
   new ObjectStoreError('refused', 'the answer is not that of an S3 server: check the endpoint')
 
 /** A server may also answer so to a request that it does not implement. */
-export const isPlainNotFound = (error: unknown): boolean => /HTTP status 404\b/.test((error as Error).message)
+export const isPlainNotFound = ({ cause }: Error): boolean => cause instanceof ResponseError && cause.status === 404

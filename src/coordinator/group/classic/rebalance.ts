@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Decision, type GroupEnvironment, NOTHING } from '../environment.ts'
+import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
 import { currentGeneration, joinTimer, NEW_MEMBER_JOIN_TIMEOUT_MS, sessionTimer, syncTimer } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './member.ts'
@@ -9,14 +10,14 @@ import { groupRecord } from './stored.ts'
  * Starts a rebalance if none is under way. If a rebalance is under way and all members have joined, completes that
  * rebalance instead.
  */
-export function rebalanceOrComplete(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
+export function rebalanceOrComplete(env: GroupEnvironment, group: ClassicGroup, reason: RebalanceReason): Decision {
   return group.isIn('Empty', 'CompletingRebalance', 'Stable')
     ? prepareRebalance(env, group, reason)
     : completeIfAllJoined(env, group)
 }
 
-export function prepareRebalance(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
-  env.note({ groupId: group.groupId, event: 'rebalance', reason })
+export function prepareRebalance(env: GroupEnvironment, group: ClassicGroup, reason: RebalanceReason): Decision {
+  env.note(rebalanceEvent(group.groupId, reason))
   if (group.state === 'CompletingRebalance') dropAssignment(env, group, ErrorCode.REBALANCE_IN_PROGRESS)
   env.timers.cancel(syncTimer(group))
   const isFirst = group.state === 'Empty'
@@ -91,7 +92,7 @@ function awaitSyncs(env: GroupEnvironment, group: ClassicGroup): void {
     if (!waits || group.pendingSync.size === 0) return NOTHING
     const late = [...group.pendingSync]
     for (const memberId of late) forget(env, group, memberId)
-    return prepareRebalance(env, group, `members ${late.join(', ')} did not ask for their partitions in time`)
+    return prepareRebalance(env, group, { late: `members ${late.join(', ')} did not ask for their partitions in time` })
   })
 }
 
@@ -164,7 +165,7 @@ function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: st
   const parked = member.join !== undefined || member.sync !== undefined
   if (parked && !member.isNew) return NOTHING
   forget(env, group, memberId)
-  return afterRemoval(env, group, `member ${memberId} sent no heartbeat for ${member.sessionTimeoutMs} ms`)
+  return afterRemoval(env, group, { late: `member ${memberId} sent no heartbeat for ${member.sessionTimeoutMs} ms` })
 }
 
 /** Removes a member or a pending member id from the group, and cancels its session timer. */
@@ -174,6 +175,6 @@ export function forget(env: GroupEnvironment, group: ClassicGroup, memberId: str
 }
 
 /** Rebalances the group after members were removed. */
-export function afterRemoval(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
+export function afterRemoval(env: GroupEnvironment, group: ClassicGroup, reason: RebalanceReason): Decision {
   return group.isIn('Empty', 'Dead') ? NOTHING : rebalanceOrComplete(env, group, reason)
 }

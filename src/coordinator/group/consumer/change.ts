@@ -1,3 +1,4 @@
+import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
 import { ModernChange, Overlay } from '../modern/change.ts'
 import { Tally } from '../modern/tally.ts'
 import { listHas } from '../modern/topic-lists.ts'
@@ -41,8 +42,8 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /** Starts the next group epoch, which needs a new target assignment. */
-  rebalance(reason: string): void {
-    this.env.note({ groupId: this.group.groupId, event: 'rebalance', reason })
+  rebalance(reason: RebalanceReason): void {
+    this.env.note(rebalanceEvent(this.group.groupId, reason))
     this.env.counters.consumerRebalances++
     this.setEpoch(this.header.epoch + 1)
     if (this.header.hasPartitionsRecord) this.write({ part: 'partitions', value: null })

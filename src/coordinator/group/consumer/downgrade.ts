@@ -3,6 +3,7 @@ import { type ClassicMember, metadataOf, NO_BYTES } from '../classic/member.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
 import { groupRecord } from '../classic/stored.ts'
 import type { GroupEnvironment } from '../environment.ts'
+import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { NO_PARTITIONS } from '../modern/partitions.ts'
 import type { GroupChange } from './change.ts'
@@ -26,7 +27,7 @@ export function downgrade(
   shard: GroupShard,
   change: GroupChange,
   members: Iterable<Member>,
-  rebalanceReason: string | undefined,
+  rebalanceReason: RebalanceReason | undefined,
 ): void {
   const { env } = change
   const group = new ClassicGroup(change.group.groupId, env.nowMs())

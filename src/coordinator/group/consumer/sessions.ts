@@ -1,4 +1,5 @@
 import type { Decision } from '../environment.ts'
+import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { Deadlines } from '../modern/deadlines.ts'
 import { MEMBER_STATE } from '../modern/group-types.ts'
@@ -38,7 +39,7 @@ export function removeMembers(
   shard: GroupShard,
   group: ConsumerGroup,
   leaving: readonly Member[],
-  reason: string,
+  reason: RebalanceReason,
 ): Decision {
   const change = new GroupChange(shard.env, group)
   const remaining = group.members.size - leaving.length
@@ -46,7 +47,8 @@ export function removeMembers(
   if (isDowngradeDue(shard.env, remaining, classic)) {
     const gone = new Set(leaving)
     const staying = [...group.members.values()].filter((member) => !gone.has(member))
-    downgrade(shard, change, staying, `${reason}; the group is classic again`)
+    const again = '; the group is classic again'
+    downgrade(shard, change, staying, typeof reason === 'string' ? reason + again : { late: reason.late + again })
   } else {
     for (const { memberId } of leaving) change.removeMember(memberId)
     change.dropUnusedRegexes(leaving.map(({ metadata }) => metadata.topicRegex))

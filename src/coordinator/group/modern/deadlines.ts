@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Decision, NOTHING } from '../environment.ts'
+import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { ModernChange } from './change.ts'
 import { type GroupTypes, MEMBER_STATE, type MemberOf } from './group-types.ts'
@@ -23,7 +24,7 @@ type Deadline = keyof typeof DEADLINES
 interface Kind<T extends GroupTypes, G extends ModernGroup<T>> {
   readonly type: G['type']
   groupOf(shard: GroupShard, groupId: string): G | undefined
-  remove(shard: GroupShard, group: G, member: MemberOf<T>, reason: string): Decision
+  remove(shard: GroupShard, group: G, member: MemberOf<T>, reason: RebalanceReason): Decision
 }
 
 /** Removes group members when they time out. There is one instance for each group type. */
@@ -65,7 +66,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
       if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return spare()
       if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return spare()
       shard.env.timers.schedule(name, RETRY_MS, expire)
-      return this.#kind.remove(shard, group, late, `member ${memberId} ${DEADLINES[deadline]} ${timeoutMs} ms`)
+      return this.#kind.remove(shard, group, late, {
+        late: `member ${memberId} ${DEADLINES[deadline]} ${timeoutMs} ms`,
+      })
     }
     shard.env.timers.schedule(name, timeoutMs, expire)
   }

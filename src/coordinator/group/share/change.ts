@@ -1,4 +1,5 @@
 import type { Decision } from '../environment.ts'
+import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { existingTopics, metadataHash } from '../metadata-hash.ts'
 import { ModernChange } from '../modern/change.ts'
@@ -20,8 +21,8 @@ export class ShareChange extends ModernChange<ShareTypes, ShareGroup> {
   }
 
   /** Starts the next group epoch, which needs a new target assignment. */
-  rebalance(reason: string): void {
-    this.env.note({ groupId: this.group.groupId, event: 'rebalance', reason })
+  rebalance(reason: RebalanceReason): void {
+    this.env.note(rebalanceEvent(this.group.groupId, reason))
     this.env.counters.shareRebalances++
     const value = { epoch: this.header.epoch + 1, metadataHash: this.hash() }
     this.updateHeader(value)
@@ -47,7 +48,12 @@ export function renewShareSession(shard: GroupShard, groupId: string, member: Sh
  * Removes a member from a share group. The messages that the member has acquired are not released, but stay locked
  * until the member's share sessions end or the locks expire.
  */
-export function removeShareMember(shard: GroupShard, group: ShareGroup, member: ShareMember, reason: string): Decision {
+export function removeShareMember(
+  shard: GroupShard,
+  group: ShareGroup,
+  member: ShareMember,
+  reason: RebalanceReason,
+): Decision {
   const change = new ShareChange(shard.env, group)
   change.removeMember(member.memberId)
   change.rebalance(reason)

@@ -1,3 +1,4 @@
+import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
 import { ModernChange } from '../modern/change.ts'
 import type { StreamsEpoch, StreamsTypes } from './member.ts'
 import { type StreamsPart, streamsRecord } from './records.ts'
@@ -11,8 +12,8 @@ export class StreamsChange extends ModernChange<StreamsTypes, StreamsGroup> {
   }
 
   /** Starts the next group epoch, which needs a new target assignment. */
-  rebalance(reason: string, changed: Partial<StreamsEpoch> = {}): void {
-    this.env.note({ groupId: this.group.groupId, event: 'rebalance', reason })
+  rebalance(reason: RebalanceReason, changed: Partial<StreamsEpoch> = {}): void {
+    this.env.note(rebalanceEvent(this.group.groupId, reason))
     this.env.counters.streamsRebalances++
     const { assignmentEpoch: _epoch, assignmentTimestamp: _timestamp, ...last } = this.header
     const value = { ...last, ...changed, epoch: last.epoch + 1 }

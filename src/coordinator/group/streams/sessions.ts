@@ -1,4 +1,5 @@
 import type { Decision } from '../environment.ts'
+import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { Deadlines } from '../modern/deadlines.ts'
 import { MEMBER_STATE } from '../modern/group-types.ts'
@@ -23,7 +24,12 @@ export function awaitRevocation(shard: GroupShard, groupId: string, member: Memb
 }
 
 /** Removes a member from the group, which frees its tasks at once. */
-export function removeMember(shard: GroupShard, group: StreamsGroup, member: Member, reason: string): Decision {
+export function removeMember(
+  shard: GroupShard,
+  group: StreamsGroup,
+  member: Member,
+  reason: RebalanceReason,
+): Decision {
   const change = new StreamsChange(shard.env, group)
   change.removeMember(member.memberId)
   change.rebalance(reason)

@@ -115,6 +115,16 @@ t.test("the parts of a failed upload are removed at once, or else with its key, 
   t.equal(s3.uploads.size, 0, 'a repeated upload aborts the earlier one')
 })
 
+t.test('an object is deleted on a server that cannot list uploads, but not while that list fails', async (t) => {
+  const { s3, store } = await open(t)
+  await store.put('a', [Buffer.from('x')])
+  s3.intercept = ({ query }, response) => query.has('uploads') && sendError(response, 502, '')
+  await t.rejects(store.delete('a'), { code: 'unavailable' })
+  s3.intercept = ({ query }, response) => query.has('uploads') && sendError(response, 404, '')
+  await store.delete('a')
+  t.equal(s3.objects.size, 0)
+})
+
 t.test('an upload in parts begins whatever the server calls the root of its answer', async (t) => {
   const { s3, store } = await open(t)
   s3.intercept = ({ method, key, query }, response) => {
