@@ -44,11 +44,6 @@ export interface LogManagerOptions {
    */
   identity?: Identity
   /**
-   * Returns the configuration that a topic's logs start with when they are loaded from disk. Without this option, they
-   * start with the broker's defaults.
-   */
-  topicConfig?: (topic: string) => TopicConfig
-  /**
    * The maximum total size in bytes of the recent batches that all logs keep in memory. The default is MAX_TAIL_BYTES.
    */
   maxTailBytes?: number | undefined
@@ -275,7 +270,7 @@ export class LogManager {
       environment: this.environment,
       logsAtATime: this.#options.config['num.recovery.threads.per.data.dir'],
       toleratesOtherDirs: this.acceptsLoss,
-      optionsOf: (dir, topic) => ({ ...this.#logOptions(dir), ...this.#configOf(topic) }),
+      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
       onLoaded: (log) => this.#loaded(log),
       onMissing: () => {
         this.#hasLostRecords = true
@@ -323,13 +318,8 @@ export class LogManager {
     }
   }
 
-  /**
-   * Returns the config with which a topic's logs are opened, before the cluster metadata has been applied. If the
-   * topic's own config is not known yet, its logs get the broker's defaults.
-   */
-  #configOf(topic: string): Pick<LogOptions, 'config' | 'hasTopicConfig'> {
-    const known = this.#options.topicConfig?.(topic)
-    if (known !== undefined) return { config: known }
+  /** Logs are opened with the broker's defaults, since the cluster metadata has not been applied yet. */
+  #startConfig(): Pick<LogOptions, 'config' | 'hasTopicConfig'> {
     this.#defaults ??= defaultsFromSynonyms(topicConfig, this.#options.config)
     return { config: this.#defaults, hasTopicConfig: false }
   }

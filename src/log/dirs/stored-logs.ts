@@ -30,7 +30,7 @@ export interface StoredLogsOptions {
    * Returns the options for opening a log. The result leaves out the topic, the partition and the topic id, because the
    * loader reads those three from the log's directory.
    */
-  optionsOf(dir: string, topic: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
+  optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
@@ -111,7 +111,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
     const { topic, partition } = parsed
     found.push({
-      ...optionsOf(full, topic),
+      ...optionsOf(full),
       topic,
       partition,
       topicId: ZERO_UUID,

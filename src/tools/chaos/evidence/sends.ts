@@ -1,5 +1,5 @@
 import type { Client, Link } from './clients.ts'
-import { Column, firstIndex } from './column.ts'
+import { Column } from './column.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
 /**
@@ -99,14 +99,6 @@ export class Sends {
 
   recordCount(send: number): number {
     return this.recordEnd(send) - this.firstRecord(send)
-  }
-
-  /**
-   * Returns the index of the send that contained a record. A send is one attempt by a producer to write a batch.
-   * `record` is not an offset, but an index into the records of all sends, in order of arrival.
-   */
-  sendOf(record: number): number {
-    return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)
   }
 
   has(send: number, flag: number): boolean {
