@@ -301,6 +301,17 @@ t.test('max.message.bytes also applies after recompression', async (t) => {
   refused(t, 10, sent, { 'compression.type': 'uncompressed', 'max.message.bytes': 1000 })
 })
 
+t.test('max.message.bytes counts the header of a recompressed batch', async (t) => {
+  const sent = () => batch({ valueBytes: 5000, codec: Codec.ZSTD })
+  for (const type of ['uncompressed', 'snappy', 'lz4']) {
+    const limitedTo = (bytes: number) => ({ 'compression.type': type, 'max.message.bytes': bytes })
+    const { sizeInBytes } = validate(sent(), limitedTo(10_000))[0]!
+    t.ok(sent().length < sizeInBytes, `the batch grows as ${type}`)
+    t.equal(validate(sent(), limitedTo(sizeInBytes)).length, 1)
+    refused(t, 10, sent(), limitedTo(sizeInBytes - 1))
+  }
+})
+
 t.test('message sets of old producers are converted to one batch', async (t) => {
   const records = [0, 1, 2].map((offset) => ({
     offset,

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { Harness, ORDERS_ID } from './harness.ts'
 
 const config = { 'group.consumer.assignment.interval.ms': 0 }
@@ -84,6 +85,23 @@ t.test('a regular expression matches only topics that the member may describe', 
   const huge = { subscribedTopicRegex: `(${'a?'.repeat(500)}){1000}` }
   t.match(await g.now(g.beat('a', 2, huge)), { errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION })
   t.match(await g.now(g.beat('a', 2)), { errorCode: ErrorCode.NONE, memberEpoch: 2 }, 'the group goes on')
+})
+
+t.test('a stored regular expression that does not compile matches nothing, and the others still match', async (t) => {
+  const first = await Harness.start({ config })
+  await first.now(first.beat('a', 0, { subscribedTopicNames: null, subscribedTopicRegex: '(stored)' }))
+  for (const batch of first.log.batches.get(0)!) {
+    batch.write(batch.toString('latin1').replaceAll('(stored)', '(stored('), 'latin1')
+    writeBatchCrc(batch, 0, batch.length)
+  }
+  const g = await first.restart({ config })
+  const joined = await g.now(g.beat('b', 0, { subscribedTopicNames: null, subscribedTopicRegex: 'ord.*' }))
+  await g.time.run(0)
+  t.same((await g.now(g.beat('b', joined!.memberEpoch)))?.assignment, { topicPartitions: orders(0, 1, 2) })
+  t.match(g.coordinator.consumers.describe('g').members, [
+    { memberId: 'a', subscribedTopicRegex: '(stored(', assignment: { topicPartitions: { length: 0 } } },
+    { memberId: 'b' },
+  ])
 })
 
 t.test(

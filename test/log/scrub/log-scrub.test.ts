@@ -6,7 +6,7 @@ import { scrubLog } from '../../../src/log/scrub/log-scrub.ts'
 import { Pace } from '../../../src/log/scrub/pace.ts'
 import type { Flaw } from '../../../src/log/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
@@ -93,6 +93,40 @@ t.test('a round restores the files that follow from intact records', async (t) =
       t.same([w.disk.readFile(file).equals(original), await scrub(w), holesOf(w.log)], [true, [], []])
     }
   }
+})
+
+t.test('a round finds no flaw if compaction removes an aborted transaction that it has begun to read', async (t) => {
+  const w = new LogWorld({ 'cleanup.policy': ['compact'] })
+  const { log } = w
+  const producer = { producerId: 1, producerEpoch: 0 }
+  const endSegment = async (records: Buffer, origin: 'client' | 'coordinator' = 'client') => {
+    w.append(records, { origin })
+    log.highWatermark = log.logEndOffset
+    log.roll()
+    await log.flush()
+  }
+  const resources = { slices: w.slices, maxKeyBytes: 1e6, loadFactor: 0.9, maxBytesPerSecond: Number.MAX_VALUE }
+  await endSegment(batch({ ...producer, baseSequence: 0, isTransactional: true }))
+  await endSegment(buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS }), 'coordinator')
+  await endSegment(batch({ ...producer, baseSequence: 1 }))
+
+  const scrubSegment = log.repair.scrub.bind(log.repair)
+  log.repair.scrub = async (...args) => {
+    log.repair.scrub = scrubSegment
+    const flaw = await scrubSegment(...args)
+    // The first pass removes the aborted record, and the second its entry in the transaction index.
+    for (let pass = 0; pass < 2; pass++) {
+      await endSegment(batch())
+      await log.compaction.run(log.compaction.plan(), resources)
+    }
+    return flaw
+  }
+  t.same(await scrub(w), [])
+  t.same(
+    [...log.segments].flatMap(({ txnIndex }) => [...txnIndex.entries()]),
+    [],
+    'the entry is gone',
+  )
 })
 
 t.test('a round removes foreign bytes that a start has taken for a part of their segment', async (t) => {
