@@ -12,7 +12,14 @@ const EXAMPLE = 'odradek chaos --topic orders:3 -- npm run worker'
 /**
  * These flags of `odradek start` do not apply to `odradek chaos`, which runs the whole cluster inside its own process.
  */
-const { processes: _processes, owned: _owned, child: _child, 'node-id': _nodeId, ...SHARED_OPTIONS } = START_OPTIONS
+const {
+  processes: _processes,
+  owned: _owned,
+  child: _child,
+  'beside-command': _beside,
+  'node-id': _nodeId,
+  ...SHARED_OPTIONS
+} = START_OPTIONS
 
 const CHAOS_OPTIONS = {
   seed: {
@@ -102,6 +109,7 @@ async function chaos(args: ChaosArguments): Promise<void> {
     ...args,
     processes: undefined,
     owned: false,
+    besideCommand: true,
     child: undefined,
     nodeId: undefined,
     seed: args.seed?.filter(isRecordFile),

@@ -1,8 +1,9 @@
+import { exitBySignal } from '../process/exit-by-signal.ts'
 import { type Command, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { START_OPTIONS } from './start.ts'
 
-const { owned: _owned, child: _child, ...OPTIONS } = START_OPTIONS
+const { owned: _owned, child: _child, 'beside-command': _beside, ...OPTIONS } = START_OPTIONS
 
 /** `odradek run [flags of start] -- COMMAND` keeps a broker or cluster running for as long as a command runs. */
 export const runCommand = (words: readonly string[]): Command =>
@@ -21,6 +22,9 @@ export const runCommand = (words: readonly string[]): Command =>
       if (!command[0])
         throw new CommandError('Missing command to run: write it after --, as in odradek run -- npm test')
       const { runWithBroker } = await import('../process/run-with-broker.ts')
-      process.exitCode = await runWithBroker(flags, command)
+      const ending = await runWithBroker(flags, command)
+      // A module that NODE_OPTIONS preloads for the command may keep this process alive.
+      if (typeof ending === 'number') process.exit(ending)
+      exitBySignal(ending)
     },
   )

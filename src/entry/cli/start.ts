@@ -13,6 +13,7 @@ import type { ProcessOptions } from '../process/process.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { keyValue } from './common/options.ts'
+import { warn } from './common/progress.ts'
 
 /**
  * The maximum number of brokers in one process. The brokers share one thread, so adding more would only slow them all
@@ -120,6 +121,7 @@ export const START_OPTIONS = {
     describe: 'directory for the files of --tls and --sasl, which keeps the CA [default: a temporary directory]',
   },
   child: { type: 'boolean', hidden: true },
+  'beside-command': { type: 'boolean', hidden: true },
   metrics: {
     type: 'string',
     describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics, /live, /ready and /health',
@@ -182,7 +184,8 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     file: { ...(args.console === '' && { [CONSOLE_KEY]: String(DEFAULT_CONSOLE_PORT) }), ...file },
     ...given(args.config, 'configFile'),
     owned: args.owned,
-    environment: { ...environment, ...process.env },
+    isBesideCommand: args.besideCommand === true,
+    environment: { ...environment, ...(args.besideCommand ? await brokerVariables() : process.env) },
     flags: {
       ...settings(args.set ?? []),
       ...given(args.profile, PROFILE_KEY),
@@ -203,6 +206,12 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     args.restore === undefined ? undefined : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true }
   const backup = await maybeOpenBackup(args.load, restore, plain)
   return secured(await withRegistry({ ...plain, backup }, args), args)
+}
+
+async function brokerVariables() {
+  const { environment, notice } = (await import('../process/shared-environment.ts')).brokerShareOf(process.env)
+  if (notice !== undefined) warn(notice)
+  return environment
 }
 
 /**

@@ -10,7 +10,7 @@ import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
 import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
-import { nodeAddresses, readyLine } from './ready-line.ts'
+import { nodeAddresses, reportReady } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
@@ -52,10 +52,8 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   noteListener(node, logger, clientDir)
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values, await openConsole())
-  const all = [own, ...reports.map(({ addresses }) => addresses)]
-  announce(
-    options.owned ? readyLine(node.clusterId, all, clientDir) : banner(node, own, { ...first, clientDir }, reports),
-  )
+  if (options.owned) reportReady(node.clusterId, [own, ...reports.map(({ addresses }) => addresses)], options)
+  else announce(banner(node, own, { ...first, clientDir }, reports))
 }
 
 /** Runs a node as a child of `start --processes`, with the options that the parent sends. */

@@ -121,7 +121,7 @@ async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>
  * - `$_`, which shells set to the program that they launch, names nohup.
  * - Standard input is write-only, which is how nohup leaves it.
  */
-function isUnderNohup(): boolean {
+export function isUnderNohup(): boolean {
   if (basename(process.env._ ?? '') === 'nohup') return true
   try {
     const [, flags = '0'] = /^flags:\s*(\d+)/m.exec(readFileSync('/proc/self/fdinfo/0', 'utf8')) ?? []

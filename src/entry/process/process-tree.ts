@@ -21,11 +21,9 @@ interface LivingProcess {
  * and the script that the shell runs.
  */
 export interface ProcessTree {
-  readonly isAlive: boolean
-  /**
-   * Sends a signal to all processes in the tree. Windows has no signals, so there each kills the processes at once.
-   */
-  signal(name: NodeJS.Signals): void
+  living(): readonly Pick<LivingProcess, 'pid' | 'parent'>[]
+  /** Kills all processes of the tree, and does not wait for their end. */
+  kill(): void
 }
 
 /**
@@ -43,38 +41,64 @@ export const processTree = (pid: number, hasExited: () => boolean): ProcessTree 
  */
 export function markedTree(pid: number, hasExited: () => boolean, mark: string): ProcessTree {
   if (process.platform === 'win32') return windowsTree(pid, hasExited)
-  const living = (): number[] => {
+  const living = (): LivingProcess[] => {
     const all = livingProcesses()
-    const ownGroup = all.find((one) => one.pid === process.pid)?.group
+    const ownGroup = groupOf(process.pid, all)
     const isRoot = (one: LivingProcess) =>
       (one.pid === pid && !hasExited()) || (one.group === ownGroup && environmentOf(one.pid).includes(mark))
-    const pids = new Set(all.filter(isRoot).map((one) => one.pid))
-    for (const parent of pids)
-      for (const one of all) if (one.parent === parent && one.group === ownGroup) pids.add(one.pid)
-    return [...pids]
+    const members = new Set(all.filter(isRoot))
+    for (const member of members)
+      for (const one of all) if (one.parent === member.pid && one.group === ownGroup) members.add(one)
+    return [...members]
   }
   return {
-    get isAlive() {
-      return living().length > 0
-    },
-    signal(name) {
-      for (const one of living()) send(one, name)
+    living,
+    kill() {
+      for (const one of living()) send(one.pid, 'SIGKILL')
     },
   }
 }
 
-/** Sends SIGTERM, and SIGKILL if processes still run after `graceMs`. Resolves with false if SIGKILL was needed. */
-export async function endTree(tree: ProcessTree, graceMs: number): Promise<boolean> {
-  if (await endsWithin(tree, 'SIGTERM', graceMs)) return true
-  await killTree(tree)
-  return false
+export function isInOwnGroup(pid: number): boolean {
+  const all = livingProcesses()
+  return groupOf(pid, all) === groupOf(process.pid, all)
 }
 
-export const killTree = (tree: ProcessTree): Promise<boolean> => endsWithin(tree, 'SIGKILL', KILLED_WITHIN_MS)
+const groupOf = (pid: number, all: readonly LivingProcess[]) => all.find((one) => one.pid === pid)?.group
 
-async function endsWithin(tree: ProcessTree, signal: NodeJS.Signals, withinMs: number): Promise<boolean> {
-  tree.signal(signal)
-  for (let waitedMs = 0; tree.isAlive; waitedMs += LOOK_AGAIN_MS) {
+/**
+ * Ends the processes from the top, since a parent may stop its children in an order of its own. A process gets one
+ * SIGTERM: when its parent has ended, or after half of `graceMs`. Resolves with false if SIGKILL was needed after
+ * `graceMs`. Windows has no signals, so there the processes are killed at once.
+ */
+export async function endTree(tree: ProcessTree, graceMs: number): Promise<boolean> {
+  if (process.platform === 'win32') return killTree(tree)
+  const signalled = new Set<number>()
+  const hasEnded = await pollUntil(graceMs, (waitedMs) => {
+    const living = tree.living()
+    for (const { pid, parent } of living) {
+      const isLeftToParent = waitedMs < graceMs / 2 && living.some((one) => one.pid === parent)
+      if (isLeftToParent || signalled.has(pid)) continue
+      signalled.add(pid)
+      send(pid, 'SIGTERM')
+    }
+    return living.length === 0
+  })
+  if (!hasEnded) await killTree(tree)
+  return hasEnded
+}
+
+export function killTree(tree: ProcessTree): Promise<boolean> {
+  tree.kill()
+  return waitForTree(tree, KILLED_WITHIN_MS)
+}
+
+/** Waits for all processes to end, or for `abort`. Resolves with false if neither has happened in time. */
+export const waitForTree = (tree: ProcessTree, withinMs: number, abort?: AbortSignal): Promise<boolean> =>
+  pollUntil(withinMs, () => abort?.aborted || tree.living().length === 0)
+
+async function pollUntil(withinMs: number, isDone: (waitedMs: number) => boolean): Promise<boolean> {
+  for (let waitedMs = 0; !isDone(waitedMs); waitedMs += LOOK_AGAIN_MS) {
     if (waitedMs >= withinMs) return false
     await sleep(LOOK_AGAIN_MS)
   }
@@ -82,10 +106,8 @@ async function endsWithin(tree: ProcessTree, signal: NodeJS.Signals, withinMs: n
 }
 
 const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
-  get isAlive() {
-    return !hasExited() && isAlive(pid)
-  },
-  signal() {
+  living: () => (!hasExited() && isAlive(pid) ? [{ pid, parent: process.pid }] : []),
+  kill() {
     if (!hasExited()) spawnSync('taskkill', ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore', windowsHide: true })
   },
 })
@@ -96,7 +118,7 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
  */
 function unixTree(pid: number, hasExited: () => boolean): ProcessTree {
   let groups = new Set([pid])
-  const livingGroups = (): Set<number> => {
+  const living = (): LivingProcess[] => {
     const all = livingProcesses()
     const members = new Set(all.filter(({ group }) => groups.has(group)))
     // Find all descendants: for each process found so far, add its children and the other members of its process group.
@@ -104,22 +126,20 @@ function unixTree(pid: number, hasExited: () => boolean): ProcessTree {
     for (const member of members)
       for (const other of all) if (other.parent === member.pid || other.group === member.group) members.add(other)
     groups = new Set([...members].map(({ group }) => group))
-    return groups
+    return [...members]
   }
   return {
-    get isAlive() {
-      return livingGroups().size > 0
-    },
-    signal(name) {
+    living,
+    kill() {
       // Listing the processes takes a while, in which the command must not finish what the kill is meant to interrupt.
-      if (name === 'SIGKILL' && !hasExited()) send(-pid, 'SIGSTOP')
-      for (const group of livingGroups()) send(-group, name)
+      if (!hasExited()) send(-pid, 'SIGSTOP')
+      for (const group of new Set(living().map(({ group }) => group))) send(-group, 'SIGKILL')
     },
   }
 }
 
 /** Signals a process, or with a negative number a process group. */
-function send(target: number, name: NodeJS.Signals): void {
+export function send(target: number, name: NodeJS.Signals): void {
   try {
     process.kill(target, name)
   } catch {

@@ -23,7 +23,7 @@ import { Cluster } from '../library/cluster.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { halt, NO_ROOM } from './halt.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
-import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
+import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
 export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup'> {
@@ -32,6 +32,8 @@ export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup'
    * and stops the node by closing its stdin.
    */
   readonly owned?: boolean
+  /** True under `odradek run` and `odradek chaos`. */
+  readonly isBesideCommand?: boolean
   /**
    * The options --tls and --sasl generate files that clients need in order to connect. This is the directory that holds
    * those files.
@@ -62,8 +64,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
-  const { owned, clientDir } = options
-  announce(owned ? readyLine(node.clusterId, [addresses], clientDir) : banner(node, addresses, { ...setup, clientDir }))
+  if (options.owned) reportReady(node.clusterId, [addresses], options)
+  else announce(banner(node, addresses, { ...setup, clientDir: options.clientDir }))
   const awaited = awaitedLogLines(setup.config.values['node.id'])
   if (awaited !== '') announce(awaited)
 }
@@ -144,7 +146,8 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
   )
   const nodes = await starting
   const first = cluster.nodes[0]!.broker!
-  announce(options.owned ? readyLine(first.clusterId, nodes, options.clientDir) : clusterBanner(first, nodes, data))
+  if (options.owned) reportReady(first.clusterId, nodes, options)
+  else announce(clusterBanner(first, nodes, data))
 }
 
 /** A cluster that has been set up to run inside this process, but has not been started yet. */

@@ -1,3 +1,4 @@
+import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { httpUrl, parseHttpAddress } from '../../http/address.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerConfig } from '../../node/config/config.ts'
@@ -28,21 +29,31 @@ export function nodeAddresses(node: Node, config: BrokerConfig, consoleUrl?: str
 }
 
 /**
- * Returns the line of JSON that `start --owned` prints when the cluster is ready. Other programs parse this line, so
- * existing fields must not change. New fields may be added.
+ * Returns what `start --owned` reports when the cluster is ready. Other programs parse it, so existing fields must not
+ * change. New fields may be added.
  */
-export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], clientDir?: string): string {
-  const ready = {
-    bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
-    controls: nodes[0]!.controls,
-    metrics: nodes[0]!.metrics,
-    console: nodes[0]!.console,
-    schemaRegistry: nodes[0]!.schemaRegistry,
-    clusterId,
-    nodes,
-    clientDir,
-    pid: process.pid,
-    version: VERSION,
-  }
-  return `${JSON.stringify(ready)}\n`
+const readyOf = (clusterId: string, nodes: readonly NodeAddresses[], clientDir: string | undefined) => ({
+  bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
+  controls: nodes[0]!.controls,
+  metrics: nodes[0]!.metrics,
+  console: nodes[0]!.console,
+  schemaRegistry: nodes[0]!.schemaRegistry,
+  clusterId,
+  nodes,
+  clientDir,
+  pid: process.pid,
+  version: VERSION,
+})
+
+export type Ready = ReturnType<typeof readyOf>
+
+/** Tells the program that owns this process where the cluster is: `odradek run` by IPC, others by a line of JSON. */
+export function reportReady(
+  clusterId: string,
+  nodes: readonly NodeAddresses[],
+  { clientDir, isBesideCommand }: { readonly clientDir?: string; readonly isBesideCommand?: boolean },
+): void {
+  const ready = readyOf(clusterId, nodes, clientDir)
+  if (isBesideCommand) process.send?.({ odradekReady: ready }, () => {})
+  else ignoreWriteErrors(process.stdout).write(`${JSON.stringify(ready)}\n`)
 }

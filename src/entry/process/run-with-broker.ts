@@ -2,110 +2,116 @@
 // process is killed, and a Ctrl+C in the terminal reaches only the command.
 import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { constants } from 'node:os'
-import { createInterface } from 'node:readline'
-import { isatty } from 'node:tty'
 import spawn from 'cross-spawn'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { onNpmExit } from './npm-parent.ts'
-import { endTree, markedTree, type ProcessTree } from './process-tree.ts'
-import type { NodeAddresses } from './ready-line.ts'
+import { isUnderNohup } from './process-shutdown.ts'
+import { endTree, markedTree, type ProcessTree, waitForTree } from './process-tree.ts'
+import type { Ready } from './ready-line.ts'
+import { RELAYED_SIGNALS, SignalRelay } from './signal-relay.ts'
 import { variablesOf, whyNotStarted } from './user-command.ts'
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
-type Signal = (typeof SIGNALS)[number]
 /** The time that processes which outlive the command get between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000
+/**
+ * After a stop signal, how long those processes may go on with their shutdown before they get SIGTERM. They have got a
+ * signal to the group. One to the command alone they have got only if it has passed it on.
+ */
+const SHUTDOWN_MS = { group: 10_000, relay: 2000 } as const
 
 class RunError extends ExpectedError {}
 
-interface Ready {
-  readonly nodes: readonly NodeAddresses[]
-  readonly schemaRegistry: string | null
-  readonly console: string | null
-  readonly clientDir?: string
-}
+/** An exit code, or the signal by which a process has died. */
+type Ending = number | NodeJS.Signals
 
 interface Broker {
   /** Resolves with undefined if the broker has ended before it was ready. It has then said why. */
   readonly ready: Promise<Ready | undefined>
-  /** Resolves with the exit code. */
+  /** Resolves with 0 after a clean stop, and otherwise with 1. */
   readonly ended: Promise<number>
   stop(): void
 }
 
-/** Returns the command's exit code, or 1 if the broker has failed. */
-export async function runWithBroker(flags: readonly string[], command: readonly string[]): Promise<number> {
+/** Returns how the command has ended, or 1 if the broker has failed. */
+export async function runWithBroker(flags: readonly string[], words: readonly string[]): Promise<Ending> {
   const broker = startBroker(flags)
-  let running: Command | undefined
-  let interruptedBy: Signal | undefined
-  const onSignal = (signal: Signal) => {
-    if (running !== undefined) return running.pass(signal)
+  const relay = new SignalRelay()
+  const ignoresHangUp = isUnderNohup()
+  let interruptedBy: NodeJS.Signals | undefined
+  let onSignal = (signal: NodeJS.Signals) => {
+    if (signal === 'SIGHUP' && ignoresHangUp) return
     interruptedBy = signal
     broker.stop()
   }
-  for (const signal of SIGNALS) process.on(signal, onSignal)
-  onNpmExit(() => onSignal('SIGTERM'))
+  for (const signal of RELAYED_SIGNALS) process.on(signal, () => onSignal(signal))
+  // The signal that has ended npm may have reached the command already.
+  onNpmExit(() => relay.stoppedThrough === undefined && onSignal('SIGTERM'))
   try {
-    const ready = await broker.ready
-    if (interruptedBy !== undefined) return exitCodeOf(null, interruptedBy)
-    if (ready === undefined) return 1
+    const [ready] = await Promise.all([broker.ready, relay.open()])
+    if (interruptedBy !== undefined || ready === undefined) return interruptedBy ?? 1
     if (ready.console !== null) process.stderr.write(`odradek: the console is at ${ready.console}\n`)
-    running = startCommand(command, variablesOf(ready.nodes, ready.schemaRegistry, ready.clientDir))
-    const code = await Promise.race([running.ended, broker.ended.then(() => undefined)])
-    await endTree(running.tree, GRACE_MS)
-    if (code === undefined) throw new RunError('The broker has ended before the command, so the command was stopped.')
+    // Node gives its children the default action for every signal.
+    const line = ignoresHangUp ? ['nohup', ...words] : words
+    const command = startCommand(line, variablesOf(ready.nodes, ready.schemaRegistry, ready.clientDir), relay)
+    onSignal = (signal) => relay.pass(signal)
+    await Promise.race([command.ended, broker.ended])
+    await relay.close()
+    if (relay.stoppedThrough !== undefined) {
+      const impatience = new AbortController()
+      onSignal = () => impatience.abort()
+      await waitForTree(command.tree, SHUTDOWN_MS[relay.stoppedThrough], impatience.signal)
+    }
+    const isStopped = relay.stoppedThrough === undefined && !command.hasExited()
+    await endTree(command.tree, GRACE_MS)
+    if (isStopped) throw new RunError('The broker has ended before the command, so the command was stopped.')
     broker.stop()
-    return code || (await broker.ended)
+    return (await command.ended) || (await broker.ended)
   } finally {
     broker.stop()
-    await broker.ended
+    await Promise.all([broker.ended, relay.close()])
   }
 }
 
 function startBroker(flags: readonly string[]): Broker {
-  const child = fork(process.argv[1]!, ['start', '--owned', ...flags], {
-    stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
+  // A module that NODE_OPTIONS preloads runs in the broker too, and may print or send anything.
+  const child = fork(process.argv[1]!, ['start', '--owned', '--beside-command', ...flags], {
+    stdio: ['pipe', 'ignore', 'inherit', 'ipc'],
     detached: true,
   })
   const ended = new Promise<number>((resolve) => {
-    child.once('exit', (code, signal) => resolve(exitCodeOf(code, signal))).once('error', () => resolve(1))
+    child.once('exit', (code) => resolve(code === 0 ? 0 : 1)).once('error', () => resolve(1))
   })
-  const line = new Promise<string>((resolve) => createInterface({ input: child.stdout! }).once('line', resolve))
-  return {
-    ready: Promise.race([line.then((text) => JSON.parse(text) as Ready), ended.then(() => undefined)]),
-    ended,
-    stop: () => void child.stdin!.destroy(),
-  }
+  const ready = new Promise<Ready>((resolve) => {
+    child.on('message', (message: { odradekReady?: Ready } | null) => {
+      if (message?.odradekReady) resolve(message.odradekReady)
+    })
+  })
+  return { ready: Promise.race([ready, ended.then(() => undefined)]), ended, stop: () => void child.stdin!.destroy() }
 }
 
 interface Command {
   readonly tree: ProcessTree
-  /** Resolves with the exit code, and rejects if the command cannot be started. */
-  readonly ended: Promise<number>
-  pass(signal: Signal): void
+  /** Rejects if the command cannot be started. */
+  readonly ended: Promise<Ending>
+  hasExited(): boolean
 }
 
 /** Starts the command in the process group of this process, where it may use the terminal. */
-function startCommand([program = '', ...words]: readonly string[], variables: Record<string, string>): Command {
+function startCommand(
+  [program = '', ...words]: readonly string[],
+  variables: Record<string, string>,
+  relay: SignalRelay,
+): Command {
   const mark = randomUUID()
   const child = spawn(program, words, { env: { ...process.env, ...variables, ODRADEK_RUN: mark }, stdio: 'inherit' })
+  relay.attach(child.pid)
   const hasExited = () => child.pid === undefined || child.exitCode !== null || child.signalCode !== null
-  const tree = markedTree(child.pid ?? -1, hasExited, `ODRADEK_RUN=${mark}`)
   return {
-    tree,
+    tree: markedTree(child.pid ?? -1, hasExited, `ODRADEK_RUN=${mark}`),
     ended: new Promise((resolve, reject) => {
-      child.once('exit', (code, signal) => resolve(exitCodeOf(code, signal)))
+      child.once('exit', (code, signal) => resolve(code ?? signal!))
       child.once('error', (cause) => reject(new RunError(whyNotStarted(program, cause), { cause })))
     }),
-    pass(signal) {
-      // A terminal sends the signals of its keys to the command too, and a second one would force many programs to quit.
-      const isFromKeys = (signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some((fd) => isatty(fd))
-      if (!isFromKeys) tree.signal(signal)
-    },
+    hasExited,
   }
 }
-
-/** Returns the exit code as a shell does. */
-const exitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
-  code ?? 128 + constants.signals[signal!]

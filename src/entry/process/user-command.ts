@@ -13,11 +13,14 @@ export function variablesOf(
   clientDir?: string,
 ): Record<string, string> {
   const { controls } = nodes[0]!
+  const servers = bootstrapOf(nodes)
   const ca = clientDir && join(clientDir, 'ca.pem')
   return {
-    KAFKA_BOOTSTRAP_SERVERS: bootstrapOf(nodes),
+    KAFKA_BOOTSTRAP_SERVERS: servers,
+    SPRING_KAFKA_BOOTSTRAP_SERVERS: servers,
+    ODRADEK_BOOTSTRAP_SERVER: servers,
     ...(controls !== null && { ODRADEK_CONTROLS: controls }),
-    ...(registry && { SCHEMA_REGISTRY_URL: registry }),
+    ...(registry && { SCHEMA_REGISTRY_URL: registry, ODRADEK_SCHEMA_REGISTRY_URL: registry }),
     ...(clientDir && { ODRADEK_CLIENT_DIR: clientDir }),
     ...(ca && existsSync(ca) && { ODRADEK_CA_FILE: ca }),
   }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { isAlive } from '../../../src/base/system/lock-holder.ts'
 import { Program, run } from '../../node/broker-process.ts'
+import { withoutSignals } from '../../platform.ts'
 import { until } from '../../until.ts'
 
 const CHAOS = ['chaos', '--seed', '1', '--topic', 'orders:1']
@@ -70,13 +71,25 @@ t.test(
   },
 )
 
+t.test('odradek chaos lets a supervisor stop its worker', { skip: withoutSignals }, async (t) => {
+  const worker = `${SEND}; process.on('message', () => process.exit(0))`
+  const script = `
+    const worker = require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(worker)}], { stdio: [0, 1, 2, 'ipc'] })
+    process.once('SIGTERM', () => worker.send('stop', () => {}))
+    worker.on('exit', (code, signal) => console.log('worker ended', code, signal))`
+  const env = { KAFKA_COMPRESSION_TYPE: 'none' }
+  const { code, stderr } = await run([...CHAOS, '--for', '1s', ...node(script)], { env })
+  t.equal(code, 0)
+  t.match(stderr, /passes over KAFKA_COMPRESSION_TYPE.*worker ended 0 null/s)
+})
+
 t.test(
   'on Ctrl+C, `odradek chaos` terminates all processes of the application under test, and reports neither a pass nor a failure',
   async (t) => {
     const program = new Program({ args: [...CHAOS, ...node(inGrandchild(`${SEND}; setInterval(() => {}, 1000)`))] })
     await program.waitFor('the first failure', ({ stdout }) => / s {2}/.test(stdout))
     program.signal('SIGINT')
-    t.equal((await program.exited).code, 1)
+    t.match(await program.exited, withoutSignals ? { code: 130 } : { signal: 'SIGINT' })
     t.match(program.stderr, /The run was interrupted, so there is no verdict/)
     t.notMatch(program.stdout, /Repeat with/)
     t.equal(await allEnded(program.stderr), 1)

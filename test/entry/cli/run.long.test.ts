@@ -1,9 +1,10 @@
 import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { isAlive } from '../../../src/base/system/lock-holder.ts'
 import { Wire } from '../../api/harness.ts'
-import { Program, run, startBrokerProcess } from '../../node/broker-process.ts'
-import { withoutSignals } from '../../platform.ts'
+import { PROGRAM, Program, run, startBrokerProcess } from '../../node/broker-process.ts'
+import { withoutProc, withoutSignals } from '../../platform.ts'
 import { until } from '../../until.ts'
 
 const RUN = ['run', '--port', '0']
@@ -35,6 +36,39 @@ t.test('the command gets the cluster, standard input and output, and its exit co
   t.same(readdirSync(tmp), [], 'the temporary data is gone')
 })
 
+t.test("odradek's own commands and Spring Boot find the broker", async (t) => {
+  const script = `
+    const { env, execPath } = process
+    const odradek = (...args) => require('child_process').execFileSync(execPath, [${JSON.stringify(PROGRAM)}, ...args])
+    const variables = [env.SPRING_KAFKA_BOOTSTRAP_SERVERS, env.ODRADEK_BOOTSTRAP_SERVER, env.ODRADEK_SCHEMA_REGISTRY_URL]
+    require('assert').deepEqual(variables, [env.KAFKA_BOOTSTRAP_SERVERS, env.KAFKA_BOOTSTRAP_SERVERS, env.SCHEMA_REGISTRY_URL])
+    process.stdout.write(odradek('topics', 'list'))`
+  const result = await run([...RUN, '--topic', 'orders', '--schema-registry', '0', ...node(script)])
+  t.match(result, { code: 0, stdout: /^orders$/m })
+})
+
+t.test('variables for the application do not stop the broker, which names those that it takes', async (t) => {
+  const dir = t.testdir({
+    'preload.cjs': `console.log('loaded'); process.send?.('ready'); globalThis.timer = setInterval(() => {}, 1000)`,
+  })
+  const env = {
+    KAFKA_COMPRESSION_TYPE: 'none',
+    KAFKA_NUM_PARTITIONS: '5',
+    KAFKA_GROUP_ID: 'billing',
+    NODE_OPTIONS: `--require ${JSON.stringify(join(dir, 'preload.cjs'))}`,
+  }
+  const script = `
+    const admin = new (require('kafkajs').Kafka)({ brokers: [process.env.KAFKA_BOOTSTRAP_SERVERS] }).admin()
+    admin.createTopics({ topics: [{ topic: 'new' }] }).then(() => admin.fetchTopicMetadata({ topics: ['new'] })).then(({ topics }) => {
+      console.log(process.env.KAFKA_COMPRESSION_TYPE, topics[0].partitions.length)
+      process.exit()
+    })`
+  const { code, stdout, stderr } = await run([...RUN, ...node(script)], { env })
+  t.equal(code, 0)
+  t.match(stdout, /^none 5$/m)
+  t.match(stderr, /takes KAFKA_NUM_PARTITIONS from the environment, and passes over KAFKA_COMPRESSION_TYPE \(/)
+})
+
 t.test('a port in use, a missing program and no command each give one sentence', async (t) => {
   const { program, port } = await startBrokerProcess()
   t.teardown(() => program.kill())
@@ -55,14 +89,14 @@ t.test('a signal reaches the command, which can still use the broker', { skip: w
     process.on('SIGTERM', () => new (require('kafkajs').Kafka)({ brokers }).admin().listTopics().then(() => process.exit(3)))
     setInterval(() => {}, 1000)
     ${PRINT_PORT}`
-  for (const [signal, code] of [
-    ['SIGTERM', 3],
-    ['SIGINT', 130],
+  for (const [signal, exit] of [
+    ['SIGTERM', { code: 3, signal: null }],
+    ['SIGINT', { code: null, signal: 'SIGINT' }],
   ] as const) {
     const program = new Program({ args: [...RUN, ...node(script)] })
     const port = await program.waitFor('the port', ({ stdout }) => Number(stdout) || undefined)
     program.signal(signal)
-    t.same(await program.exited, { code, signal: null })
+    t.same(await program.exited, exit)
     t.ok(await isClosed(port))
   }
 })
@@ -71,6 +105,12 @@ t.test('a process that the command leaves behind is ended', { skip: withoutSigna
   const { code, stdout } = await run([...RUN, '--', 'sh', '-c', 'sleep 600 & echo $!'])
   t.equal(code, 0)
   t.ok(await until(() => !isAlive(Number(stdout))))
+})
+
+t.test('a command ignores SIGHUP under nohup, and dies by SIGPIPE', { skip: withoutProc }, async (t) => {
+  const command = ['--', 'sh', '-c', 'kill -HUP $$ $PPID; echo alive; kill -PIPE $$']
+  const result = await run([...RUN, ...command], { prefix: ['sh', '-c', 'exec nohup "$@" 0>/dev/null', 'sh'] })
+  t.match(result, { signal: 'SIGPIPE', stdout: 'alive\n' })
 })
 
 t.test('the broker ends even if odradek run is killed', async (t) => {

@@ -92,5 +92,5 @@ export class Application implements KillableApplication {
   }
 
   /** Kills the command and its child processes, without waiting for them to end. Called when this process exits. */
-  readonly killNow = (): void => this.#tree?.signal('SIGKILL')
+  readonly killNow = (): void => this.#tree?.kill()
 }

@@ -6,6 +6,7 @@ import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
 import { verdictText } from '../../../tools/chaos/report.ts'
 import type { ChaosRun } from '../../../tools/chaos/run.ts'
 import { TEST_TIMES } from '../../library/cluster.ts'
+import { exitBySignal } from '../exit-by-signal.ts'
 import { announce, type PreparedCluster, type ProcessOptions, prepareCluster } from '../process.ts'
 import { ProcessShutdown } from '../process-shutdown.ts'
 import { bootstrapOf, variablesOf } from '../user-command.ts'
@@ -50,7 +51,15 @@ export interface ChaosCommand {
 export async function runChaos(chaos: ChaosCommand): Promise<void> {
   collectGarbageEarly()
   let current: Trial | undefined
-  const interrupt = async () => current?.interrupt()
+  let isBySigint = false
+  process.once('SIGINT', () => {
+    isBySigint = true
+  })
+  const interrupt = async () => {
+    const hasVerdict = current?.isJudged
+    await current?.interrupt()
+    if (isBySigint && !hasVerdict) exitBySignal('SIGINT')
+  }
   new ProcessShutdown().stopWith(Promise.resolve(), interrupt, 2 * GRACE_MS, () => undefined)
   process.exitCode = EXIT_CODE.noVerdict
   for (let tried = 1; ; tried++) {
@@ -83,12 +92,12 @@ function exitCodeOf({ verdicts, provedNothing }: ChaosReport, isStrict: boolean)
 
 /** One run of the user's command against a cluster with injected failures. A random seed determines the failures. */
 class Trial {
+  isJudged = false
   readonly #chaos: ChaosCommand
   readonly #prepared: PreparedCluster
   #application: Application | undefined
   #exit: Exit | undefined
   #registry: RegistryProxy | undefined
-  #isJudged = false
   /**
    * Keeps the chaos run from printing anything after Ctrl+C. The run awaits this promise, which is normally already
    * resolved. On Ctrl+C, the promise is replaced with one that never settles.
@@ -121,7 +130,7 @@ class Trial {
 
   async interrupt(): Promise<void> {
     this.#unlessInterrupted = new Promise(() => {})
-    if (!this.#isJudged) process.stderr.write('odradek: The run was interrupted, so there is no verdict.\n')
+    if (!this.isJudged) process.stderr.write('odradek: The run was interrupted, so there is no verdict.\n')
     await this.#prepared.cluster.chaos.close()
     await this.#application?.stop(GRACE_MS)
   }
@@ -173,7 +182,7 @@ class Trial {
       ...(hasObeyed ? [] : [`The command was still running ${graceMs / 1000} s after SIGTERM, and was killed.`]),
       ...(this.#exit?.code === 0 ? ['The command ended by itself, so the failures ended early.'] : []),
     ])
-    this.#isJudged = true
+    this.isJudged = true
     return report
   }
 
