@@ -44,6 +44,9 @@ func Topic(name string, partitions int) Option {
 // Brokers starts a cluster, whose nodes can be killed and isolated.
 func Brokers(count int) Option { return Flags(fmt.Sprintf("--brokers=%d", count)) }
 
+// Controllers gives a cluster nodes that are only controllers, so that all brokers but one can die.
+func Controllers(count int) Option { return Flags(fmt.Sprintf("--controllers=%d", count)) }
+
 // Config sets a key of the broker's configuration.
 func Config(key string, value any) Option { return Flags(fmt.Sprintf("--set=%s=%v", key, value)) }
 

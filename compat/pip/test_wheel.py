@@ -173,6 +173,20 @@ def test_the_fixture_has_brought_all_nodes_back(odradek_cluster):
     assert values(odradek_cluster) == [b"a"]
 
 
+def test_a_cluster_with_a_controller_loses_two_brokers():
+    with odradek.start_cluster(controllers=1, topics="orders") as cluster:
+        cluster.move_leader("orders", 0, 1)
+        cluster.node(3).stall()
+        cluster.node(2).kill()
+        assert cluster.wait_for_partition("orders", 0, isr=[1, 3], timeout=60)["leader"] == 1
+        cluster.node(3).release()
+        cluster.node(1).kill()
+        assert cluster.wait_for_partition("orders", 0, leader=3, timeout=60)["isr"] == [3]
+        assert cluster.node(3000).is_running
+        with pytest.raises(ValueError, match=r"ids are 1 to 3, 3000$"):
+            cluster.node(4)
+
+
 def test_chaos_says_that_an_unread_feed_proves_nothing(odradek_cluster):
     feed = {"refunds": [{"value": {"id": "{{n}}"}}], "returns": None}
     rules = {"expect": "refunds:orders", "match": "field:id", "each_record": True, "allow": "doubled"}

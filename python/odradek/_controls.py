@@ -169,6 +169,19 @@ class Controls:
         names = topics if isinstance(topics, str) else ",".join(topics)
         return self._http.get("groups", group_id, "lag", topics=names or None, timeout_ms=_ms(timeout))
 
+    def wait_for_partition(
+        self,
+        topic: str,
+        partition: int,
+        *,
+        leader: int | None = None,
+        isr: Iterable[int] | None = None,
+        timeout: float | None = None,
+    ) -> Fields:
+        """Returns a partition when it has this leader (-1 for none) and exactly this ISR, or else any leader."""
+        ids = None if isr is None else ",".join(map(str, isr))
+        return self._http.get("topics", topic, "partitions", partition, leader=leader, isr=ids, timeout_ms=_ms(timeout))
+
     def findings(self, *, ignore: Iterable[str] = ()) -> list[Fields]:
         """Returns what goes wrong, with the evidence and what to change."""
         return self._http.get("findings", ignore=ignore if isinstance(ignore, str) else ",".join(ignore))

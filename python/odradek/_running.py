@@ -41,10 +41,10 @@ class Broker(Controls):
 
 
 class Node:
-    """A node of a cluster."""
+    """A node of a cluster. One that is only a controller has no `bootstrap_servers`."""
 
     def __init__(
-        self, http: Http, node_id: int, bootstrap_servers: str, schema_registry_url: str | None = None
+        self, http: Http, node_id: int, bootstrap_servers: str | None, schema_registry_url: str | None = None
     ) -> None:
         self._http = http
         self.id = node_id
@@ -75,6 +75,14 @@ class Node:
         """Ends the isolation."""
         self._http.post("nodes", self.id, "heal")
 
+    def stall(self) -> None:
+        """Makes the broker stop fetching as a follower. It stays alive."""
+        self._http.post("nodes", self.id, "stall")
+
+    def release(self) -> None:
+        """Lets the broker fetch again."""
+        self._http.post("nodes", self.id, "release")
+
 
 class Cluster(Broker):
     """Several running nodes in one process."""
@@ -86,9 +94,13 @@ class Cluster(Broker):
         ]
 
     def node(self, node_id: int) -> Node:
-        if not 1 <= node_id <= len(self.nodes):
-            raise ValueError(f"there is no node {node_id}; ids are 1 to {len(self.nodes)}")
-        return self.nodes[node_id - 1]
+        """Returns a node. The ids of brokers begin at 1, and those of separate controllers at 3000."""
+        for node in self.nodes:
+            if node.id == node_id:
+                return node
+        controllers = [node.id for node in self.nodes if node.bootstrap_servers is None]
+        ids = ", ".join(map(str, [f"1 to {len(self.nodes) - len(controllers)}", *controllers]))
+        raise ValueError(f"there is no node {node_id}; ids are {ids}")
 
 
 def start_broker(**options: Any) -> Broker:
@@ -97,18 +109,22 @@ def start_broker(**options: Any) -> Broker:
     The options are topics, seeds, load, schema_registry, schemas, config, port, data_dir, as_version, log_level and
     flags.
     """
-    return Broker(*_start(1, **options))
+    return Broker(*_start(1, 0, **options))
 
 
-def start_cluster(*, brokers: int = 3, **options: Any) -> Cluster:
-    """Returns a cluster when all its nodes serve clients. The options are those of `start_broker`."""
-    if brokers < 2:
+def start_cluster(*, brokers: int = 3, controllers: int = 0, **options: Any) -> Cluster:
+    """Returns a cluster when all its brokers serve clients. The other options are those of `start_broker`.
+
+    `controllers` adds nodes that are only controllers, so that all brokers but one can die.
+    """
+    if brokers < 2 and not controllers:
         raise ValueError(f"brokers must be at least 2, got {brokers}; use start_broker for a single node")
-    return Cluster(*_start(brokers, **options))
+    return Cluster(*_start(brokers, controllers, **options))
 
 
 def _start(
     brokers: int,
+    controllers: int,
     /,
     *,
     topics: str | Iterable[str] | Mapping[str, int] = (),
@@ -132,6 +148,7 @@ def _start(
     needs_registry_port = (schema_registry or schemas) and "odradek.schema.registry.listener" not in settings
     pairs = [
         ("brokers", brokers),
+        ("controllers", controllers or None),
         ("port", port),
         ("controls", 0),
         ("schema-registry", 0 if needs_registry_port else None),

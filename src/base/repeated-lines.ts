@@ -47,5 +47,7 @@ export function withoutRepeats(timers: Timers, write: WriteLine): WriteLine {
 
 function keyOf(level: LogLevel, message: string, fields: LogFields): string {
   const text = (value: unknown) => (value instanceof Error ? value.message : String(value))
-  return [level, message, ...Object.entries(fields).map(([name, value]) => `${name}=${text(value)}`)].join('\n')
+  const pairs = Object.entries(fields).map(([name, value]) => `${name}=${text(value)}`)
+  // A client that retries has another port at each connection.
+  return [level, message, ...pairs.map((pair) => pair.replace(/^(remote=.*):\d+$/, '$1'))].join('\n')
 }

@@ -485,7 +485,7 @@ export class Node {
     if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
       this.#separateDir?.identify(this.nodeId, logs.clusterId!, (cause) => this.#fatal(cause)) ?? shared!.id!
-    return { id: this.nodeId, directoryId, dir, logs }
+    return { id: this.nodeId, directoryId, dir, logs, isObserver: !this.#roles.controller }
   }
 
   #openQuorum(voters: readonly string[] | undefined, peers: NodeQuorumPeers): MetadataQuorum {

@@ -50,3 +50,13 @@ t.test(
     t.ok(time.pending <= 100)
   },
 )
+
+t.test('lines about the connections of one host are repeats, whatever their ports', async (t) => {
+  const { time, written, write } = world()
+  for (const remote of ['[::1]:50001', '[::1]:50002', '[::1]:50003', '[::2]:50001']) write('warn', 'closed', { remote })
+  time.advance(10_000)
+  t.strictSame(
+    written.map(([, fields]) => fields),
+    [{ remote: '[::1]:50001' }, { remote: '[::2]:50001' }, { remote: '[::1]:50001', repeated: 2 }],
+  )
+})

@@ -145,6 +145,20 @@ func TestClusterSurvivesAKill(t *testing.T) {
 	equal(t, len(cluster.WaitForMessages(t, "orders", 2)), 2)
 }
 
+func TestClusterWithAControllerLosesTwoBrokers(t *testing.T) {
+	cluster := start(t, odradektest.Brokers(3), odradektest.Controllers(1), odradektest.Topic("orders", 1))
+	equal(t, len(cluster.BootstrapServers), 3)
+	cluster.MoveLeader(t, "orders", 0, 1)
+	cluster.StallNode(t, 3)
+	nodes := cluster.Nodes(t)
+	equal(t, []any{nodes[2].IsStalled, nodes[3].ID, nodes[3].Roles}, []any{true, 3000, []string{"controller"}})
+	cluster.KillNode(t, 2)
+	equal(t, cluster.WaitForISR(t, "orders", 0, 1, 3).Leader, 1)
+	cluster.ReleaseNode(t, 3)
+	cluster.KillNode(t, 1)
+	equal(t, cluster.WaitForLeader(t, "orders", 0, 3).ISR, []int{3})
+}
+
 func TestChaosGivesAVerdict(t *testing.T) {
 	cluster := start(t, odradektest.Brokers(3), odradektest.Topic("orders", 1))
 	equal(t, cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second}), 7)

@@ -66,7 +66,7 @@ const CHAOS_OPTIONS = {
 const CLUSTER_OPTIONS = {
   ...SHARED_OPTIONS,
   port: { ...START_OPTIONS.port, default: 0, describe: 'port of the first node; 0 for free ports' },
-  brokers: { ...START_OPTIONS.brokers, default: 3, describe: 'number of nodes, at least 3' },
+  brokers: { ...START_OPTIONS.brokers, default: 3, describe: 'number of brokers, at least 3' },
   controls: { type: 'string', default: '0', describe: 'port of the HTTP controls, which take POST /processed' },
   'schema-registry': { type: 'string', describe: 'also run a schema registry [default port: a free port]' },
   'log-level': {
@@ -97,7 +97,7 @@ export const chaosCommand = command(
 )
 
 async function chaos(args: ChaosArguments): Promise<void> {
-  const { '--': command = [], seeds, brokers } = args
+  const { '--': command = [], seeds, brokers, controllers = 0 } = args
   if (!command[0]) throw new CommandError(`Missing command to run: write it after --, as in ${EXAMPLE}`)
   if (!(seeds >= 1)) throw new CommandError(`--seeds must be at least 1, got ${seeds}.`)
   if (brokers < 3) throw new CommandError(`--brokers must be at least 3 to survive the loss of a node, got ${brokers}.`)
@@ -117,7 +117,7 @@ async function chaos(args: ChaosArguments): Promise<void> {
   })
   const { runChaos } = await import('../process/chaos/chaos-process.ts')
   const output = { killsApplication: args.killApp, printsJson: args.json }
-  await runChaos({ command, cluster: { ...cluster, brokers }, options, seeds, ...output })
+  await runChaos({ command, cluster: { ...cluster, brokers, controllers }, options, seeds, ...output })
 }
 
 /**

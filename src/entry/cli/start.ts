@@ -1,5 +1,6 @@
 import type { Options } from 'yargs'
 import { LOG_LEVELS } from '../../base/logger.ts'
+import { MAX_CONTROLLERS } from '../../node/config/cluster-layout.ts'
 import { brokerConfig } from '../../node/config/config.ts'
 import { readNodeConfig } from '../../node/config/config-files.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
@@ -98,6 +99,11 @@ export const START_OPTIONS = {
     default: 1,
     describe: 'number of nodes to run in this process as one cluster, on consecutive ports',
   },
+  controllers: {
+    type: 'number',
+    requiresArg: true,
+    describe: 'number of further nodes that are only controllers, so that all brokers but one can die [default: 0]',
+  },
   processes: {
     type: 'number',
     requiresArg: true,
@@ -164,8 +170,11 @@ async function start(args: StartArguments): Promise<void> {
   if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
   // The broker's code is imported only here, so that the other commands start without loading it.
   const { startClusterProcess, startProcess } = await import('../process/process.ts')
-  await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
+  const { brokers, controllers = 0 } = args
+  await (isLocalCluster(args) ? startClusterProcess({ ...options, brokers, controllers }) : startProcess(options))
 }
+
+const isLocalCluster = ({ brokers, controllers = 0 }: StartArguments): boolean => brokers > 1 || controllers > 0
 
 async function startChild(): Promise<void> {
   if (process.send === undefined) throw new CommandError('--child is only for processes that --processes starts.')
@@ -234,13 +243,14 @@ async function withRegistry(options: ProcessOptions, args: StartArguments): Prom
 
 /** Returns the process options with the security settings that --tls and --sasl ask for. */
 async function secured(options: ProcessOptions, args: StartArguments): Promise<ProcessOptions> {
-  const { tls = false, sasl = [], clientDir, brokers, processes } = args
+  const { tls = false, sasl = [], clientDir, processes } = args
   if (!tls && sasl.length === 0) {
     if (clientDir !== undefined) throw new CommandError('--client-dir needs --tls or --sasl.')
     return options
   }
   const { withLocalSecurity } = await import('../process/client-files.ts')
-  return withLocalSecurity(options, { tls, sasl, clientDir, brokers, hasProcesses: processes !== undefined })
+  const layout = { isLocalCluster: isLocalCluster(args), hasProcesses: processes !== undefined }
+  return withLocalSecurity(options, { tls, sasl, clientDir, ...layout })
 }
 
 const machineProcesses = () => import('../process/machine-processes.ts')
@@ -279,15 +289,18 @@ function httpSettings({ metrics, controls }: StartArguments): Record<string, str
   }
 }
 
-function check({ port, brokers, processes, nodeId, dataDir }: StartArguments): void {
+function check(args: StartArguments): void {
+  const { port, brokers, controllers, processes, nodeId, dataDir } = args
   if (dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
   checkRange('port', port, 0, 65_535)
   checkRange('brokers', brokers, 1, MAX_BROKERS)
   checkRange('processes', processes, 1, MAX_PROCESSES)
-  if (brokers > 1 && nodeId !== undefined)
-    throw new CommandError('--node-id cannot be combined with --brokers: leave out --node-id.')
-  if (brokers > 1 && processes !== undefined)
-    throw new CommandError('--processes cannot be combined with --brokers: leave out one of them.')
+  checkRange('controllers', controllers, 0, MAX_CONTROLLERS)
+  if (!isLocalCluster(args)) return
+  const flag = brokers > 1 ? '--brokers' : '--controllers'
+  if (nodeId !== undefined) throw new CommandError(`--node-id cannot be combined with ${flag}: leave out --node-id.`)
+  if (processes !== undefined)
+    throw new CommandError(`--processes cannot be combined with ${flag}: leave out one of them.`)
 }
 
 function checkRange(option: string, value: number | undefined, least: number, most: number): void {

@@ -2,12 +2,13 @@ import type { Logger } from '../../base/logger.ts'
 import { loopbackHost } from '../../base/loopback.ts'
 import type { System } from '../../base/ports.ts'
 import { formatHostPort } from '../../net/listener.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import type { NodeHooks, OpenAdmin } from '../../node/hooks.ts'
 import { type AdminOptions, openAdmin } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
-import type { RunningNode } from '../../tools/instruments/controls.ts'
+import type { NodeRole, RunningNode } from '../../tools/instruments/controls.ts'
 import { KillableSystem } from './killable-system.ts'
 import type { NodeLinks } from './node-links.ts'
 
@@ -30,6 +31,8 @@ interface ClusterMemberOptions {
   setup(ports: Ports): NodeSetup
   hooksOf(system: KillableSystem): NodeHooks | undefined
   onFatal(error: Error): void
+  /** Called just before a test kills or stops the running node. */
+  beforeTakeDown(): void
 }
 
 /** One run of a node, from its start to its stop or kill. */
@@ -45,6 +48,7 @@ interface Run {
 /** One node of a cluster in this process. It can be stopped or killed, and started again. */
 export class ClusterMember {
   readonly id: number
+  readonly roles: readonly NodeRole[]
   readonly #options: ClusterMemberOptions
   #ports: Ports
   #voters: readonly string[] = []
@@ -58,8 +62,9 @@ export class ClusterMember {
   #admin: OpenAdmin | undefined
   #status: AdminOptions['status'] = () => 'stopping'
 
-  constructor(id: number, port: number, options: ClusterMemberOptions) {
+  constructor(id: number, roles: readonly NodeRole[], port: number, options: ClusterMemberOptions) {
     this.id = id
+    this.roles = roles
     this.#options = options
     this.#ports = { client: port, controller: 0 }
   }
@@ -72,8 +77,18 @@ export class ClusterMember {
     return this.#ports.controller
   }
 
+  /** The port for clients, or that of a node which is only a controller. */
   get port(): number {
-    return this.#ports.client
+    return this.roles.includes('broker') ? this.#ports.client : this.#ports.controller
+  }
+
+  /** The broker role of the running node, unless a test has isolated the node. */
+  get reachableBroker(): BrokerPart | undefined {
+    return this.#options.links.isIsolated(this.id) ? undefined : this.broker?.components?.broker
+  }
+
+  get #fetchers() {
+    return this.broker?.components?.broker?.replicas.fetchers
   }
 
   /** The running node, or undefined while it is stopped. */
@@ -100,8 +115,9 @@ export class ClusterMember {
     })
     this.#run = { system, broker, ended: new AbortController() }
     await this.#whileRunning(broker.bind())
-    this.#ports = { ...this.#ports, controller: broker.controllerEndpoint!.port, registry: broker.registry?.url }
-    links.register(this.#ports.controller, this.id)
+    const controller = broker.controllerEndpoint?.port
+    this.#ports = { ...this.#ports, controller: controller ?? 0, registry: broker.registry?.url }
+    if (controller !== undefined) links.register(controller, this.id)
   }
 
   /**
@@ -113,7 +129,7 @@ export class ClusterMember {
     if (this.#run === undefined) await this.bind()
     const { broker } = this.#run!
     await this.#whileRunning(broker.start(voters))
-    this.#ports = { ...this.#ports, client: broker.listeners[0]!.advertised.port }
+    this.#ports = { ...this.#ports, client: broker.listeners[0]?.advertised.port ?? 0 }
     for (const { advertised } of broker.listeners) this.#options.links.register(advertised.port, this.id)
   }
 
@@ -193,9 +209,10 @@ export class ClusterMember {
   /** Returns the public interface of the node, which tests get from `cluster.node(id)`. */
   forTests(): RunningNode {
     const member = this
-    const { links } = this.#options
+    const { links, beforeTakeDown } = this.#options
     return {
       id: this.id,
+      roles: this.roles,
       get port() {
         return member.port
       },
@@ -208,8 +225,17 @@ export class ClusterMember {
       get isRunning() {
         return member.isRunning
       },
-      kill: async () => this.kill(),
-      stop: () => this.stop(),
+      get isStalled() {
+        return member.#fetchers?.isStalled ?? false
+      },
+      kill: async () => {
+        if (this.isRunning) beforeTakeDown()
+        this.kill()
+      },
+      stop: () => {
+        if (this.isRunning) beforeTakeDown()
+        return this.stop()
+      },
       start: async () => {
         if (this.#stopping !== undefined) await this.#stopping
         if (this.isRunning) throw new Error(`node ${this.id} runs already`)
@@ -217,6 +243,13 @@ export class ClusterMember {
       },
       isolate: () => links.isolate(this.id),
       heal: () => links.heal(this.id),
+      stall: async () => {
+        if (!this.roles.includes('broker'))
+          throw new RangeError(`node ${this.id} is only a controller, and follows no partition: stall a broker`)
+        if (this.#fetchers === undefined) throw new Error(`node ${this.id} does not run: start it first`)
+        this.#fetchers.stall()
+      },
+      release: async () => this.#fetchers?.release(),
     }
   }
 }

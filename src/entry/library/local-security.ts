@@ -8,7 +8,7 @@ import { isWildcard } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../../node/config/config.ts'
 import type { StartOptions } from '../../node/config/options.ts'
 import { type KeyAndCertificate, makeCertificate } from '../../security/tls/local-ca.ts'
-import { CLIENT_LISTENER, CONTROLLER_LISTENER, NODE_LISTENER } from './cluster.ts'
+import { CLIENT_LISTENER, CONTROLLER_LISTENER, NODE_LISTENER } from './cluster-setup.ts'
 import { checkOptions } from './library-options.ts'
 import type { ClientCertificates, SaslOptions, TlsOptions } from './option-types.ts'
 

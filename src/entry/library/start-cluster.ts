@@ -6,22 +6,28 @@ import { resolveConfig } from '../../node/config/config.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import type { ChaosControls } from '../../tools/chaos/controls.ts'
 import type { RunningNode } from '../../tools/instruments/controls.ts'
+import { memberOf } from '../../tools/instruments/members.ts'
 import { Cluster, TEST_TIMES } from './cluster.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 
 export interface ClusterOptions extends CommonOptions {
-  /** The number of nodes. Each node is a broker and a controller. Default 3. */
+  /** The number of brokers. Their ids are 1 to N. Default 3. */
   brokers?: number
-  /** The `broker.rack` setting of each node, in the order of the node ids 1 to N. */
+  /**
+   * The number of nodes that are only controllers, with the ids 3000, 3001 and so on. With one or more, all brokers but
+   * one can die. Default 0: each broker is also a controller, so a majority of them must run.
+   */
+  controllers?: number
+  /** The `broker.rack` setting of each broker, in the order of the node ids 1 to N. */
   racks?: readonly string[]
 }
 
-const OPTIONS = ['brokers', 'racks', ...COMMON_OPTIONS]
+const OPTIONS = ['brokers', 'controllers', 'racks', ...COMMON_OPTIONS]
 
 /** A handle to a cluster whose nodes all run in this process. */
 export interface RunningCluster extends Running, ChaosControls {
-  /** Returns the node with this id. The ids start at 1. Throws a RangeError if the cluster has no such node. */
+  /** Returns the node with this id. Brokers begin at 1, and controllers at 3000. Throws a RangeError if the cluster has no such node. */
   node(id: number): RunningNode
 }
 
@@ -32,7 +38,7 @@ export interface RunningCluster extends Running, ChaosControls {
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
   const { flags: given, schemas, backup, logLevel } = await commonSetup(options)
-  const { brokers = 3, port = 0, racks, topics = {} } = options
+  const { brokers = 3, controllers = 0, port = 0, racks, topics = {} } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
   const { warnings } = resolveConfig({ flags })
@@ -43,6 +49,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const dataDir = options.dataDir ?? makeTemporaryDirectory()
   const setup = {
     brokers,
+    controllers,
     port,
     dataDir: resolve(dataDir),
     logLevel,
@@ -75,17 +82,16 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     return stopped
   }
   return {
-    bootstrapServers: nodes.map(({ bootstrapServers }) => bootstrapServers).join(','),
+    bootstrapServers: nodes
+      .slice(0, brokers)
+      .map(({ bootstrapServers }) => bootstrapServers)
+      .join(','),
     tls: security?.tls,
     controlsUrl: controlsUrlOf(cluster.nodes[0]!.broker!.adminAddress),
     schemaRegistryUrl: nodes[0]!.schemaRegistryUrl,
     consoleUrl: cluster.consoleUrl,
     clusterId: cluster.clusterId,
-    node(id) {
-      const node = nodes[id - 1]
-      if (node === undefined) throw new RangeError(`there is no node ${id}; ids are 1 to ${brokers}`)
-      return node
-    },
+    node: (id) => memberOf(nodes, id),
     ...cluster.controls!,
     ...cluster.chaos.controls,
     stop,

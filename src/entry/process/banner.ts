@@ -37,9 +37,11 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
  * is ready.
  */
 export function clusterBanner(first: Node, nodes: readonly NodeAddresses[], data: DataDirs): string {
+  const controllers = nodes.filter(({ bootstrap }) => bootstrap === null).map(({ id }) => `node ${id}`)
   return text([
     `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${first.clusterId}`,
     ...addressLine('bootstrap', nodes),
+    ...(controllers.length === 0 ? [] : [`controllers: ${controllers.join(', ')}`]),
     dataLine(data),
     profileLine(first),
     ...clientLines(data),

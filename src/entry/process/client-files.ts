@@ -8,7 +8,7 @@ import { formatHostPort } from '../../net/listener.ts'
 import { ConfigError, resolveConfig } from '../../node/config/config.ts'
 import { namesOtherControllers } from '../../node/config/topology.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
-import { NODE_LISTENER } from '../library/cluster.ts'
+import { NODE_LISTENER } from '../library/cluster-setup.ts'
 import { isLocalCa, type LocalSecurity, localSecurity, loginModule, newCa, quoted } from '../library/local-security.ts'
 import type { ProcessOptions } from './process.ts'
 
@@ -21,7 +21,8 @@ export interface SecurityFlags {
    * in the directory is reused at the next start.
    */
   readonly clientDir: string | undefined
-  readonly brokers: number
+  /** Whether all nodes of a cluster run in this process. */
+  readonly isLocalCluster: boolean
   readonly hasProcesses: boolean
 }
 
@@ -37,7 +38,7 @@ interface Login {
  * @throws ConfigError if the flags are invalid or conflict with the other options
  */
 export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags): ProcessOptions {
-  const { tls, clientDir, brokers, hasProcesses } = flags
+  const { tls, clientDir, isLocalCluster, hasProcesses } = flags
   const ownListener = hasProcesses ? listenerForProcesses(options) : {}
   const logins = flags.sasl.map(parseLogin)
   const users = Object.fromEntries(logins.map(({ user, password }) => [user, password]))
@@ -48,8 +49,8 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
   const ca = tls ? inDirectory(dir, () => keptCa(dir)) : undefined
   const sasl = logins.length === 0 ? undefined : { users, mechanisms }
   const security = localSecurity(
-    { tls, sasl, isCluster: brokers > 1 || hasProcesses, ca },
-    withContainerDefaults(options, brokers > 1),
+    { tls, sasl, isCluster: isLocalCluster || hasProcesses, ca },
+    withContainerDefaults(options, isLocalCluster),
   )
   inDirectory(dir, () => writeClientFiles(dir, security, logins[0]))
   return { ...options, ...security.start, flags: { ...security.start.flags, ...ownListener }, clientDir: dir }

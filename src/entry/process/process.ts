@@ -8,6 +8,7 @@ import { allowFreeingBuffers } from '../../base/system/object-stores/free-buffer
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
+import type { ClusterLayout } from '../../node/config/cluster-layout.ts'
 import { resolveConfig } from '../../node/config/config.ts'
 import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
@@ -132,7 +133,7 @@ export async function runNode(
 }
 
 /** Runs all nodes of a cluster in this process. Each node has its own subdirectory of the data directory. */
-export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
+export async function startClusterProcess(options: ProcessOptions & ClusterLayout): Promise<void> {
   const end = new ProcessShutdown(options)
   limitYoungGeneration()
   allowFreeingBuffers()
@@ -160,7 +161,7 @@ export interface PreparedCluster {
 
 /** Creates a cluster from the options of the command line. A failure of one of its nodes ends the process. */
 export async function prepareCluster(
-  given: ProcessOptions & { brokers: number },
+  given: ProcessOptions & ClusterLayout,
   maxTailBytes?: number,
 ): Promise<PreparedCluster> {
   const options = withContainerDefaults(given, true)
@@ -170,6 +171,7 @@ export async function prepareCluster(
   const { brokers, port = DEFAULT_PORT, host, environment = {}, file = {}, flags = {}, scramUsers, clientDir } = options
   const setup = {
     brokers,
+    controllers: given.controllers,
     port,
     dataDir,
     logLevel,

@@ -91,7 +91,7 @@ function unlessUnreadable(isDamaged: () => boolean): boolean {
 }
 
 /**
- * Makes sure that these nodes, which are all voters of their quorum, can start. Unless a majority has all committed
+ * Makes sure that these nodes, which include all voters of their quorum, can start. Unless a majority has all committed
  * metadata, it does what `odradek storage recover` does, or begins a new cluster if no metadata is left.
  */
 export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], config: BrokerConfig, logger: Logger) {

@@ -16,9 +16,14 @@ import { LogDirError } from '../../log/dirs/log-dirs.ts'
 import { Volume } from '../../log/space/volume.ts'
 import { Volumes } from '../../log/space/volumes.ts'
 import { ProgressStore } from '../../quorum/damage/progress-store.ts'
+import { hasMetadata } from '../../quorum/damage/start-repair.ts'
 import { surveyLog } from '../../quorum/damage/survey.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
+import { flagsOf } from '../config/cluster-layout.ts'
 import type { NodeSetup } from '../config/options.ts'
+import { storedLayout } from './stored-layout.ts'
+
+const LOG_START = { epoch: 0, endOffset: 0 }
 
 /** Returns a node's own data directory, which is a subdirectory of the directory `dir` that several nodes share. */
 export const nodeDirectory = (dir: string, nodeId: number): string => join(dir, `node-${nodeId}`)
@@ -29,7 +34,7 @@ export const isFormatted = (dir: string): boolean => existsSync(join(dir, META_F
 export const nodesIn = (dir: string): string[] =>
   namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
 
-const nodeIdsIn = (dir: string): number[] =>
+export const nodeIdsIn = (dir: string): number[] =>
   nodesIn(dir)
     .map((name) => Number(name.slice('node-'.length)))
     .sort((one, other) => one - other)
@@ -46,10 +51,12 @@ export function ownDirs(dir: string): string[] {
  */
 export function refuseShared(dir: string): void {
   const nodes = nodesIn(dir)
-  if (nodes.length > 0)
-    throw new LogDirError(
-      `${dir} holds the directories of other nodes (${nodes.join(', ')}): give --processes or --brokers as in the run that created them, or use another directory.`,
-    )
+  if (nodes.length === 0) return
+  const layout = storedLayout(dir, nodeIdsIn(dir))
+  const flags = layout.controllers > 0 ? flagsOf(layout) : '--processes or --brokers'
+  throw new LogDirError(
+    `${dir} holds the directories of other nodes (${nodes.join(', ')}): give ${flags} as in the run that created them, or use another directory.`,
+  )
 }
 
 /**
@@ -64,22 +71,25 @@ export function refuseSingleNode(dir: string): void {
     )
 }
 
-/**
- * Prevents a local cluster from starting without a majority of its former nodes. Those that are left out may have the
- * only copies of records and of metadata.
- */
-export function refuseTooFew(dir: string, brokers: number): void {
-  const ids = nodeIdsIn(dir)
-  const highest = Math.max(...ids)
-  if (2 * brokers <= highest)
-    throw new LogDirError(
-      `${dir} holds a cluster of ${highest} nodes, which cannot run on ${brokers}: give --brokers ${highest}, or use another directory.`,
-    )
-}
+export const LOST_CONTROLLERS_REMEDY =
+  'start the cluster once with --set odradek.auto.recover.enable=true, which rebuilds it from the copies of the brokers.'
 
-/** Prevents a local cluster from waiting forever, because its empty nodes do not vote and the others are too few. */
-export function refuseTooManyEmpty(system: System, dir: string, nodeDirs: readonly string[]): void {
+/**
+ * Prevents a local cluster from waiting forever, because its empty voters do not vote and the others are too few.
+ * @param nodeDirs the directories of the voters
+ * @param brokerDirs those of the other nodes
+ */
+export function refuseTooManyEmpty(
+  system: System,
+  dir: string,
+  nodeDirs: readonly string[],
+  brokerDirs: readonly string[],
+): void {
   const logDirs = nodeDirs.map(metadataLogDir).filter((logDir) => system.disk.exists(logDir))
+  const hasCopy = (logDir: string) =>
+    system.disk.exists(logDir) && hasMetadata(surveyLog(system.disk, logDir, LOG_START))
+  if (logDirs.length === 0 && brokerDirs.map(metadataLogDir).some(hasCopy))
+    throw new LogDirError(`${dir} has lost the metadata of its controllers: ${LOST_CONTROLLERS_REMEDY}`)
   const known = logDirs.map((logDir) => new ProgressStore({ ...system, logger: silentLogger }, logDir).current)
   const needsMajority =
     known.some(({ synced }) => synced.endOffset > 0) && known.every(({ standing }) => standing.kind !== 'recovered')
@@ -105,7 +115,7 @@ export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefi
 /** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
 export function storedVoters(disk: Disk, dir: string): number[] {
   try {
-    return surveyLog(disk, metadataLogDir(dir), { epoch: 0, endOffset: 0 }).voters?.map(({ id }) => id) ?? []
+    return surveyLog(disk, metadataLogDir(dir), LOG_START).voters?.map(({ id }) => id) ?? []
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
     return []

@@ -12,10 +12,12 @@ import { EPOCH_JUMP, PRODUCER_ID_JUMP, type RecoveryPlan } from '../../quorum/da
 import { ensureDirSupported } from '../../quorum/directory-check.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
 import { addressesOf } from '../../quorum/setup.ts'
+import { isOwnController } from '../config/cluster-layout.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController } from '../config/listeners.ts'
-import { ownDirs } from './data-dirs.ts'
+import { LOST_CONTROLLERS_REMEDY, nodeIdsIn, ownDirs } from './data-dirs.ts'
 import { firstFeatures, metadataDir, storageDirs } from './format-storage.ts'
+import { storedLayout } from './stored-layout.ts'
 
 export interface RecoverOptions {
   readonly config: BrokerConfig
@@ -62,11 +64,16 @@ function recoverLocked(
   { config, from, execute, print }: RecoverOptions,
 ): void {
   const { disk } = system
-  const voters = locked.map(({ path: dir, meta }) => {
+  const home = resolve(metadataDir(config))
+  const hasOwnControllers = isCluster && storedLayout(home, nodeIdsIn(home)).controllers > 0
+  const nodes = locked.map(({ path: dir, meta }) => {
     const { nodeId: id, directoryId } = meta ?? {}
     if (typeof id !== 'number' || !directoryId) throw unformatted(dir)
-    return { id, directoryId, dir, hasPartitions: false }
+    return { id, directoryId, dir, hasPartitions: false, isObserver: hasOwnControllers && !isOwnController(id) }
   })
+  const voters = nodes.filter(({ isObserver }) => !isObserver)
+  if (voters.length === 0)
+    throw new ConfigError(`${home} has lost the metadata of its controllers: ${LOST_CONTROLLERS_REMEDY}`)
   // A local cluster has static voters, whose addresses it chooses at each start.
   const named = isCluster ? voters.map(({ id }) => `${id}@localhost:1`) : config['controller.quorum.voters']
   const recovery = {
@@ -76,11 +83,11 @@ function recoverLocked(
       .map((copy) => (disk.exists(metadataLogDir(copy)) ? metadataLogDir(copy) : copy)),
     freshRecords: () => firstFeatures(config),
   }
-  const quorum = new LocalQuorum(createLogEnvironment(system, silentLogger), voters)
+  const quorum = new LocalQuorum(createLogEnvironment(system, silentLogger), nodes)
   const plan = quorum.plan(recovery)
   const clusterId = locked[0]!.meta!.clusterId
-  const dirs = isCluster ? voters.map(({ dir }) => dir) : storageDirs(config)
-  print(`${voters.length > 1 ? 'Nodes' : 'Node'} ${voters.map(({ id }) => id).join(', ')} of cluster ${clusterId}`)
+  const dirs = isCluster ? nodes.map(({ dir }) => dir) : storageDirs(config)
+  print(`${nodes.length > 1 ? 'Nodes' : 'Node'} ${nodes.map(({ id }) => id).join(', ')} of cluster ${clusterId}`)
   for (const line of [
     ...foundLines(plan, unknownPartitions(disk, dirs, plan)),
     '',

@@ -20,6 +20,8 @@ export interface LocalVoter extends ReplicaKey {
   /** The metadata directory (metadata.log.dir), which the caller has locked. */
   readonly dir: string
   readonly hasPartitions: boolean
+  /** True for a broker that is no voter. Its copy of the metadata is a witness, and a source for a rebuild. */
+  readonly isObserver?: boolean
 }
 
 interface Copy extends Examined, LocalVoter {
@@ -34,15 +36,22 @@ export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump'
 /** The stopped voters that are at hand, whose metadata logs can be compared and rebuilt together. */
 export class LocalQuorum {
   readonly #environment: LogEnvironment
+  /** The voters come first. */
   readonly #copies: readonly Copy[]
+  readonly #voters: readonly Copy[]
 
-  constructor(environment: LogEnvironment, voters: readonly LocalVoter[]) {
+  constructor(environment: LogEnvironment, nodes: readonly LocalVoter[]) {
     this.#environment = environment
-    this.#copies = voters.map((voter) => {
-      const logDir = metadataLogDir(voter.dir)
+    const observers = nodes.filter(({ isObserver }) => isObserver)
+    const copyOf = (node: LocalVoter): Copy => {
+      const logDir = metadataLogDir(node.dir)
       const progress = new ProgressStore(environment, logDir)
-      return { ...voter, progress, ...examine(logDir, { ...voter, environment, isController: true }, progress) }
-    })
+      const hasPartitions = [node, ...observers].some((one) => one.hasPartitions)
+      const examined = examine(logDir, { environment, hasPartitions, isController: !node.isObserver }, progress)
+      return { ...node, progress, ...examined }
+    }
+    this.#voters = nodes.filter(({ isObserver }) => !isObserver).map(copyOf)
+    this.#copies = [...this.#voters, ...observers.map(copyOf)]
   }
 
   /** True if the logs name a voter that is not at hand. */
@@ -58,7 +67,7 @@ export class LocalQuorum {
       survey.voters?.some((voter) => voter.id === id && voter.directoryId !== directoryId),
     )
     if (moved) return { problem: `the metadata log in ${moved.dir} belongs to another meta.properties` }
-    const harmed = copies.flatMap(({ loss, progress }) => (loss ? damageText(loss) : (progress.abstention ?? [])))
+    const harmed = this.#voters.flatMap(({ loss, progress }) => (loss ? damageText(loss) : (progress.abstention ?? [])))
     if (harmed.length === 0 && !copies.some(({ survey }) => hasMetadata(survey))) return { image: undefined }
 
     const { electors, needed } = this.#electors()
@@ -77,12 +86,12 @@ export class LocalQuorum {
   /** Returns the voters that take part in the next election, and how many of them decide it (ADR 24). */
   #electors(): { electors: Copy[]; needed: number } {
     const standingOf = ({ progress }: Copy) => progress.current.standing.kind
-    const voting = this.#copies.filter(
+    const voting = this.#voters.filter(
       (copy) =>
         !copy.loss && copy.diagnosis.end.endOffset > 0 && standingOf(copy) !== 'forgetful' && this.#knowsVote(copy),
     )
-    const recovered = this.#copies.filter((copy) => standingOf(copy) === 'recovered')
-    if (recovered.length === 0) return { electors: voting, needed: Math.floor(this.#copies.length / 2) + 1 }
+    const recovered = this.#voters.filter((copy) => standingOf(copy) === 'recovered')
+    if (recovered.length === 0) return { electors: voting, needed: Math.floor(this.#voters.length / 2) + 1 }
     // A recovered voter leads alone, which is safe only while no other one votes.
     return {
       electors: recovered.length === 1 && voting.length === 1 && voting[0] === recovered[0] ? voting : [],
@@ -91,7 +100,7 @@ export class LocalQuorum {
   }
 
   #knowsVote({ dir, progress }: Copy): boolean {
-    if (progress.current.election !== undefined || this.#copies.length === 1) return true
+    if (progress.current.election !== undefined || this.#voters.length === 1) return true
     try {
       new QuorumStateStore(this.#environment.disk, metadataLogDir(dir)).read()
       return true
@@ -119,10 +128,15 @@ export class LocalQuorum {
     return planRecovery({ ...this.#optionsOf(first!, recovery), from: [...from, ...(recovery.from ?? [])] })
   }
 
-  /** Gives all voters the snapshot of the plan, and lets the first one lead. Returns where their former files are. */
+  /**
+   * Gives all voters the snapshot of the plan, and lets the first one lead. Observers then copy it from the leader.
+   * Returns where the former files are.
+   */
   rebuild(recovery: LocalRecovery, plan: RecoveryPlan): string[] {
-    return this.#copies.map((copy, index) =>
-      executeRecovery(this.#optionsOf(copy, recovery), plan, index === 0 ? 'recovered' : 'forgetful'),
+    return this.#copies.flatMap((copy, index) =>
+      copy.isObserver
+        ? this.#setAside(copy)
+        : executeRecovery(this.#optionsOf(copy, recovery), plan, index === 0 ? 'recovered' : 'forgetful'),
     )
   }
 
@@ -132,16 +146,18 @@ export class LocalQuorum {
 
   /** Sets all metadata files aside, so that the voters found a new cluster. Returns where the files are. */
   clear(): string[] {
+    return this.#copies.flatMap((copy) => this.#setAside(copy))
+  }
+
+  #setAside({ dir }: Copy): string[] {
     const { disk, setAside } = this.#environment
-    return this.#copies.flatMap(({ dir }) => {
-      const logDir = metadataLogDir(dir)
-      const entries = (disk.exists(logDir) ? disk.list(logDir) : []).filter(({ isDirectory }) => !isDirectory)
-      const files = entries.map(({ name }) => ({ file: fileIn(logDir, name), name, baseOffset: 0 }))
-      if (files.length === 0) return []
-      const saved = setAside.keep(logDir, { start: 0, end: 0, reason: 'outdated' }, files)
-      if (saved === undefined) throw new QuorumError(`The disk has no room to set ${logDir} aside.`)
-      disk.syncDir(logDir)
-      return saved
-    })
+    const logDir = metadataLogDir(dir)
+    const entries = (disk.exists(logDir) ? disk.list(logDir) : []).filter(({ isDirectory }) => !isDirectory)
+    const files = entries.map(({ name }) => ({ file: fileIn(logDir, name), name, baseOffset: 0 }))
+    if (files.length === 0) return []
+    const saved = setAside.keep(logDir, { start: 0, end: 0, reason: 'outdated' }, files)
+    if (saved === undefined) throw new QuorumError(`The disk has no room to set ${logDir} aside.`)
+    disk.syncDir(logDir)
+    return [saved]
   }
 }

@@ -14,6 +14,8 @@ export class FetcherManager {
   readonly #fetchers = new Map<string, Fetcher>()
   /** The partitions whose replication has failed. They are not fetched again until their leader epoch changes. */
   readonly #failed = new Map<string, Partition>()
+  /** While a test has stalled this broker: the partitions that it would fetch. */
+  #stalled: Set<Partition> | undefined
   #fetchersPerLeader: number
   #closed = false
 
@@ -77,7 +79,9 @@ export class FetcherManager {
     const all = [...partitions]
     for (const partition of all) this.#remove(partition)
     for (const partition of all) {
-      if (canFetch(partition)) this.#fetcherOf(partition).add(partition)
+      if (!canFetch(partition)) continue
+      if (this.#stalled === undefined) this.#fetcherOf(partition).add(partition)
+      else this.#stalled.add(partition)
     }
     this.#closeIdle()
   }
@@ -86,6 +90,22 @@ export class FetcherManager {
   stop(partitions: Iterable<Partition>): void {
     for (const partition of partitions) this.#remove(partition)
     this.#closeIdle()
+  }
+
+  get isStalled(): boolean {
+    return this.#stalled !== undefined
+  }
+
+  /** Fetches nothing until `release`, as a follower that has fallen behind. An answer that is on its way is dropped. */
+  stall(): void {
+    this.#stalled ??= new Set()
+    this.restart([...this.#fetchers.values()].flatMap((fetcher) => fetcher.partitions))
+  }
+
+  release(): void {
+    const partitions = this.#stalled ?? []
+    this.#stalled = undefined
+    this.restart(partitions)
   }
 
   /** Redistributes the partitions among the fetchers if `num.replica.fetchers` has changed. */
@@ -105,6 +125,7 @@ export class FetcherManager {
 
   #remove(partition: Partition): void {
     this.#failed.delete(partition.key)
+    this.#stalled?.delete(partition)
     for (const fetcher of this.#fetchers.values()) if (fetcher.remove(partition)) return
   }
 

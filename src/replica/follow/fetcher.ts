@@ -107,6 +107,10 @@ export class Fetcher {
     return this.#states.size === 0
   }
 
+  get partitions(): Partition[] {
+    return Array.from(this.#states.values(), ({ partition }) => partition)
+  }
+
   /** The number of partitions that are being fetched. */
   get size(): number {
     return this.#states.size

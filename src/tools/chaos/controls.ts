@@ -87,7 +87,7 @@ export interface ChaosControls {
   /**
    * Starts a chaos run, which injects failures into the cluster and records what clients send and receive. Resolves at
    * once with the run's random seed. The injected failures begin when the application is at work. The cluster needs
-   * at least three nodes.
+   * at least three brokers.
    */
   chaos(options?: ChaosOptions): Promise<{ seed: number }>
   /**

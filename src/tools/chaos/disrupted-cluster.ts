@@ -1,14 +1,11 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Faults } from '../../api/faults/fault.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
-import { VERSION } from '../../node/version.ts'
-import { Client } from '../client/client.ts'
-import { alterConfigs } from '../client/configs.ts'
-import { applied, withController } from '../initial-data/local-cluster/cluster-admin.ts'
-import { ClusterView, expectNone } from '../initial-data/local-cluster/cluster-view.ts'
-import { transportTo } from '../initial-data/local-cluster/local-connection.ts'
+import { applied } from '../initial-data/local-cluster/cluster-admin.ts'
+import { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import { Waits } from '../initial-data/local-cluster/waits.ts'
 import type { RunningNode } from '../instruments/controls.ts'
+import { brokersOf, memberOf } from '../instruments/members.ts'
 import type { ObservedCluster } from '../instruments/observed-cluster.ts'
 
 const LOOK_AGAIN_MS = 50
@@ -52,8 +49,8 @@ export class DisruptedCluster {
   #isClosed = false
 
   constructor(target: ChaosTarget) {
-    if (target.nodes.length < 3)
-      throw new RangeError(`chaos needs at least 3 nodes to survive the loss of a node, got ${target.nodes.length}`)
+    const { length } = brokersOf(target.nodes)
+    if (length < 3) throw new RangeError(`chaos needs at least 3 brokers to survive the loss of a node, got ${length}`)
     this.#target = target
     const { view, system } = target.observed
     // The waits of a test are too short for elections on a busy machine, and would log a warning in each outage.
@@ -63,7 +60,7 @@ export class DisruptedCluster {
   }
 
   node(id: number): RunningNode {
-    return this.nodes[id - 1]!
+    return memberOf(this.nodes, id)
   }
 
   /** Returns the id of the leader of a partition, or undefined if it has no leader or does not exist. */
@@ -124,6 +121,8 @@ export class DisruptedCluster {
     await this.pause(0)
     for (const node of this.nodes) node.heal()
     await Promise.all(this.nodes.map((node) => (node.isRunning ? undefined : node.start())))
+    await Promise.all(this.nodes.map((node) => node.release()))
+    await this.until('elect a controller', () => this.view.findController() !== undefined)
     await this.until('get all replicas in sync again', () => isHealthy(this.view.image))
   }
 
@@ -148,13 +147,7 @@ export class DisruptedCluster {
   async requireTwoInSync(): Promise<void> {
     const minIsrOf = ({ configs }: MetadataImage) => Number(configs.of(RESOURCE.BROKER, '').get(MIN_ISR) ?? 1)
     if (this.#target.hasOwnMinIsr || minIsrOf(this.view.image) > 1) return
-    const change = { resourceType: RESOURCE.BROKER, resourceName: '', configs: [{ name: MIN_ISR, value: '2' }] }
-    const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: RECOVERY_MS }
-    await withController(this.view, async (broker) => {
-      const transport = transportTo(broker)
-      const client = Client.over(this.#target.observed.system, transport, async () => transport, settings)
-      for (const { errorCode } of await alterConfigs(client, [change])) expectNone(errorCode, `${MIN_ISR} was not set`)
-    })
+    await (await this.view.controller()).client.setDefaultConfigs({ [MIN_ISR]: '2' })
     await applied(this.view, (image) => minIsrOf(image) > 1)
   }
 }

@@ -6,6 +6,7 @@ import { coordinatorPartition } from '../../base/hash.ts'
 import { partitionKey, type TopicPartition } from '../client/topic-partitions.ts'
 import { moveLeader } from '../initial-data/local-cluster/cluster-admin.ts'
 import { evictMembers, findGroup } from '../initial-data/local-cluster/groups.ts'
+import { brokersOf } from '../instruments/members.ts'
 import type { DisruptedCluster } from './disrupted-cluster.ts'
 import type { Recorder } from './evidence/recorder.ts'
 import type { Pacing } from './pacing.ts'
@@ -160,10 +161,15 @@ async function moveCoordinator({ cluster, recorder, begin, choose, holdMs }: Fai
 }
 
 async function killController({ cluster, begin, holdMs }: FailureContext): Promise<string> {
-  const activeId = async () => (await cluster.view.controller()).broker!.nodeId
+  const activeId = async () => (await cluster.view.controller()).quorum.leader.id
   const id = await activeId()
   begin(`node ${id}, the active controller, was killed`)
   await cluster.node(id).kill()
+  const controllers = cluster.nodes.filter(({ roles }) => roles.includes('controller'))
+  if (controllers.length < 3) {
+    await cluster.pause(holdMs)
+    return '; the cluster had no controller until it was back'
+  }
   await cluster.until(`fence broker ${id}`, () => cluster.view.image.cluster.brokers.get(id)?.fenced !== false)
   const successor = await activeId()
   await cluster.pause(holdMs)
@@ -185,7 +191,7 @@ async function evictMember({ cluster, recorder, begin, choose, holdMs }: Failure
 
 async function restartAllNodes({ cluster, begin }: FailureContext): Promise<undefined> {
   begin('all brokers were restarted, one after the other')
-  for (const node of cluster.nodes) {
+  for (const node of brokersOf(cluster.nodes)) {
     await node.stop()
     await cluster.recover()
   }

@@ -2,7 +2,7 @@ import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import type { PlacedRecord } from '../../base/json/record-file.ts'
 import type { System } from '../../base/ports.ts'
-import { applied, withController } from '../initial-data/local-cluster/cluster-admin.ts'
+import { applied } from '../initial-data/local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import { inSteps, recordsToWrite } from '../initial-data/local-cluster/given-records.ts'
 import { prepareWrite, type Write } from '../initial-data/local-cluster/produce.ts'
@@ -54,7 +54,8 @@ export class Feed {
   async prepare(): Promise<void> {
     const { topic } = this
     if (this.#view.findTopic(topic) === undefined) {
-      await withController(this.#view, (broker) => broker.createTopics([{ name: topic, ...NEW_TOPIC }]))
+      const { broker } = await this.#view.brokerAtController()
+      await broker.createTopics([{ name: topic, ...NEW_TOPIC }])
       await applied(this.#view, ({ topics }) => topics.byName.has(topic))
     }
     this.#records = await this.#schemas.withSubjects(topic, this.#source.records ?? (await this.#madeUp()))

@@ -79,7 +79,8 @@ export interface TestClock {
   readonly now: Date
   /**
    * Sets the clock forward by a duration such as `90s` or `7d`, or by a number of milliseconds. Sessions, transactions
-   * and records that are then too old expire at once. Resolves when retention and compaction have run.
+   * and records that are then too old expire at once, and stalled followers that have lagged too long leave the ISR.
+   * Resolves when retention and compaction have run.
    */
   advance(duration: string | number, options?: AdvanceOptions): Promise<void>
 }
@@ -162,6 +163,25 @@ export interface RecordFields {
 /** A record to produce. A plain string or byte array is shorthand for a record with that value and no key. */
 export type RecordToProduce = RecordFields | string | Uint8Array
 
+export interface PartitionWaitOptions extends WaitOptions {
+  /** The id of the leader to wait for, or -1 to wait until there is none. Without `isr`, the default is any leader. */
+  readonly leader?: number | undefined
+  /** The ids of exactly the brokers that must be in sync, in any order. */
+  readonly isr?: readonly number[] | undefined
+}
+
+/** The leader and the replicas of a partition, by the ids of their brokers. */
+export interface PartitionState {
+  readonly topic: string
+  readonly partition: number
+  /** -1 if the partition has no leader. */
+  readonly leader: number
+  readonly leaderEpoch: number
+  readonly replicas: readonly number[]
+  /** The in-sync replicas, in ascending order. */
+  readonly isr: readonly number[]
+}
+
 export interface CommittedOffset {
   readonly topic: string
   readonly partition: number
@@ -211,6 +231,11 @@ export interface TestControls {
    * offsets. By default it rejects after 10 seconds.
    */
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
+  /**
+   * Resolves when a partition has the given leader and ISR, and all live brokers know it. By default it rejects after 10
+   * seconds.
+   */
+  waitForPartition(topic: string, partition: number, options?: PartitionWaitOptions): Promise<PartitionState>
   /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
@@ -230,15 +255,20 @@ export interface TestControls {
   restore(name?: string): Promise<void>
 }
 
+export type NodeRole = 'broker' | 'controller'
+
 /** One node of a cluster that runs inside this process. */
 export interface RunningNode {
   readonly id: number
+  readonly roles: readonly NodeRole[]
+  /** The port for clients. A node that is only a controller serves none, and has the port of its controller listener. */
   readonly port: number
   /** The bootstrap address, as `host:port`, of this node alone. */
   readonly bootstrapServers: string
   /** The URL of this node's schema registry, or undefined if the node runs no registry. */
   readonly schemaRegistryUrl: string | undefined
   readonly isRunning: boolean
+  readonly isStalled: boolean
   /**
    * Stops the node as `kill -9` does, without flushing logs or handing over leadership. A later call to `start` reuses
    * the node's data and ports.
@@ -255,4 +285,11 @@ export interface RunningNode {
   isolate(): void
   /** Reconnects the node to the other nodes after `isolate`. */
   heal(): void
+  /**
+   * Makes this broker stop fetching as a follower. It stays alive, and leads its own partitions. Once it lacks a record,
+   * it leaves the ISR after `replica.lag.time.max.ms`, which `clock.advance` shortens.
+   */
+  stall(): Promise<void>
+  /** Lets the broker fetch again after `stall`. So do a restart, `reset` and `restore`. */
+  release(): Promise<void>
 }

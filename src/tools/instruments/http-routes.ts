@@ -21,6 +21,7 @@ import type {
   TestControls,
 } from './controls.ts'
 import { ref } from './http-schemas.ts'
+import { memberOf } from './members.ts'
 import type { MessagePages } from './message-waits.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
@@ -131,6 +132,8 @@ const NODE_ACTIONS = [
   ['start', 'Starts a node of a cluster again, and returns when it serves clients.'],
   ['isolate', 'Cuts the connections between a node of a cluster and the other nodes.'],
   ['heal', 'Ends the isolation of a node.'],
+  ['stall', 'Makes a broker of a cluster stop fetching as a follower, while it stays alive.'],
+  ['release', 'Lets a stalled broker fetch again.'],
 ] as const
 
 function nodesOf({ members }: Controlled): readonly RunningNode[] {
@@ -139,11 +142,13 @@ function nodesOf({ members }: Controlled): readonly RunningNode[] {
   throw new RangeError('only a cluster in one process has nodes to control: use --brokers or startCluster')
 }
 
-const shownNode = ({ id, port, bootstrapServers, isRunning }: RunningNode) => ({
+const shownNode = ({ id, roles, port, bootstrapServers, isRunning, isStalled }: RunningNode) => ({
   id,
+  roles,
   port,
   bootstrapServers,
   isRunning,
+  isStalled,
 })
 
 const NODE_ROUTES = NODE_ACTIONS.map(([action, doc]) =>
@@ -154,9 +159,7 @@ const NODE_ROUTES = NODE_ACTIONS.map(([action, doc]) =>
     doc,
     returns: ref('Node'),
     run: async (controlled, _input, path) => {
-      const nodes = nodesOf(controlled)
-      const node = nodes.find(({ id }) => id === Number(path.id))
-      if (node === undefined) throw new RangeError(`there is no node ${path.id}; ids are 1 to ${nodes.length}`)
+      const node = memberOf(nodesOf(controlled), path.id)
       await node[action]()
       return shownNode(node)
     },
@@ -281,6 +284,23 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     returns: list(ref('CommittedOffset')),
     run: ({ controls }, { topics, ...wait }, { group }) =>
       controls.waitForNoLag(group, { ...wait, ...(topics && { topics: topics.split(',') }) }),
+  }),
+  command({
+    command: 'wait-for-partition',
+    method: 'GET',
+    path: '/topics/{topic}/partitions/{partition}',
+    doc: 'Returns the leader and the ISR of a partition when they are as given.',
+    fields: {
+      leader: optional('number', 'Id of the leader, or -1 for none; without `isr`, any leader by default.'),
+      isr: optional('string', 'Ids of exactly the brokers that are in sync, separated by commas.'),
+      timeoutMs: TIMEOUT,
+    },
+    returns: ref('Partition'),
+    run: ({ controls }, { isr, ...wait }, { topic, partition }) =>
+      controls.waitForPartition(topic, Number(partition), {
+        ...wait,
+        isr: isr?.split(',').filter(Boolean).map(Number),
+      }),
   }),
   command({
     command: 'move-leader',

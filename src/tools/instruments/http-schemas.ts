@@ -106,7 +106,22 @@ export const SCHEMAS = {
     openSinceOffset: NULLABLE_INTEGER,
   }),
   Transaction: object({ transactionalId: text, state: text, ...PRODUCER, partitions: list(text) }),
-  Node: object({ id: integer, port: integer, bootstrapServers: text, isRunning: boolean }),
+  Node: object({
+    id: integer,
+    roles: list(oneOf('broker', 'controller')),
+    port: integer,
+    bootstrapServers: text,
+    isRunning: boolean,
+    isStalled: boolean,
+  }),
+  Partition: object({
+    topic: text,
+    partition: integer,
+    leader: doc(integer, '-1 if the partition has no leader.'),
+    leaderEpoch: integer,
+    replicas: list(integer),
+    isr: list(integer),
+  }),
   ChaosSeed: object({ seed: integer }),
   ProcessedRecord: { oneOf: [object(PLACE), object({ topic: text, key: text })] },
   ChaosReport: object({

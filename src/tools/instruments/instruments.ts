@@ -19,6 +19,7 @@ import { waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
 import { messagePages, messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
+import { waitForPartition } from './partition-waits.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 
@@ -131,6 +132,12 @@ export class Instruments {
     this.#faults.clear()
   }
 
+  async #endDisruptions(): Promise<void> {
+    await this.#options.chaos?.reset()
+    this.#endTest()
+    for (const { replicas } of this.#view.stalledBrokers) replicas.fetchers!.release()
+  }
+
   #createControls(): TestControls {
     const view = this.#view
     const { clock } = this.#system
@@ -147,13 +154,13 @@ export class Instruments {
         waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
       waitForGroup: (...args) => waitForGroup(view, ...args),
       waitForNoLag: (...args) => waitForNoLag(view, ...args),
+      waitForPartition: (...args) => waitForPartition(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),
       reset: () => this.#inTurn(() => this.#reset()),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
       restore: (name = DEFAULT_SNAPSHOT) =>
         this.#inTurn(async () => {
-          await this.#options.chaos?.reset()
-          this.#endTest()
+          await this.#endDisruptions()
           return snapshots.restore(name)
         }),
     }
@@ -171,8 +178,7 @@ export class Instruments {
 
   async #reset(): Promise<void> {
     const { topics, schemas = [], backup } = this.#options.initialData()
-    await this.#options.chaos?.reset()
-    this.#endTest()
+    await this.#endDisruptions()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)
     await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)

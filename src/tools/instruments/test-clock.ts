@@ -31,7 +31,8 @@ export function testClock(view: ClusterView, time: SettableTime): TestClock {
       const ms = millisecondsOf(duration)
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
       await time.advance(ms, options.keepSessions ?? false)
-      if (view.nodes().length === 0) return
+      if (!view.hasBroker) return
+      await ageStalledFollowers(view, ms)
       const nowMs = time.wallMs()
       await view.waits.atMost(SETTLED_WITHIN_MS, () => !hasExpiringTransaction(view, nowMs) && isReplicated(view))
       await Promise.all(view.nodes().map(cleanLogs))
@@ -46,6 +47,26 @@ function millisecondsOf(duration: string | number): number {
   const ms = typeof duration === 'number' ? duration : durationMs(String(duration))
   if (ms !== undefined && !Number.isNaN(ms)) return ms
   throw new TypeError(`a clock advances by a duration such as 90s, 2h or 7d; got ${duration}`)
+}
+
+/**
+ * Adds the skipped time to the lag of the stalled followers, and has their leaders check the ISR. The lag of other
+ * followers stays in real time: they would have fetched meanwhile.
+ */
+async function ageStalledFollowers(view: ClusterView, ms: number): Promise<void> {
+  const stalled = view.stalledBrokers.map(({ nodeId }) => nodeId)
+  const followed = view.brokers.flatMap(({ replicas }) =>
+    [...replicas.partitions()].flatMap((partition) =>
+      stalled
+        .flatMap((id) => partition.leaderState?.remote(id) ?? [])
+        .map((remote) => ({ replicas, partition, remote })),
+    ),
+  )
+  for (const { remote } of followed) remote.lastCaughtUpMs -= ms
+  await view.waits.atMost(SETTLED_WITHIN_MS, () => {
+    for (const { replicas, partition } of followed) replicas.isr?.maybeShrink(partition)
+    return followed.every(({ partition }) => partition.leaderState?.proposal === undefined)
+  })
 }
 
 const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>

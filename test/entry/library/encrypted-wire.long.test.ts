@@ -73,7 +73,14 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
     'transaction.state.log.min.isr': '1',
   }
   const system = createSystem()
-  const setup = { brokers: 3, port: 0, host: HOST, dataDir: `${dir}/${protocol}`, options: { ...start, flags } }
+  const setup = {
+    brokers: 3,
+    controllers: 0,
+    port: 0,
+    host: HOST,
+    dataDir: `${dir}/${protocol}`,
+    options: { ...start, flags },
+  }
   const cluster = new Cluster(
     { ...system, network: behindRelays(system.network, seen) },
     { ...setup, logLevel: 'error', controlsLogger: silentLogger },

@@ -47,7 +47,7 @@ t.test(
 t.test(
   'cluster.flushedLogs is undefined until cluster.stop() sets it to the number of logs flushed at shutdown',
   async (t) => {
-    const setup = { brokers: 1, port: 0, dataDir: t.testdir(), logLevel: 'error', options: {} } as const
+    const setup = { brokers: 1, controllers: 0, port: 0, dataDir: t.testdir(), logLevel: 'error', options: {} } as const
     const cluster = new Cluster(createSystem(), setup, silentLogger, (error) => t.threw(error))
     await cluster.start([{ name: 'a', partitions: 2, replicationFactor: 1, configs: {} }])
     t.equal(cluster.flushedLogs, undefined)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { Wire } from '../../api/harness.ts'
-import { Program, ready, run } from '../../node/broker-process.ts'
+import { PROGRAM, Program, ready, run } from '../../node/broker-process.ts'
 
 const BROKER = 4
 const METRICS_PORT = 21_194
@@ -57,4 +57,28 @@ t.test('start --brokers fails if it would replace a configured SASL listener wit
   const result = await run(['start', '--brokers', '2', '-c', 'listeners=SASL_PLAINTEXT://:9092'])
   t.equal(result.code, 1)
   t.match(result.stderr, /--brokers would replace listeners=SASL_PLAINTEXT:\/\/:9092 by a PLAINTEXT listener/)
+})
+
+t.test('start --controllers adds nodes that serve no clients, whatever the listeners of the file', async (t) => {
+  const dir = t.testdir({ 'server.properties': 'advertised.listeners=PLAINTEXT://localhost:0' })
+  const layout = ['--controllers', '1', '--data-dir', join(dir, 'data')]
+  const args = ['start', ...layout, '--port', '0', '--config', join(dir, 'server.properties'), '--topic', 'orders']
+  const program = new Program({ args })
+  await ready(program)
+  t.match(
+    program.stdout,
+    /nodes 1, 3000 .*\nbootstrap: localhost:\d+\ncontrollers: node 3000\n.*\nprofile: development/,
+  )
+  program.signal('SIGTERM')
+  t.equal((await program.exited).code, 0)
+  t.notMatch(program.stderr, / (warn|error) /)
+
+  const refusal = async (...flags: string[]) => (await run(['start', '--port', '0', ...layout, ...flags])).stderr
+  t.match(await refusal('--brokers', '3'), 'give --brokers 1 --controllers 1, or use another directory.')
+  t.match(await refusal('--node-id', '2'), '--node-id cannot be combined with --controllers')
+  const { stdout } = await run(['storage', 'recover', '--data-dir', join(dir, 'data'), '--execute'])
+  t.match(stdout, /^Nodes 1, 3000 of cluster .*Topics: 1,.*Let node 3000 lead.*Recovered/s)
+  const wait = [process.execPath, PROGRAM, 'control', 'wait-for-partition', 'orders', '0', '--isr', '1']
+  const waited = await run(['run', '--port', '0', '--controls', '0', ...layout, '--', ...wait])
+  t.match(waited, { code: 0, stdout: '"leader": 1,' })
 })

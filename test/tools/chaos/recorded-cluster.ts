@@ -31,7 +31,15 @@ const CONFIG = {
 async function startObserved(t: Test, brokers: number, config: Record<string, string>): Promise<Cluster> {
   const dataDir = makeTemporaryDirectory()
   const options = { flags: { ...CONFIG, ...config } }
-  const setup = { brokers, port: 0, dataDir, logLevel: 'error', options, controlsLogger: silentLogger } as const
+  const setup = {
+    brokers,
+    controllers: 0,
+    port: 0,
+    dataDir,
+    logLevel: 'error',
+    options,
+    controlsLogger: silentLogger,
+  } as const
   const cluster = new Cluster(system, setup, silentLogger, (error) => t.threw(error))
   await cluster.start([])
   t.teardown(() => cluster.stop().then(() => removeTemporaryDirectory(dataDir)))

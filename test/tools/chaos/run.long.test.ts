@@ -89,3 +89,14 @@ t.test(
     t.match((await scene.recorder.judge()).verdicts, [{ text: /made no progress for 0\.02 s/ }])
   },
 )
+
+t.test('a chaos run kills the only controller of a cluster, and goes on when it is back', async (t) => {
+  const running = await startCluster({ controllers: 1, topics: { orders: 1 } })
+  t.teardown(() => running.stop())
+  await running.chaos({ seed: 13, duration: '12s', allow: ['lost', 'doubled'] })
+  const stop = await startShop(running)
+  const { text } = await running.verdict()
+  await stop()
+  t.match(text, 'node 3000, the active controller, was killed; the cluster had no controller until it was back')
+  t.ok(areAllRunning(running) && running.node(3000).isRunning)
+})

@@ -1,6 +1,7 @@
 // Implements `odradek chaos`. For each random seed, a new cluster is started in this process, and a child process runs
 // the user's command against that cluster.
 import { removeTemporaryDirectory } from '../../../base/system/temporary-directory.ts'
+import type { ClusterLayout } from '../../../node/config/cluster-layout.ts'
 import type { ChaosOptions, ChaosReport } from '../../../tools/chaos/controls.ts'
 import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
 import { verdictText } from '../../../tools/chaos/report.ts'
@@ -32,7 +33,7 @@ const DEFAULTS = {
 export interface ChaosCommand {
   /** The program to run, and its arguments. */
   readonly command: readonly string[]
-  readonly cluster: ProcessOptions & { readonly brokers: number }
+  readonly cluster: ProcessOptions & ClusterLayout
   /**
    * The options of the first chaos run. Each later run uses the same options, except that the random seed is increased
    * by one.

@@ -183,7 +183,7 @@ export class History {
 
   /** Returns the current leader's replica of a partition, or undefined while the partition has no leader. */
   leaderOf({ topic, topicId, index }: PartitionHistory): Partition | undefined {
-    if (!this.view.nodes().some(({ broker }) => broker !== undefined)) return undefined
+    if (!this.view.hasBroker) return undefined
     const leader = this.view.findLeader(topic, index)?.partition
     return leader?.topicId === topicId ? leader : undefined
   }

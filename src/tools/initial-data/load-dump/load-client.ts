@@ -21,7 +21,7 @@ export function clientOf(view: ClusterView, system: System): Client {
     return local === undefined ? first.connectTo(nodeId, LOAD_CLIENT_ID) : transportTo(local)
   }
   const software = { name: 'odradek', version: VERSION }
-  return Client.over(system, transportTo(first, { forwards: true }), open, { software })
+  return Client.over(system, transportTo(first), open, { software })
 }
 
 /** Tells the brokers that await the load, now and after their restarts, that it is complete. */

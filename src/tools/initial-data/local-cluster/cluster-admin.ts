@@ -3,7 +3,6 @@ import { type MetadataImage, RESOURCE, type TopicImage } from '../../../metadata
 import type { BrokerPart } from '../../../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../../../node/config/config-sources.ts'
 import type { StartSchema } from '../../../registry/schema-files.ts'
-import { ClientError } from '../../client/client-error.ts'
 import { electLeaders, reassignPartitions } from '../../client/replicas.ts'
 import { deleteTopics } from '../../client/topics.ts'
 import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
@@ -12,7 +11,6 @@ import { connectionTo } from './local-connection.ts'
 
 /** The time limit for a request to the controller, and for the resulting metadata change to reach all nodes. */
 const WITHIN_MS = 5000
-const CONTROLLER_ATTEMPTS = 5
 const MARKERS_WITHIN_MS = 1000
 
 /** Deletes all topics, groups and open transactions, and creates the given topics. */
@@ -22,11 +20,10 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
   // Wait for the abort markers to be written before recreating the topics, or a late marker could land in a new topic.
   // Use a timeout, because a marker for a leaderless partition may never be written.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
-  await withController(view, async (broker) => {
-    for (const { registry } of view.nodes()) registry?.expectDeletion()
-    await Promise.all([deleteAllTopics(view, broker), ...view.brokers.map(deleteAllGroups)])
-    await broker.createTopics(topics)
-  })
+  const { broker } = await view.brokerAtController()
+  for (const { registry } of view.nodes()) registry?.expectDeletion()
+  await Promise.all([deleteAllTopics(view, broker), ...view.brokers.map(deleteAllGroups)])
+  await broker.createTopics(topics)
   const { offset } = view.image
   const isNew = (image: MetadataImage) =>
     topics.every(({ name }, i) => ![undefined, before[i]].includes(image.topics.byName.get(name)?.id))
@@ -38,7 +35,7 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
  */
 export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return
-  const { registry } = await view.controller()
+  const { registry } = await view.brokerAtController()
   await registry!.prepare(schemas, true)
   const { offset } = view.image
   await applied(view, (image) => image.offset >= offset)
@@ -62,30 +59,12 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
   await view.waits.atMost(WITHIN_MS, () => !isCatchingUp())
   const replicas = [nodeId, ...current.replicas.filter((id) => id !== nodeId)]
   const what = `${topic}-${index} could not move to node ${nodeId}`
-  await withController(view, async (broker) => {
-    const controller = connectionTo(broker)
-    for (const { errorCode } of await reassignPartitions(controller, [{ topic, partition: index, replicas }]))
-      expectNone(errorCode, what)
-    for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
-      if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
-  })
+  const controller = connectionTo((await view.brokerAtController()).broker)
+  for (const { errorCode } of await reassignPartitions(controller, [{ topic, partition: index, replicas }]))
+    expectNone(errorCode, what)
+  for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
+    if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
   await applied(view, (image) => partitionIn(image)?.leader === nodeId)
-}
-
-/**
- * Finds the broker that runs on the active controller's node, and passes that broker to `send`. Retries if the
- * controller moves to another node.
- */
-export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    const { broker } = await view.controller()
-    try {
-      return await send(broker!)
-    } catch (error) {
-      const hasMoved = error instanceof ClientError && error.errorCode === ErrorCode.NOT_CONTROLLER
-      if (!hasMoved || attempt === CONTROLLER_ATTEMPTS) throw error
-    }
-  }
 }
 
 /**
@@ -102,10 +81,10 @@ export async function applied(view: ClusterView, hasChange: (image: MetadataImag
 }
 
 /** Deletes all topics, including `_schemas`, but not the internal topics of the coordinators. */
-async function deleteAllTopics(view: ClusterView, controller: BrokerPart): Promise<void> {
+async function deleteAllTopics(view: ClusterView, broker: BrokerPart): Promise<void> {
   const names = view.topics.map(({ name }) => name)
   if (names.length === 0) return
-  const outcomes = await deleteTopics(connectionTo(controller), names, { allowInternal: true })
+  const outcomes = await deleteTopics(connectionTo(broker), names, { allowInternal: true })
   for (const { name, errorCode } of outcomes) expectNone(errorCode, `topic ${name} could not be deleted`)
 }
 

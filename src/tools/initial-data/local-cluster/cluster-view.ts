@@ -16,6 +16,10 @@ export interface Leader {
   readonly partition: Partition
 }
 
+type BrokerNode = NodeComponents & { readonly broker: BrokerPart }
+
+const isBrokerNode = (node: NodeComponents): node is BrokerNode => node.broker !== undefined
+
 /** Finds topics, leaders and transactions in the running nodes of this process. */
 export class ClusterView {
   readonly waits: Waits
@@ -32,6 +36,21 @@ export class ClusterView {
     const brokers = this.nodes().flatMap(({ broker }) => broker ?? [])
     if (brokers.length === 0) throw new Error('no broker is running')
     return brokers
+  }
+
+  get hasBroker(): boolean {
+    return this.nodes().some(isBrokerNode)
+  }
+
+  /** The running brokers that the controller has not fenced. */
+  get liveBrokerNodes(): BrokerNode[] {
+    return this.nodes()
+      .filter(isBrokerNode)
+      .filter(({ broker }) => this.image.cluster.brokers.get(broker.nodeId)?.fenced === false)
+  }
+
+  get stalledBrokers(): BrokerPart[] {
+    return this.nodes().flatMap(({ broker }) => (broker?.replicas.fetchers?.isStalled ? broker : []))
   }
 
   /** The newest metadata image that any node has. The image of an isolated or starting node may be outdated. */
@@ -132,6 +151,18 @@ export class ClusterView {
     return this.waits.until(
       () => this.findController(),
       () => 'there is no active controller',
+    )
+  }
+
+  /** Resolves with the node of the active controller if that is a broker, and else with a broker that reaches it. */
+  brokerAtController(): Promise<BrokerNode> {
+    const look = () => {
+      const active = this.findController()
+      if (active === undefined || isBrokerNode(active)) return active
+      return this.liveBrokerNodes.find(({ quorum }) => quorum.answeringLeaderId === active.quorum.leader.id)
+    }
+    return this.waits.until(look, () =>
+      this.findController() ? 'no broker reaches the active controller' : 'there is no active controller',
     )
   }
 

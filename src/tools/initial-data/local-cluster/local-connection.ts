@@ -23,20 +23,16 @@ export function connectionTo(broker: BrokerPart): Connection {
   return connections.get(broker)!
 }
 
-/**
- * Returns a transport to a broker of this process. If `forwards` is true, requests that change topics are sent to the
- * active controller. Otherwise they succeed only if the broker runs on the active controller's node.
- */
-export function transportTo(broker: BrokerPart, { forwards = false } = {}): Transport {
+/** Returns a transport to a broker of this process. Requests that change topics go on to the active controller. */
+export function transportTo(broker: BrokerPart): Transport {
   const versions = new Map(broker.servedApis.map((api) => [api.apiKey, [api.minVersion, api.maxVersion] as const]))
   const send = async (key: ApiKey, body: unknown, { version = versions.get(key)![1] } = {}) => {
     const { request, response }: Api = apiByKey(key)
     try {
       const whole = copied(request, version, body)
-      const answering =
-        forwards && TOPIC_CHANGES.has(key)
-          ? broker.askController(key, whole, CONTROLLER_FOUND_WITHIN_MS)
-          : broker.call(key, whole, version)
+      const answering = TOPIC_CHANGES.has(key)
+        ? broker.askController(key, whole, CONTROLLER_FOUND_WITHIN_MS)
+        : broker.call(key, whole, version)
       return copied(response, version, await answering)
     } catch (error) {
       throw error instanceof ProtocolError ? new ClientError(error.message, error.code) : error

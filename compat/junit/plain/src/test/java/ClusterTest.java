@@ -6,7 +6,7 @@ import odradek.junit.*;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.*;
 
-@Odradek(brokers = 3, topics = "orders:1", brokerProperties = "min.insync.replicas=2")
+@Odradek(brokers = 3, controllers = 1, topics = "orders:1", brokerProperties = "min.insync.replicas=2")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterTest {
     @Test
@@ -20,8 +20,12 @@ class ClusterTest {
             producer.send(new ProducerRecord<>("orders", "after")).get();
         }
         assertEquals(List.of("before", "after"), cluster.waitForMessages("orders", 2).stream().map(Message::value).toList());
-        cluster.node(1).isolate();
         cluster.node(3).kill();
+        assertEquals(1, cluster.withTimeout(Duration.ofMinutes(1)).waitForIsr("orders", 0, 1).leader());
+        assertEquals(List.of(1), cluster.waitForLeader("orders", 0, 1).isr());
+        cluster.node(1).stall();
+        cluster.node(1).isolate();
+        cluster.node(3000).kill();
     }
 
     @Test

@@ -122,6 +122,28 @@ public final class Broker implements AutoCloseable {
                 .list(found -> new Offset(found.text("topic"), found.integer("partition"), found.number("offset")));
     }
 
+    /** The leader of a partition, or -1 if it has none, and its replicas. */
+    public record Partition(int leader, int leaderEpoch, List<Integer> replicas, List<Integer> isr) {}
+
+    /** Returns a partition when this broker leads it, or with -1 when it has no leader. */
+    public Partition waitForLeader(String topic, int partition, int leader) {
+        return waitForPartition(topic, partition, "leader", leader);
+    }
+
+    /** Returns a partition when exactly these brokers are in sync. Without brokers, it waits for any leader. */
+    public Partition waitForIsr(String topic, int partition, int... isr) {
+        return waitForPartition(topic, partition, "isr", joined(Arrays.stream(isr).mapToObj(String::valueOf).toArray(String[]::new)));
+    }
+
+    private Partition waitForPartition(String topic, int partition, String field, Object goal) {
+        var found = waiting(http.route("GET /topics/{topic}/partitions/{partition}", topic, partition).with(field, goal));
+        return new Partition(found.integer("leader"), found.integer("leaderEpoch"), ids(found.get("replicas")), ids(found.get("isr")));
+    }
+
+    private static List<Integer> ids(Json list) {
+        return list.list(id -> ((Number) id.value()).intValue());
+    }
+
     /** Something that goes wrong in the cluster or in a client, with the evidence and what to change. */
     public record Finding(String kind, String severity, String summary, List<String> evidence, String advice) {}
 
@@ -267,17 +289,23 @@ public final class Broker implements AutoCloseable {
         return process.ready.get("nodes").list(node -> new Node(http, node.integer("id"), node.text("bootstrap")));
     }
 
-    /** Returns a node of a cluster. The ids begin at 1. */
+    /** Returns a node of a cluster. The ids of brokers begin at 1, and those of separate controllers at 3000. */
     public Node node(int id) {
         return nodes().stream().filter(node -> node.id() == id).findAny()
-                .orElseThrow(() -> new OdradekException("there is no node " + id + "; ids are 1 to " + nodes().size()));
+                .orElseThrow(() -> new OdradekException("there is no node " + id + "; ids are " + nodeIds()));
     }
 
-    /** Removes the faults, ends isolations, and starts the nodes that an earlier test has ended. */
+    private String nodeIds() {
+        var controllers = nodes().stream().filter(node -> node.bootstrapServers() == null).map(node -> ", " + node.id()).toList();
+        return "1 to " + (nodes().size() - controllers.size()) + String.join("", controllers);
+    }
+
+    /** Removes the faults, ends isolations and stalls, and starts the nodes that an earlier test has ended. */
     void recover() {
         clearFaults();
         if (nodes().size() == 1) return;
         nodes().forEach(Node::heal);
+        nodes().forEach(Node::release);
         // A start returns only when a majority of the nodes is back, so each start needs a thread of its own.
         var starts = new ArrayList<CompletableFuture<Void>>();
         for (var node : nodes())

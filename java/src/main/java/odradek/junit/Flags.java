@@ -34,9 +34,10 @@ final class Flags {
         // Tests that were written for @EmbeddedKafka often set `log.dir`. A broker would find the last run's data there.
         settings.keySet().removeAll(List.of("log.dir", "log.dirs"));
         // The nodes of a cluster cannot share the port of a listener, so each node chooses its own listeners.
-        if (options.brokers() > 1) settings.remove("listeners");
+        if (options.brokers() > 1 || annotation.controllers() > 0) settings.remove("listeners");
 
         var flags = new ArrayList<>(List.of("--brokers=" + options.brokers()));
+        if (annotation.controllers() != 0) flags.add("--controllers=" + annotation.controllers());
         // Tests that were written for @EmbeddedKafka often set `port`, a key that Apache Kafka 3.0 has removed.
         var port = settings.remove("port");
         if (port == null && options.port() != 0) port = options.port();

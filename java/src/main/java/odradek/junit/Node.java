@@ -16,7 +16,7 @@ public final class Node {
         return id;
     }
 
-    /** Returns the address of this node alone. */
+    /** Returns the address of this node alone, or null if it is only a controller. */
     public String bootstrapServers() {
         return bootstrapServers;
     }
@@ -49,5 +49,15 @@ public final class Node {
     /** Ends the isolation of the node. */
     public void heal() {
         http.route("POST /nodes/{id}/heal", id).send();
+    }
+
+    /** Makes the broker stop fetching as a follower. It stays alive. */
+    public void stall() {
+        http.route("POST /nodes/{id}/stall", id).send();
+    }
+
+    /** Lets the broker fetch again. */
+    public void release() {
+        http.route("POST /nodes/{id}/release", id).send();
     }
 }

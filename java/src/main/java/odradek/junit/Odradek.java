@@ -24,8 +24,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.TYPE)
 @ExtendWith(OdradekExtension.class)
 public @interface Odradek {
-    /** The number of nodes. The nodes of a cluster can be killed and isolated. */
+    /** The number of brokers. The nodes of a cluster can be killed and isolated. */
     int brokers() default 1;
+
+    /** The number of further nodes that are only controllers, so that all brokers but one can die. Their ids begin at 3000. */
+    int controllers() default 0;
 
     /** The topics to create, each as {@code name}, {@code name:partitions} or {@code name:partitions:replicas}. */
     String[] topics() default {};
