@@ -1,5 +1,5 @@
 // Runs the tests: `npm test`, or a part of them: `npm test -- test/api test/log/tail.test.ts`.
-// Files named *.long.test.ts start programs or whole clusters, or try many cases: `npm run test:long` runs only those.
+// Files named *.long.test.ts start programs or whole clusters, or take seconds: `npm run test:long` runs only those.
 // Loading the broker takes longer than most test files do, so many files share a process. The processes are plain Node:
 // the runner of tap installs module hooks that make loading three times as slow.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -9,14 +9,16 @@ import { parseArgs } from 'node:util'
 import { compile } from './compile.js'
 import { isLong, runTestProcess } from './test-process.js'
 
-/** Tests wait for a part of their time, so even two cores get four processes. */
-const PROCESSES = Math.min(Math.max(availableParallelism(), 4), 8)
 /** A process is worth its start for this number of files. */
 const MIN_FILES_PER_PROCESS = 12
 /** What a test or its helpers must name to get the bundles. */
 const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
 /** What a test or its helpers must name to depend on PROPERTY_SEED. */
 const NAMES_SEED = /from '(?:fast-check|.*\/property-seed\.ts)'/
+/** A long test gets a process of its own if it or a helper starts programs, ... */
+const STARTS_PROGRAMS = new RegExp(`child_process|${NAMES_BUNDLE.source}`)
+/** ... or if it runs a cluster in real time, measures the heap, or changes its process. */
+const NEEDS_WHOLE_PROCESS = /startCluster|node:v8|\bgc\b|process\.(?:on\(|env\.\w+ =)/
 /** A hook of tap's root test runs for all tests of its process. */
 const HAS_ROOT_HOOK = /^t\.(?:before|after)Each\(/m
 /** A broker that another file has left running would lose the right to its directory. */
@@ -26,6 +28,8 @@ const CHANGES_USER = /process\.seteuid/
 process.stdout.on('error', () => process.exit(1))
 
 const { values: options, positionals } = readArguments()
+/** Quick tests wait much, so even two cores get four processes. Clusters in real time need a core for each. */
+const processes = options.long ? Math.max(availableParallelism(), 2) : Math.min(Math.max(availableParallelism(), 4), 8)
 const parts = positionals
   .map((part) => part.replaceAll('\\', '/').replace(/^\.\/|\/$/g, ''))
   .map((part) => part.replace(/^dist\/(.*?)(\.js)?$/, (_, path, js) => (js ? `${path}.ts` : path)))
@@ -44,7 +48,7 @@ await compile()
 if (names(files, NAMES_BUNDLE)) await (await import('./bundle.js')).bundle()
 
 const started = performance.now()
-const totals = await runAll(options.long ? files.map((file) => [file]) : grouped(files))
+const totals = await runAll(grouped(files))
 console.log(
   `# ${files.length} ${files.length === 1 ? 'file' : 'files'} in ${((performance.now() - started) / 1000).toFixed(1)} s`,
 )
@@ -66,8 +70,7 @@ function readArguments() {
 /** Runs each group of files in a process, and returns the numbers of assertions. */
 async function runAll(groups) {
   const totals = { passed: 0, failed: 0, skipped: 0 }
-  // Long tests run clusters in real time, so they get a core for each process.
-  const sideBySide = options.long ? Math.max(availableParallelism(), 2) : groups.length
+  const sideBySide = files.some(isLong) ? processes : groups.length
   const waiting = [...groups]
   const work = async () => {
     while (waiting.length > 0 && !(options.bail && totals.failed > 0)) {
@@ -104,12 +107,17 @@ function isIn(folders, file) {
 
 /** Deals the files to the processes in turn, so that each process gets its share of every slow folder. */
 function grouped(files) {
-  const withHooks = files.filter((file) => HAS_ROOT_HOOK.test(readFileSync(file, 'utf8')))
-  const alone = files.filter((file) => !withHooks.includes(file) && CHANGES_USER.test(readFileSync(file, 'utf8')))
+  const alone = files.filter(runsAlone)
+  const withHooks = files.filter((file) => !alone.includes(file) && HAS_ROOT_HOOK.test(readFileSync(file, 'utf8')))
   const others = files.filter((file) => !withHooks.includes(file) && !alone.includes(file))
-  const count = Math.min(PROCESSES, Math.ceil(others.length / MIN_FILES_PER_PROCESS))
+  const count = Math.min(processes, Math.ceil(others.length / MIN_FILES_PER_PROCESS))
   const groups = Array.from({ length: count }, (_, index) => others.filter((_, at) => at % count === index))
   return [...groups, withHooks, ...alone.map((file) => [file])].filter((group) => group.length > 0)
+}
+
+function runsAlone(file) {
+  const text = readFileSync(file, 'utf8')
+  return CHANGES_USER.test(text) || (isLong(file) && (NEEDS_WHOLE_PROCESS.test(text) || names([file], STARTS_PROGRAMS)))
 }
 
 function fail(message) {

@@ -47,8 +47,12 @@ export function patched(file: string, source: string, { patches }: KnownBug): st
   return text
 }
 
-const runTests = ({ root }: Copy, tests: readonly string[]) =>
-  spawnSync(process.execPath, ['scripts/test.js', ...tests], { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 28 })
+/** Runs the tests in files and folders, the long ones too. */
+function runTests({ root, files }: Copy, places: readonly string[]) {
+  const isNamed = (file: string) => places.some((place) => file === place || file.startsWith(`${place}/`))
+  const tests = files.filter((file) => file.endsWith('.test.ts') && isNamed(file))
+  return spawnSync(process.execPath, ['scripts/test.js', ...tests], { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 28 })
+}
 
 function ensurePassing(copy: Copy, tests: readonly string[]): void {
   if (tests.length === 0) return
