@@ -17,7 +17,7 @@ const MIN_ISR = 'min.insync.replicas'
  * Selects the partitions to show. The enabled conditions are combined with OR. If none is enabled, all partitions are
  * shown.
  */
-export interface PartitionFilter {
+interface PartitionFilter {
   readonly underReplicated: boolean
   readonly unavailable: boolean
   readonly underMinIsr: boolean
