@@ -5,6 +5,7 @@ import { ELECTION_TYPE } from '../../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { type Client, check, type Sender, type TopicMetadata } from './client.ts'
+import { topicConfigs } from './configs.ts'
 import { ISOLATION, OFFSET_OF } from './offsets.ts'
 import type { Outcome } from './outcomes.ts'
 import { tieredPartitions } from './tiering.ts'
@@ -65,7 +66,7 @@ const indexesByTopic = (partitions: readonly TopicPartition[]): { topic: string;
 export type OfReplicas = ReadonlyMap<number, ReadonlyMap<string, number>>
 
 /** Calls `ask` for each broker in the most recent Metadata response, and collects the answers by node id. */
-async function ofBrokers<T>(
+export async function ofBrokers<T>(
   client: Client,
   ask: (nodeId: number) => Promise<(readonly [string, T])[]>,
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, T>>> {
@@ -124,23 +125,35 @@ export async function logDirsOf(client: Client, nodeId: number): Promise<LogDir[
   })
 }
 
-/** Returns the log end offsets of all replicas of a topic. */
-export function logEnds(client: Client, { name: topic, partitions }: TopicMetadata): Promise<OfReplicas> {
+/** Returns the log end offsets of all replicas of the topics. */
+export function logEnds(client: Client, topics: readonly TopicMetadata[]): Promise<OfReplicas> {
   return ofBrokers(client, async (nodeId) => {
-    const hosted = partitions.filter(({ replicaNodes }) => replicaNodes.includes(nodeId))
+    const hosted = topics.flatMap(({ name: topic, partitions }) =>
+      partitions.filter(({ replicaNodes }) => replicaNodes.includes(nodeId)).map((one) => ({ ...one, topic })),
+    )
     if (hosted.length === 0) return []
-    const { topics } = await (await client.broker(nodeId)).send(API_KEY.LIST_OFFSETS, {
+    const response = await (await client.broker(nodeId)).send(API_KEY.LIST_OFFSETS, {
       replicaId: ANY_REPLICA_ID,
       isolationLevel: ISOLATION.READ_UNCOMMITTED,
-      topics: [
-        {
-          name: topic,
-          partitions: hosted.map(({ partitionIndex }) => ({ partitionIndex, timestamp: BigInt(OFFSET_OF.LATEST) })),
-        },
-      ],
+      topics: nestedInTopics(hosted, ({ partitionIndex }) => ({ partitionIndex, timestamp: BigInt(OFFSET_OF.LATEST) })),
     })
-    return (topics[0]?.partitions ?? [])
-      .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
-      .map(({ partitionIndex: partition, offset }) => [partitionKey({ topic, partition }), offset])
+    return response.topics.flatMap(({ name: topic, partitions }) =>
+      partitions
+        .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
+        .map(({ partitionIndex: partition, offset }) => [partitionKey({ topic, partition }), offset] as const),
+    )
   })
+}
+
+export const MIN_ISR = 'min.insync.replicas'
+
+/** Returns min.insync.replicas by topic name, for the topics whose configs the client may describe. */
+export async function minIsrsOf(client: Client, topics: readonly TopicMetadata[]): Promise<Map<string, number>> {
+  const names = topics.map(({ name }) => name)
+  const found = new Map<string, number>()
+  for (const [topic, configs] of await topicConfigs(client, names, [MIN_ISR])) {
+    const config = configs.find(({ name }) => name === MIN_ISR)
+    if (config !== undefined) found.set(topic, Number(config.value))
+  }
+  return found
 }

@@ -1,8 +1,8 @@
 import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../client/client.ts'
 import { reassignmentKey } from '../client/cluster-info.ts'
-import { topicConfigs } from '../client/configs.ts'
 import { tryOffsetsAt } from '../client/offsets.ts'
+import { minIsrsOf } from '../client/replicas.ts'
 import { hasTimedOut } from '../client/retry.ts'
 import { type LedPartition, NO_LEADER, partitionKey } from '../client/topic-partitions.ts'
 import { listed, sentence } from '../findings/words.ts'
@@ -62,11 +62,11 @@ export async function withoutDeadBrokers(client: Client, topics: readonly TopicM
  */
 export async function judgeHealth({ client, controller }: Call, topics: readonly TopicMetadata[]) {
   const isShort = ({ isrNodes, replicaNodes }: Partition) => isrNodes.length < replicaNodes.length
-  const names = topics.flatMap(({ name, partitions }) => (partitions.some(isShort) ? name : []))
-  const configs = await topicConfigs(client, names, ['min.insync.replicas'])
-  const moves = names.length === 0 ? [] : (await controller()).moves
+  const short = topics.filter(({ partitions }) => partitions.some(isShort))
+  const minIsrs = await minIsrsOf(client, short)
+  const moves = short.length === 0 ? [] : (await controller()).moves
   const adding = new Map(moves.map((move) => [reassignmentKey(move), move.addingReplicas]))
-  const minIsrOf = (topic: string): number | null => Number(configs.get(topic)?.[0]?.value) || null
+  const minIsrOf = (topic: string): number | null => minIsrs.get(topic) ?? null
   const healthOf = (topic: string, partition: Partition): Health => {
     const { leaderId, isrNodes, replicaNodes, partitionIndex } = partition
     if (leaderId === NO_LEADER) return 'offline'

@@ -79,7 +79,8 @@ export async function clusterState(client: Client, options: StateOptions = {}): 
     ...topic,
     partitions: topic.partitions.filter(({ leaderId }) => !misaddressed.includes(leaderId)),
   }))
-  const short = unchecked.note('In-sync replicas', await limit.attempt(() => tooFewInSync(client, all, down))) ?? []
+  const findShort = () => tooFewInSync(client, all, down, noQuorum.length === 0)
+  const short = unchecked.note('In-sync replicas', await limit.attempt(findShort)) ?? []
   // Do not list reassignments if there is no active controller. The broker would leave the request unanswered, which
   // blocks all later requests on the connection.
   const moves = async () => (noQuorum.length > 0 ? [] : (known(await limit.attempt(() => reassignments(client))) ?? []))

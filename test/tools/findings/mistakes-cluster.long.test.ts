@@ -60,6 +60,8 @@ t.test('the health checks of a three-node cluster', async (t) => {
       t.match(state, { down: [1, 2], controllerId: null, voters: [1, 2, 3], findings: [{ summary }] })
       t.ok(findings.some(({ kind, topic }) => kind === 'partition-offline' && topic === 'orders'))
       t.match(stdout, /^error \[no-quorum\]/)
+      t.match(stdout, /Writes with acks=all to topic orders time out in \d partitions?, and may be stored/)
+      t.notMatch(stdout, /Topic orders refuses/)
       t.notMatch(stdout, /advertised/)
     },
   )

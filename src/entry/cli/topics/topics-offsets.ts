@@ -1,17 +1,12 @@
 import type { Client } from '../../../tools/client/client.ts'
 import { OFFSET_OF, tryOffsetsAt } from '../../../tools/client/offsets.ts'
-import {
-  type LedPartition,
-  ledPartitions,
-  namedPartitions,
-  partitionKey,
-} from '../../../tools/client/topic-partitions.ts'
+import { type LedPartition, partitionKey } from '../../../tools/client/topic-partitions.ts'
 import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { table } from '../common/options.ts'
 import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
-import { topicNames } from './topic-names.ts'
+import { chosenPartitions, partitionNames } from './topic-names.ts'
 
 /**
  * Maps the keywords of --time, such as `latest`, to the special timestamps of ListOffsets. The keywords are the same as
@@ -24,15 +19,10 @@ const NAMED_TIMES: ReadonlyMap<string, number> = new Map([
 ])
 
 export const offsetsOptions = (yargs: ClusterArgv) =>
-  topicNames(yargs, 'topics, or some partitions such as orders:0,2; all topics unless given')
+  partitionNames(yargs)
     .option('time', {
       type: 'string',
       describe: 'offset of the first record at or after 2026-01-31T18:30:00 (UTC), or earliest, latest, max-timestamp',
-    })
-    .option('internal', {
-      type: 'boolean',
-      default: false,
-      describe: 'include internal topics such as __consumer_offsets',
     })
     .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
 
@@ -44,13 +34,10 @@ type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, n
  * instead.
  */
 export async function showOffsets(args: ArgumentsOf<typeof offsetsOptions>): Promise<void> {
-  const { bootstrapServer, topics, time, internal, json } = args
+  const { bootstrapServer, time, json } = args
   const timestamp = time === undefined ? undefined : (NAMED_TIMES.get(time) ?? parseNumberOrTime(time))
   const { rows, failed } = await withClient(bootstrapServer, async (client) => {
-    const partitions =
-      topics.length > 0
-        ? await namedPartitions(client, topics)
-        : ledPartitions((await client.topics(null)).filter(({ isInternal }) => internal || !isInternal))
+    const partitions = await chosenPartitions(client, args)
     return timestamp === undefined ? bothEnds(client, partitions) : atTime(client, partitions, timestamp)
   })
   const columns = timestamp === undefined ? ['START-OFFSET', 'END-OFFSET'] : ['OFFSET', 'TIMESTAMP']

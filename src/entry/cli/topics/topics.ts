@@ -17,6 +17,7 @@ import { someTopics, topicNames } from './topic-names.ts'
 import { alterOptions, alterTopics } from './topics-alter.ts'
 import { create, createOptions } from './topics-create.ts'
 import { offsetsOptions, showOffsets } from './topics-offsets.ts'
+import { replicasOptions, showReplicas } from './topics-replicas.ts'
 import { truncateOptions, truncateTopics } from './topics-truncate.ts'
 
 const filterOption = (describe: string, alias: string) =>
@@ -74,7 +75,7 @@ async function remove({
 const byName = (one: TopicMetadata, other: TopicMetadata): number => (one.name < other.name ? -1 : 1)
 
 /**
- * Defines `odradek topics create|list|describe|offsets|alter|truncate|delete`. The output format is modeled on Apache
+ * Defines `odradek topics create|list|describe|offsets|replicas|alter|truncate|delete`. The output format is modeled on Apache
  * Kafka's kafka-topics tool.
  */
 export const topicsCommand = commandGroup(
@@ -85,6 +86,12 @@ export const topicsCommand = commandGroup(
     command('list', 'list all topics', noOptions, list),
     command('describe [topics..]', 'show partitions, leaders and replicas', describeOptions, describe),
     command('offsets [topics..]', 'show first and last offsets, or those at a time', offsetsOptions, showOffsets),
+    command(
+      'replicas [topics..]',
+      'show log ends, lag, high watermark and ISR, or watch them',
+      replicasOptions,
+      showReplicas,
+    ),
     command('create [topics..]', 'create topics', createOptions, create),
     command('alter [topics..]', 'add partitions, or change the replication factor', alterOptions, alterTopics),
     command('truncate [topics..]', 'delete all records, or the oldest', truncateOptions, truncateTopics),

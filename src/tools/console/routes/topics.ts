@@ -60,7 +60,7 @@ async function details(call: Call): Promise<Topic> {
   const { partitions: led, starts, ends } = await rangesOf(call, [topic])
   // Log end offsets are read after the high watermarks, so that a log end never appears to be below its high watermark.
   const [replicaEnds, sizes, remote] = await Promise.all([
-    logEnds(call.client, topic),
+    logEnds(call.client, [topic]),
     replicaSizes(call.client, led),
     storedParts(call.client),
   ])

@@ -4,16 +4,15 @@ import { groupBy } from '../../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { type Reassignment, reassignmentKey } from '../../client/cluster-info.ts'
-import { topicConfigs } from '../../client/configs.ts'
+import { MIN_ISR, minIsrsOf } from '../../client/replicas.ts'
 import { NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { known, type ProbedBroker } from '../nodes.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
-const MIN_ISR = 'min.insync.replicas'
-
 type Partitions = TopicMetadata['partitions']
+type Partition = Partitions[number]
 
 const indexesOf = (partitions: Partitions): string =>
   `Partition${partitions.length === 1 ? '' : 's'} ${listed(partitions.map(({ partitionIndex }) => partitionIndex))}`
@@ -25,7 +24,7 @@ const OUT_OF_SYNC_MS = 60_000
  * Returns whether a partition has a running leader. The metadata alone cannot tell, because a dead leader is not
  * replaced while the cluster has no active controller.
  */
-const hasLeader = ({ leaderId }: Partitions[number], down: readonly number[]): boolean =>
+const hasLeader = ({ leaderId }: Partition, down: readonly number[]): boolean =>
   leaderId !== NO_LEADER && !down.includes(leaderId)
 
 /** Finds partitions that have no leader, or whose leader is down. */
@@ -48,46 +47,55 @@ export const offlinePartitions = (topics: readonly TopicMetadata[], down: readon
   })
 
 /**
- * Returns min.insync.replicas by topic name. A topic is left out if the client lacks the permission to describe the
- * topic's configs.
+ * Finds topics in which writes with acks=all fail. A controller soon removes a broker that is down from the ISR. Without
+ * one it stays there, so the leader stores such writes, and waits for it in vain.
  */
-async function minIsrsOf(client: Client, topics: readonly TopicMetadata[]): Promise<Map<string, number>> {
-  const names = topics.map(({ name }) => name)
-  const found = new Map<string, number>()
-  for (const [topic, configs] of await topicConfigs(client, names, [MIN_ISR])) {
-    const config = configs.find(({ name }) => name === MIN_ISR)
-    if (config !== undefined) found.set(topic, Number(config.value))
-  }
-  return found
-}
-
-/** Finds topics that refuse writes with acks=all. A replica on a broker that is down does not count as in sync. */
 export async function tooFewInSync(
   client: Client,
   topics: readonly TopicMetadata[],
   down: readonly number[],
+  hasController: boolean,
 ): Promise<Finding[]> {
-  const inSync = ({ isrNodes }: Partitions[number]) => isrNodes.filter((id) => !down.includes(id))
-  const lacking = ({ partitions }: TopicMetadata, least: number) =>
-    partitions.filter((one) => hasLeader(one, down) && inSync(one).length < Math.min(least, one.replicaNodes.length))
-  const candidates = topics.filter((topic) => lacking(topic, Infinity).length > 0)
+  const running = ({ isrNodes }: Partition) => isrNodes.filter((id) => !down.includes(id))
+  const lacking = ({ partitions }: TopicMetadata) =>
+    partitions.filter((one) => hasLeader(one, down) && running(one).length < one.replicaNodes.length)
+  const candidates = topics.filter((topic) => lacking(topic).length > 0)
   const minIsrs = await minIsrsOf(client, candidates)
-  return candidates.flatMap((metadata): Finding | [] => {
+  return candidates.flatMap((metadata) => {
     const topic = metadata.name
     const minIsr = minIsrs.get(topic) ?? 1
-    const short = lacking(metadata, minIsr)
-    if (short.length === 0) return []
-    const behind = short.flatMap((one) => one.replicaNodes.filter((id) => !inSync(one).includes(id)))
-    return {
-      kind: 'too-few-in-sync',
-      severity: 'error',
-      summary: `Topic ${topic} refuses writes with acks=all in ${count(short.length, 'partition')}: too few replicas are in sync.`,
-      evidence: [`${MIN_ISR} is ${minIsr}.`, `${indexesOf(short)}: not in sync on broker ${listed(behind)}.`],
-      advice: 'Start the missing brokers, or find out why they fall behind their leaders.',
-      topic,
-    }
+    const isrOf = (one: Partition) => (hasController ? running(one) : one.isrNodes)
+    const isShort = (one: Partition) => isrOf(one).length < Math.min(minIsr, one.replicaNodes.length)
+    const short = lacking(metadata).filter(isShort)
+    const stuck = lacking(metadata).filter((one) => !isShort(one) && isrOf(one).length > running(one).length)
+    const behind = short.flatMap((one) => one.replicaNodes.filter((id) => !running(one).includes(id)))
+    return [
+      ...(short.length > 0 ? [refusedWrites(topic, short, minIsr, behind)] : []),
+      ...(stuck.length > 0 ? [stuckWrites(topic, stuck, down)] : []),
+    ]
   })
 }
+
+const refusedWrites = (topic: string, short: Partitions, minIsr: number, behind: number[]): Finding => ({
+  kind: 'too-few-in-sync',
+  severity: 'error',
+  summary: `Topic ${topic} refuses writes with acks=all in ${count(short.length, 'partition')}: too few replicas are in sync.`,
+  evidence: [`${MIN_ISR} is ${minIsr}.`, `${indexesOf(short)}: not in sync on broker ${listed(behind)}.`],
+  advice: 'Start the missing brokers, or find out why they fall behind their leaders.',
+  topic,
+})
+
+const stuckWrites = (topic: string, stuck: Partitions, down: readonly number[]): Finding => ({
+  kind: 'too-few-in-sync',
+  severity: 'error',
+  summary: `Writes with acks=all to topic ${topic} time out in ${count(stuck.length, 'partition')}, and may be stored all the same.`,
+  evidence: [
+    `${indexesOf(stuck)}: the ISR still has broker ${listed(down.filter((id) => stuck.some(({ isrNodes }) => isrNodes.includes(id))))}, since only an active controller can shrink it.`,
+    'Consumers get the stored records when the high watermark moves again.',
+  ],
+  advice: 'Start the missing nodes, so that the controllers have a majority.',
+  topic,
+})
 
 /**
  * Finds brokers that are running, but whose replicas stay out of the ISR. The `moves` callback lists the reassignments
