@@ -2,6 +2,8 @@ import { DecodeError } from '../errors.ts'
 import { parseInt32 } from './numbers.ts'
 
 const VERSION = 0
+/** No node has that many partitions or leader epochs, and millions of short lines would exhaust the heap. */
+export const MAX_CHECKPOINT_LINES = 500_000
 
 /**
  * Returns the text of a checkpoint file. The first line holds the format version, the second holds the number of
@@ -19,7 +21,7 @@ export function encodeCheckpoint(lines: readonly string[]): string {
  */
 export function decodeCheckpoint(text: string, what: string, fieldsPerLine: number): string[][] {
   if (text === '') return []
-  const lines = text.split(/\r\n|\n|\r/)
+  const lines = text.split(/\r\n|\n|\r/, MAX_CHECKPOINT_LINES)
   if (lines.at(-1) === '') lines.pop()
   const version = parseInt32(lines[0], `${what}: version`)
   if (version !== VERSION) throw new DecodeError(`${what}: unknown version ${version}`)
@@ -28,7 +30,8 @@ export function decodeCheckpoint(text: string, what: string, fieldsPerLine: numb
   if (entries.length !== count) throw new DecodeError(`${what}: expected ${count} entries, found ${entries.length}`)
   return entries.map((line) => {
     const fields = line.split(/\s+/)
-    if (fields.length !== fieldsPerLine) throw new DecodeError(`${what}: malformed line ${JSON.stringify(line)}`)
+    if (fields.length !== fieldsPerLine)
+      throw new DecodeError(`${what}: malformed line ${JSON.stringify(line.slice(0, 500))}`)
     return fields
   })
 }

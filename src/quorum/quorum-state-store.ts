@@ -3,6 +3,7 @@ import { decodeQuorumState, encodeQuorumState } from '../../protocol/checkpoint/
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Disk } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
+import { readLimited } from '../base/read-limited.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
 import type { ElectionState } from '../raft/types.ts'
 
@@ -34,7 +35,7 @@ export class QuorumStateStore {
   read(): ElectionState | undefined {
     if (!this.#disk.exists(this.path)) return undefined
     const { leaderEpoch, leaderId, votedId, votedDirectoryId } = decodeQuorumState(
-      this.#disk.readFile(this.path).toString(),
+      readLimited(this.#disk, this.path).toString(),
     )
     const votedKey = votedId === NO_NODE ? undefined : { id: votedId, directoryId: votedDirectoryId }
     return { epoch: leaderEpoch, leaderId, votedKey }

@@ -1,5 +1,6 @@
 import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
+import { readLimited } from '../../base/read-limited.ts'
 
 /** The unit in which a disk fails to read. */
 const BLOCK_BYTES = 4096
@@ -11,9 +12,9 @@ const UNREAD_BYTE = 0xa5
 export const isBadBlock = (error: unknown): error is DiskError => error instanceof DiskError && error.code === 'EIO'
 
 /** Reads a file that the node can do without. @throws DecodeError for a bad block, as for any other damage */
-export function readOrDamage(disk: Disk, path: string): Buffer {
+export function readOrDamage(disk: Disk, path: string, maxBytes?: number): Buffer {
   try {
-    return disk.readFile(path)
+    return readLimited(disk, path, maxBytes)
   } catch (error) {
     throw isBadBlock(error) ? new DecodeError(error.message) : error
   }

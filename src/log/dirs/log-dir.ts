@@ -9,6 +9,7 @@ import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, DiskError, type Lock } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import { readOrDamage } from '../damage/bad-blocks.ts'
 import { partitionDirName, type TopicPartition } from '../file-names.ts'
@@ -76,9 +77,8 @@ export class LogDir extends StoredDir {
   #readMeta(): MetaProperties | undefined {
     const file = fileIn(this.path, META_FILE)
     if (!this.#disk.exists(file)) return undefined
-    const bytes = this.#disk.readFile(file)
     try {
-      const meta = decodeMetaProperties(bytes)
+      const meta = decodeMetaProperties(readLimited(this.#disk, file))
       // Treat an empty meta.properties as missing, because a power failure can leave a new file empty.
       return meta.clusterId === null && meta.nodeId === null ? undefined : meta
     } catch (error) {

@@ -383,8 +383,13 @@ export class LogManager {
   }
 
   /** Throws a DiskError with the code EEXIST if the name of the new log's directory is already taken. */
-  #ensureNameFree(dir: string): void {
-    if (!this.environment.disk.exists(dir)) return
+  #ensureNameFree(dir: string, { isRenamed } = { isRenamed: false }): void {
+    const { disk } = this.environment
+    if (!disk.exists(dir)) return
+    // A kill leaves an empty directory, and git or a file manager one with only hidden files.
+    const entries = disk.stat(dir)?.isDirectory ? disk.list(dir) : undefined
+    if (isRenamed && entries?.length === 0) disk.removeTree(dir)
+    if (isRenamed ? entries?.length === 0 : entries?.every(({ name }) => name.startsWith('.'))) return
     const reason = this.ignoresCase
       ? 'the disk ignores case, and has a directory of that name; delete one of two topics whose names differ only in case'
       : 'a file or directory of that name is in the way'
@@ -467,7 +472,7 @@ export class LogManager {
     const [current, future] = [this.#logs.get(name)!, this.#futures.get(name)!]
     const home = current.dir
     const target = fileIn(path.dirname(future.dir), name)
-    this.#ensureNameFree(target)
+    this.#ensureNameFree(target, { isRenamed: true })
     future.inherit(current)
     current.relocate(this.#retired.pathFor(current, 'moved'))
     try {

@@ -1,3 +1,4 @@
+import { MAX_CHECKPOINT_LINES } from '../../../protocol/checkpoint/checkpoint-lines.ts'
 import { decodeOffsetCheckpoint, hasChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, isUnreadable } from '../../base/disk.ts'
@@ -16,6 +17,9 @@ export const CHECKPOINTS = {
   topicId: 'topic-id-checkpoint',
 } as const
 export type Checkpoint = keyof typeof CHECKPOINTS
+
+/** Enough for 200,000 partitions with the longest names. */
+export const MAX_CHECKPOINT_BYTES = 64 * 1024 ** 2
 
 /** Reads the checkpoint files of a log directory. It takes no lock, and changes nothing. */
 export class StoredDir {
@@ -44,7 +48,7 @@ export class StoredDir {
     this.stored.set(checkpoint, offsets)
     if (!this.#disk.exists(file)) return offsets
     try {
-      const text = readOrDamage(this.#disk, file).toString()
+      const text = readOrDamage(this.#disk, file, MAX_CHECKPOINT_BYTES).toString()
       for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
       if (text !== '') this.#intact.add(checkpoint)
       if (offsets.size > 0 && !hasChecksum(text)) this.#fromOthers.add(checkpoint)
@@ -58,9 +62,10 @@ export class StoredDir {
   /** Returns the lines of a checkpoint file, whatever its checksum says. */
   linesOf(checkpoint: Checkpoint): string[] {
     try {
-      return this.#disk.readFile(fileIn(this.path, CHECKPOINTS[checkpoint])).toString().split('\n')
+      const file = fileIn(this.path, CHECKPOINTS[checkpoint])
+      return readOrDamage(this.#disk, file, MAX_CHECKPOINT_BYTES).toString().split('\n', MAX_CHECKPOINT_LINES)
     } catch (error) {
-      if (!isUnreadable(error)) throw error
+      if (!(error instanceof DecodeError || isUnreadable(error))) throw error
       return []
     }
   }

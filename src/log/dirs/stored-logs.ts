@@ -1,8 +1,9 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
 import type { LogEnvironment } from '../environment.ts'
-import { parseDirName, partitionDirName } from '../file-names.ts'
+import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, partitionDirName, SIDE_FILES } from '../file-names.ts'
 import type { LogFacts } from '../load/log-facts.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogDir } from './log-dir.ts'
@@ -109,6 +110,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     }
     if (parsed.kind === 'delete') onDeleted(full)
     if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
+    if (parsed.kind === 'log' && !offsets.recoveryPoints.has(name) && !holdsLog(environment.disk, full)) continue
     const { topic, partition } = parsed
     found.push({
       ...optionsOf(full),
@@ -121,6 +123,15 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   findMissing(dir, offsets, found, options)
   return found
 }
+
+/** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
+const holdsLog = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
+
+const isFileOfLog = (name: string): boolean =>
+  offsetOfFile(name) !== undefined ||
+  name === PARTITION_METADATA_FILE ||
+  isFirstSegmentMark(name) ||
+  Object.values(SIDE_FILES).some((kind) => kind.name === name)
 
 /** Reads the checkpoint files of a log directory. `factsOf` returns what they say about a `topic-partition`. */
 export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { clean: boolean; hadTiering: boolean }) {

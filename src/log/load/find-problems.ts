@@ -9,9 +9,10 @@ import type { Offsets } from '../../../protocol/offsets.ts'
 import { defaultsOf } from '../../base/config.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../dirs/log-dir.ts'
-import { CHECKPOINTS, StoredDir } from '../dirs/stored-dir.ts'
+import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from '../dirs/stored-dir.ts'
 import { KAFKA_TIERING_DIR, readFacts } from '../dirs/stored-logs.ts'
 import type { LogEnvironment } from '../environment.ts'
 import {
@@ -33,6 +34,7 @@ import {
 import { AbortChecks } from '../indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from '../indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from '../indexes/offset-index.ts'
+import { MAX_SNAPSHOT_BYTES } from '../producers/producer-snapshots.ts'
 import { eachBatch, runSync } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { topicConfig } from '../topic-config.ts'
@@ -163,11 +165,11 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     : 'it does not belong to a log; move it elsewhere'
 }
 
-const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown][] = [
-  [/^\d{20}\.snapshot$/, decodeProducerSnapshot],
+const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown, maxBytes?: number][] = [
+  [/^\d{20}\.snapshot$/, decodeProducerSnapshot, MAX_SNAPSHOT_BYTES],
   [/^partition\.metadata$/, (bytes) => decodePartitionMetadata(bytes.toString())],
   [/^quorum-state$/, (bytes) => decodeQuorumState(bytes.toString())],
-  [/-offset-checkpoint$/, (bytes) => decodeOffsetCheckpoint(bytes.toString())],
+  [/-offset-checkpoint$/, (bytes) => decodeOffsetCheckpoint(bytes.toString()), MAX_CHECKPOINT_BYTES],
   [/^meta\.properties$/, decodeIdentity],
 ]
 /** Matches the file names of cluster metadata snapshots. */
@@ -183,8 +185,9 @@ function problemOfContent(disk: Disk, file: string): string | undefined {
   const sideFile = sideFileNamed(name)
   try {
     if (METADATA_SNAPSHOT.test(name)) return problemOfBatches(disk, file)
-    sideFile?.decode(disk.readFile(file).toString())
-    DECODERS.find(([pattern]) => pattern.test(name))?.[1](disk.readFile(file))
+    sideFile?.decode(readLimited(disk, file).toString())
+    const [, decode, maxBytes] = DECODERS.find(([pattern]) => pattern.test(name)) ?? []
+    decode?.(readLimited(disk, file, maxBytes))
     return undefined
   } catch (error) {
     if (error instanceof DiskError) return unreadable(error)

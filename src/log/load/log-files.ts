@@ -39,8 +39,9 @@ export class LogFiles {
     return this.#names.has(nameOf(baseOffset, suffix))
   }
 
+  /** Returns only names that begin with an offset. Other files are not ours to rename or remove. */
   endingIn(suffix: string): string[] {
-    return [...this.#names].filter((name) => name.endsWith(suffix))
+    return [...this.#names].filter((name) => name.endsWith(suffix) && offsetOfFile(name) !== undefined)
   }
 
   /** Returns the offsets in the names that end in `suffix`, in ascending order. */

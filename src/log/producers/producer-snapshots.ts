@@ -7,6 +7,9 @@ import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../f
 import { countWhile } from '../indexes/index-file.ts'
 import type { LogHome } from '../side-file.ts'
 
+/** The most that Node reads at once. */
+export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1
+
 const STEP_BYTES = 1024 * 1024
 
 /**
@@ -47,7 +50,7 @@ export class SnapshotFiles {
   }
 
   read(offset: number): Buffer {
-    return readOrDamage(this.#disk, this.path(offset))
+    return readOrDamage(this.#disk, this.path(offset), MAX_SNAPSHOT_BYTES)
   }
 
   /**

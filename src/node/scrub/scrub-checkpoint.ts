@@ -1,7 +1,9 @@
+import { DecodeError } from '../../../protocol/errors.ts'
 import type { ScrubRound } from '../../../protocol/observations.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
+import { readLimited } from '../../base/read-limited.ts'
 
 /** Lies in the metadata directory. Apache Kafka ignores it. */
 const SCRUB_FILE = 'scrub-checkpoint'
@@ -22,7 +24,7 @@ export interface ScrubCheckpoint {
 /** Ignores whatever is damaged or lies in the future, which only makes the next round begin sooner. */
 export function readScrubCheckpoint(disk: Disk, dir: string, nowMs: number): ScrubCheckpoint {
   try {
-    const { last, cursor }: ScrubCheckpoint = JSON.parse(disk.readFile(fileIn(dir, SCRUB_FILE)).toString()) ?? {}
+    const { last, cursor }: ScrubCheckpoint = JSON.parse(readLimited(disk, fileIn(dir, SCRUB_FILE)).toString()) ?? {}
     const isSound = ({ startedMs, bytes }: Cursor | ScrubRound, other: number) =>
       [startedMs, bytes, other].every(Number.isFinite) && startedMs <= nowMs
     return {
@@ -30,7 +32,7 @@ export function readScrubCheckpoint(disk: Disk, dir: string, nowMs: number): Scr
       cursor: typeof cursor?.log === 'string' && isSound(cursor, cursor.offset) ? cursor : undefined,
     }
   } catch (error) {
-    if (!(error instanceof DiskError || error instanceof SyntaxError)) throw error
+    if (!(error instanceof DiskError || error instanceof DecodeError || error instanceof SyntaxError)) throw error
     return {}
   }
 }

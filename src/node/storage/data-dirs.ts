@@ -8,6 +8,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system/lock.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
@@ -104,7 +105,7 @@ export function refuseTooManyEmpty(
 /** Returns the meta.properties of a directory, or undefined if the file is missing, unreadable or incomplete. */
 export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefined {
   try {
-    const meta = decodeMetaProperties(disk.readFile(join(dir, META_FILE)))
+    const meta = decodeMetaProperties(readLimited(disk, join(dir, META_FILE)))
     return meta.clusterId !== null && meta.nodeId !== null ? meta : undefined
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof DecodeError)) throw error

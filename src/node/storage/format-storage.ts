@@ -9,6 +9,7 @@ import type { MetadataRecord } from '../../../protocol/metadata/index.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import { freshFeatureRecords } from '../../controller/features.ts'
 import { META_FILE } from '../../log/dirs/log-dir.ts'
 import { formatBootstrap, formatVoters, parseInitialControllers } from '../../quorum/format.ts'
@@ -64,7 +65,7 @@ export const firstFeatures = (config: BrokerConfig): MetadataRecord[] =>
 export function storageInfo({ disk }: Pick<System, 'disk'>, config: BrokerConfig): Storage[] {
   return storageDirs(config).map((dir) => {
     const file = join(dir, META_FILE)
-    return { dir, meta: disk.exists(file) ? decodeMetaProperties(disk.readFile(file)) : undefined }
+    return { dir, meta: disk.exists(file) ? decodeMetaProperties(readLimited(disk, file)) : undefined }
   })
 }
 

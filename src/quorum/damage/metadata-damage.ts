@@ -1,7 +1,8 @@
-import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offset } from '../../base/brand.ts'
 import { type Disk, type DiskError, isUnreadable } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import type { SnapshotId } from '../../raft/types.ts'
 import { QuorumError } from '../quorum-error.ts'
 import { ensureWhole } from '../snapshot.ts'
@@ -38,6 +39,16 @@ export function readIfPossible(disk: Disk, file: string): Buffer | undefined {
     return disk.exists(file) ? disk.readFile(file) : undefined
   } catch (error) {
     if (!isDamage(error)) throw error
+    return undefined
+  }
+}
+
+/** Returns the text of a small file, or undefined if it is missing, unreadable or oversized. */
+export function textIfPossible(disk: Disk, file: string): string | undefined {
+  try {
+    return disk.exists(file) ? readLimited(disk, file).toString() : undefined
+  } catch (error) {
+    if (!(error instanceof DecodeError || isDamage(error))) throw error
     return undefined
   }
 }

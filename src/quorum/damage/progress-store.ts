@@ -7,7 +7,7 @@ import type { Timer } from '../../base/time.ts'
 import type { LogEnvironment } from '../../log/environment.ts'
 import { WHOLE } from '../../raft/standing.ts'
 import type { CommittedBatch, ElectionState, EpochEnd, Standing } from '../../raft/types.ts'
-import { readIfPossible } from './metadata-damage.ts'
+import { textIfPossible } from './metadata-damage.ts'
 
 const PROGRESS_FILE = 'quorum-progress'
 /** Exists while the voter abstains. It repeats the standing, so that the loss of either file does no harm. */
@@ -62,12 +62,12 @@ export class ProgressStore {
     this.#environment = environment
     this.#dir = dir
     this.path = fileIn(dir, PROGRESS_FILE)
-    const stored = decode(readIfPossible(disk, this.path))
+    const stored = decode(textIfPossible(disk, this.path))
     this.found = stored ? 'intact' : disk.stat(this.path)?.size ? 'damaged' : 'missing'
     this.#current = stored ?? { standing: WHOLE, synced: { epoch: 0, endOffset: 0 } }
     const marker = fileIn(dir, ABSTAIN_FILE)
     this.markerPath = marker
-    this.#reason = readIfPossible(disk, marker)?.toString().trim() || 'it has lost a part of its metadata log'
+    this.#reason = textIfPossible(disk, marker)?.trim() || 'it has lost a part of its metadata log'
     if (disk.exists(marker) && this.abstention === undefined) this.assume({ standing: { kind: 'forgetful' } })
   }
 
@@ -203,7 +203,7 @@ function encode(progress: Progress): Buffer {
 
 const lineOf = (json: string): string => `${VERSION} ${crc32c(Buffer.from(json))} ${json}`
 
-function decode(bytes: Buffer | undefined): Progress | undefined {
-  const [line, json] = /^\S+ \S+ (\{\S+\})/.exec(bytes?.toString('latin1', 0, FILE_BYTES) ?? '') ?? []
+function decode(text: string | undefined): Progress | undefined {
+  const [line, json] = /^\S+ \S+ (\{\S+\})/.exec(text?.slice(0, FILE_BYTES) ?? '') ?? []
   return json !== undefined && line === lineOf(json) ? JSON.parse(json) : undefined
 }

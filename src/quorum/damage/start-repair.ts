@@ -9,7 +9,7 @@ import { METADATA_TOPIC_ID } from '../../raft/partition.ts'
 import { WHOLE } from '../../raft/standing.ts'
 import { QuorumError } from '../quorum-error.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
-import { type DamageReport, damageText, type MetadataDamage, readIfPossible } from './metadata-damage.ts'
+import { type DamageReport, damageText, type MetadataDamage, textIfPossible } from './metadata-damage.ts'
 import type { ProgressStore } from './progress-store.ts'
 import { readPart, type SegmentFile, type Survey, surveyLog } from './survey.ts'
 
@@ -180,8 +180,7 @@ function removeDerived(disk: Disk, dir: string): void {
   for (const { name } of disk.exists(dir) ? disk.list(dir) : []) {
     const file = fileIn(dir, name)
     const isWrongId =
-      name === PARTITION_METADATA_FILE &&
-      readIfPossible(disk, file)?.toString() !== encodePartitionMetadata(METADATA_TOPIC_ID)
+      name === PARTITION_METADATA_FILE && textIfPossible(disk, file) !== encodePartitionMetadata(METADATA_TOPIC_ID)
     if (isWrongId || DERIVED.test(name)) disk.remove(file)
   }
 }

@@ -32,6 +32,11 @@ class World {
     }
   }
 
+  makeEmptyLog(dir: string): void {
+    this.disk.makeDir(dir)
+    this.disk.replaceFile(`${dir}/${'0'.repeat(20)}.log`, '')
+  }
+
   names(dir: string): string[] {
     return this.disk
       .list(dir)
@@ -579,8 +584,7 @@ t.test(
 t.test('a partition that has a log in two log directories is rejected', async (t) => {
   const w = new World()
   await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
-  w.disk.makeDir('/a/t-0')
-  w.disk.makeDir('/b/t-0')
+  for (const dir of ['/a/t-0', '/b/t-0']) w.makeEmptyLog(dir)
   await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two logs: .*a.t-0 and .*b.t-0/ })
 })
 
@@ -740,7 +744,7 @@ t.test('the start fails if a partition has two future logs or two current logs',
   for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
     const w = new World()
     await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
-    for (const dir of ['/a', '/b']) w.disk.makeDir(`${dir}/t-0${suffix}`)
+    for (const dir of ['/a', '/b']) w.makeEmptyLog(`${dir}/t-0${suffix}`)
     await t.rejects(w.open({ dirs: ['/a', '/b'] }), {
       name: 'LogDirError',
       message: /t-0 has two logs: \S*a.t-0.* and \S*b.t-0/,

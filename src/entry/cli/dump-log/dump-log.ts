@@ -6,7 +6,7 @@ import { silentLogger } from '../../../base/logger.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
 import { createSystemDisk } from '../../../base/system/disk.ts'
 import { createLogEnvironment } from '../../../log/environment.ts'
-import { PARTITION_METADATA_FILE } from '../../../log/file-names.ts'
+import { PARTITION_METADATA_FILE, parseDirName } from '../../../log/file-names.ts'
 import { findProblems, findSharedProblems } from '../../../log/load/find-problems.ts'
 import { SET_ASIDE_DIR } from '../../../log/set-aside.ts'
 import { command } from '../common/command.ts'
@@ -102,7 +102,7 @@ function filesBelow(path: string, problems: string[]): string[] {
   return (names ?? []).flatMap((name) => (name === undefined ? [path] : filesBelow(join(path, name), problems)))
 }
 
-/** Returns the given directory and those below it. Records that are set aside are no log, and are left out. */
+/** Returns the given directory and those below it. Records that are set aside or await deletion are no log. */
 function directoriesBelow(path: string, problems: string[]): string[] {
   const entries = attempt(path, problems, () => {
     if (!statSync(path).isDirectory()) throw new CommandError(`--verify needs a directory, but ${path} is a file.`)
@@ -110,7 +110,9 @@ function directoriesBelow(path: string, problems: string[]): string[] {
   })
   if (entries === undefined) return []
   const below = entries
-    .filter((entry) => entry.isDirectory() && entry.name !== SET_ASIDE_DIR)
+    .filter(
+      (entry) => entry.isDirectory() && entry.name !== SET_ASIDE_DIR && parseDirName(entry.name)?.kind !== 'delete',
+    )
     .map(({ name }) => join(path, name))
   return [path, ...below.flatMap((directory) => directoriesBelow(directory, problems))]
 }
