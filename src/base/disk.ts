@@ -72,6 +72,8 @@ export interface DiskFile {
   evict?(length: number): Promise<void>
   /** Returns whether `path` leads to another file than this one. */
   isReplacedAt?(path: string): boolean
+  /** Returns true only if it is certain that writes to this file no longer reach the file at `path`. */
+  hasLostName?(path: string): boolean
   /** Truncates the file, or extends it with zeros. The added range is sparse if the file system supports that. */
   truncate(size: number): void
   /** Flushes the content and the size of the file to the disk (fdatasync). */
@@ -105,6 +107,9 @@ export class DiskError extends ExpectedError {
     this.code = code
   }
 }
+
+/** The code of the error for a file in use that another program has replaced or removed. */
+export const REPLACED = 'EREPLACED'
 
 /**
  * Returns whether an error means that a rename or removal failed because a file is open. Such an operation may succeed

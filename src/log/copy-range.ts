@@ -1,19 +1,21 @@
-import type { Disk } from '../base/disk.ts'
+import type { Disk, DiskFile } from '../base/disk.ts'
 import { SalvagingFile } from './damage/bad-blocks.ts'
 
 const COPY_BYTES = 1024 * 1024
+
+export interface ByteRange {
+  readonly from: number
+  readonly to: number
+  /** The file to read, if its path no longer leads to it. It stays open. */
+  readonly open?: DiskFile
+}
 
 /**
  * Writes the bytes [from, to) of a file into the new file `target`, and syncs that.
  * Returns false if bad blocks are missing from the copy.
  */
-export function copyRange(
-  disk: Disk,
-  file: string,
-  target: string,
-  { from, to }: { from: number; to: number },
-): boolean {
-  const source = new SalvagingFile(disk.open(file, { readOnly: true }))
+export function copyRange(disk: Disk, file: string, target: string, { from, to, open }: ByteRange): boolean {
+  const source = new SalvagingFile(open ?? disk.open(file, { readOnly: true }))
   try {
     const copy = disk.open(target, { create: true })
     try {
@@ -26,6 +28,6 @@ export function copyRange(
       copy.close()
     }
   } finally {
-    source.close()
+    if (open === undefined) source.close()
   }
 }

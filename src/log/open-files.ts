@@ -99,6 +99,11 @@ export class OpenFiles {
     if (open.users === 0) open.file.close()
   }
 
+  /** Returns true if the file that is open for `path` is no longer there. It opens nothing. */
+  hasLostName(path: string): boolean {
+    return this.#files.get(path)?.file.underlying.hasLostName?.(path) ?? false
+  }
+
   dropAll(): void {
     for (const path of [...this.#files.keys()]) this.drop(path)
   }

@@ -5,7 +5,7 @@ import { type Disk, DiskError, isDiskFull, knownSpace } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import type { Clock } from '../base/time.ts'
-import { copyRange } from './copy-range.ts'
+import { type ByteRange, copyRange } from './copy-range.ts'
 import { LOG_SUFFIX, parseDirName, segmentFile, type TopicPartition } from './file-names.ts'
 import { type LogConfig, logConfig } from './log-config.ts'
 import type { Volumes } from './space/volumes.ts'
@@ -24,6 +24,8 @@ const IS_LOSS = {
   damaged: true,
   /** Their log has lost its topic id, and may be that of a deleted topic of the same name. */
   unidentified: true,
+  /** Another program has replaced their file while the log had it open. */
+  replaced: true,
   /** The leader lacks them, and nothing suggests that they were committed. */
   unconfirmed: false,
   /** The log had not synced them, and a power failure has taken some of their bytes, or earlier ones. */
@@ -53,7 +55,7 @@ export interface CutFile {
   /** The name for a file that is not a segment. */
   readonly name?: string
   /** The byte range to copy. Without it, the whole file is moved out of the log, and must be closed. */
-  readonly copy?: { readonly from: number; readonly to: number }
+  readonly copy?: ByteRange
 }
 
 /** The records from `start` up to, but not including, `end`. */
@@ -160,7 +162,7 @@ export class SetAside {
     if (sync) for (const parent of [path.dirname(root), root]) disk.syncDir(parent)
     for (const { file, baseOffset, name, copy } of files) {
       const target = name ? fileIn(dir, name) : segmentFile(dir, baseOffset, LOG_SUFFIX)
-      if (!disk.exists(file)) continue
+      if (!copy?.open && !disk.exists(file)) continue
       if (copy && this.#volumes?.of(dir)?.hasRoom('internal', copy.to - copy.from) === false)
         throw new DiskError('ENOSPC', `a copy of ${file} would use up the reserve`)
       if (copy === undefined) disk.rename(file, target)

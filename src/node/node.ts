@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { REPLACED } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
@@ -85,6 +86,9 @@ export class Node {
   #quorum: MetadataQuorum | undefined
   #components: NodeComponents | undefined
   #failing: Timer | undefined
+  /** The error that halts the node, and the first one that has taken a log directory offline. */
+  #diskFailure: Error | undefined
+  #dirFailure: Error | undefined
   #stopping = false
   #isBrokerStopped = false
   #serves = false
@@ -309,8 +313,7 @@ export class Node {
     controller?.start()
     quorum.start()
     disks.start(() => {
-      logs.checkDirs()
-      this.#separateDir?.check((error) => this.#disksFailed(error))
+      this.#checkFiles('due')
       broker?.replicas.retryBlocked()
       controller?.handOverIfSlow(disks)
     })
@@ -401,6 +404,7 @@ export class Node {
       if (handOver) await this.#quorum!.shutdown()
     }
     await this.#controllerServer?.close()
+    if (components) this.#checkFiles('all')
     await this.#quorum?.close()
     // The broker epoch goes into the clean shutdown marker. A broker that stops before it has registered has no epoch
     // yet (-1), so the marker then gets the epoch from the broker's previous run.
@@ -470,7 +474,9 @@ export class Node {
     })
     logs.onDirFailure((dir, error) => {
       const isMetadata = dir === metadataDirOf(this.#setup)
-      if (isMetadata || logs.dirs.every(({ isOnline }) => !isOnline)) this.#disksFailed(error)
+      this.#dirFailure ??= error
+      if (isMetadata || error.code === REPLACED || logs.dirs.every(({ isOnline }) => !isOnline))
+        this.#disksFailed(error)
       else this.#components?.broker?.lifecycle.reportNow()
     })
     return logs
@@ -519,12 +525,31 @@ export class Node {
     })
   }
 
+  #checkFiles(scope: 'due' | 'all'): void {
+    this.#separateDir?.check((error) => this.#disksFailed(error))
+    // A removed directory must not come back for the sake of records that are set aside.
+    const error = this.#logs?.checkDirs(scope, this.#diskFailure ? undefined : this.#quorum?.log)
+    if (error) this.#disksFailed(error)
+  }
+
+  /**
+   * Before a stop, returns the error that rules out an orderly one. After it, returns the error that has kept the node
+   * from saving all that it had acknowledged.
+   */
+  unsavedBecause(): Error | undefined {
+    if (this.#setup.temporary) return undefined
+    if (this.#stopping) return this.#diskFailure ?? this.#dirFailure
+    this.#checkFiles('all')
+    return this.#diskFailure
+  }
+
   #fatal(cause: unknown): void {
     this.#onFatal(cause instanceof Error ? cause : new Error(String(cause)))
   }
 
   /** Halts the node, as Apache Kafka does when the metadata directory or all log directories have failed. */
   #disksFailed(error: Error): void {
-    this.#failing ??= this.#system.timers.after(DISKS_FAILED_MS, () => this.#onFatal(error))
+    this.#diskFailure ??= error
+    if (!this.#stopping) this.#failing ??= this.#system.timers.after(DISKS_FAILED_MS, () => this.#onFatal(error))
   }
 }

@@ -235,6 +235,23 @@ export class SystemFile implements DiskFile {
     return attempt('stat', file, () => fs.statSync(file, options).ino !== fs.fstatSync(this.#fd, options).ino)
   }
 
+  hasLostName(file: string): boolean {
+    const options = { bigint: true, throwIfNoEntry: false } as const
+    try {
+      const [named, own] = [fs.statSync(file, options), fs.fstatSync(this.#fd, options)]
+      if (named === undefined) return true
+      if (named.ino === own.ino) return false
+      // Some shared folders and network file systems change the inode numbers of a file, and cache its writes.
+      if (own.nlink < named.nlink) return true
+      if (named.size === own.size) return false
+      this.sync()
+      return fs.statSync(file).size !== this.size()
+    } catch {
+      // A virus scanner may deny access for a moment, and a failing disk shows itself to the next write.
+      return false
+    }
+  }
+
   evict(length: number): Promise<void> {
     return this.whileOpen((fd) => evictPages(fd, length))
   }

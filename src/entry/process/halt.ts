@@ -1,4 +1,4 @@
-import { DiskError, isDiskFull } from '../../base/disk.ts'
+import { DiskError, isDiskFull, REPLACED } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { BrokerReplacedError } from '../../node/broker/replaced-error.ts'
 import { QuorumError } from '../../quorum/quorum-error.ts'
@@ -12,7 +12,7 @@ const REMOVED = 'its data directory, or a file in it, was removed or moved'
 export function halt(what: string, error: Error, logger: Logger): never {
   const reason = error.message
   const code = error instanceof DiskError ? error.code : undefined
-  if (code === 'ELOCKED' || error instanceof QuorumError || error instanceof BrokerReplacedError)
+  if (code === 'ELOCKED' || code === REPLACED || error instanceof QuorumError || error instanceof BrokerReplacedError)
     logger.error(`${what} stops: ${reason}`)
   else if (isDiskFull(error)) logger.error(`${what} stops: ${NO_ROOM}`, { reason })
   else if (code === 'ENOENT') logger.error(`${what} stops: ${REMOVED}`, { reason })

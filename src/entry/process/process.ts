@@ -109,7 +109,7 @@ export async function runNode(
     starting,
     () => {
       controls?.faults.clear()
-      return broker.stop()
+      return stopOrHalt([broker], () => broker.stop(), fail)
     },
     withinMs,
     () => broker.flushedLogs,
@@ -132,16 +132,33 @@ export async function runNode(
   return { node: broker, openConsole }
 }
 
+/**
+ * Stops nodes, and fails if one of them has not saved its records. It fails first if it knows that already: an orderly
+ * stop would write more metadata to files that are lost, and the next start would miss it.
+ */
+async function stopOrHalt(nodes: readonly Node[], stop: () => Promise<void>, fail: (error: Error) => never) {
+  const ensureSaved = () => {
+    const error = nodes.map((node) => node.unsavedBecause()).find(Boolean)
+    if (error) fail(error)
+  }
+  ensureSaved()
+  await stop()
+  ensureSaved()
+}
+
 /** Runs all nodes of a cluster in this process. Each node has its own subdirectory of the data directory. */
 export async function startClusterProcess(options: ProcessOptions & ClusterLayout): Promise<void> {
   const end = new ProcessShutdown(options)
   limitYoungGeneration()
   allowFreeingBuffers()
-  const { cluster, data, start } = await prepareCluster(options)
+  const { cluster, data, start, fail } = await prepareCluster(options)
   const starting = start()
   end.stopWith(
     starting,
-    () => cluster.stop(),
+    () => {
+      const nodes = cluster.nodes.flatMap(({ broker }) => broker ?? [])
+      return stopOrHalt(data.temporary ? [] : nodes, () => cluster.stop(), fail)
+    },
     HAND_OVER_WITHIN_MS,
     () => cluster.flushedLogs,
   )
@@ -157,6 +174,8 @@ export interface PreparedCluster {
   readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }
   /** Starts the nodes. Resolves with their addresses once they are ready to serve clients. */
   start(): Promise<NodeAddresses[]>
+  /** Logs the error, and ends the process. */
+  fail(error: Error): never
 }
 
 /** Creates a cluster from the options of the command line. A failure of one of its nodes ends the process. */
@@ -182,10 +201,10 @@ export async function prepareCluster(
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }
+  const fail = (error: Error) => halt('the cluster', error, logger)
   // The handler for uncaught exceptions is installed only once, because `odradek chaos` runs several clusters in a row
   // in one process.
-  if (process.listenerCount('uncaughtException') === 0)
-    process.on('uncaughtException', (error) => halt('the cluster', error, logger))
+  if (process.listenerCount('uncaughtException') === 0) process.on('uncaughtException', fail)
   const { values } = resolveConfig(setup.options)
   const system = inContainer(createSystem(), values, logger)
   const cluster = new Cluster(system, setup, logger, (error, nodeId) => halt(`node ${nodeId}`, error, logger))
@@ -202,7 +221,7 @@ export async function prepareCluster(
       ),
     )
   }
-  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, start }
+  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, start, fail }
 }
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, REPLACED } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { randomUuid } from '../../base/random.ts'
 import type { LogEnvironment } from '../environment.ts'
@@ -62,6 +62,11 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map([
   ['EACCES', 'this user may not write to it'],
   ['EPERM', 'this user may not write to it'],
   ['ENOSPC', 'its disk is full'],
+])
+
+const CAUSES: ReadonlyMap<string, string> = new Map([
+  ['ENOENT', 'its files were removed'],
+  [REPLACED, 'its files were replaced'],
 ])
 
 /** Thrown if the log directories cannot be used. The operator sees the message. */
@@ -331,7 +336,7 @@ export class LogDirs {
     dir.failure = error
     this.#failure = error
     const { code, message: reason } = error
-    const cause = code === 'ENOENT' ? 'its files were removed' : 'a disk failure'
+    const cause = CAUSES.get(code) ?? 'a disk failure'
     this.#options.logger.error(`log directory is offline after ${cause}`, { dir: dir.path, code, reason })
     return dir
   }

@@ -22,6 +22,7 @@ import { Checkpoints } from './checkpoints.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
+import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TopicIdRepair } from './topic-ids.ts'
@@ -102,6 +103,7 @@ export class LogManager {
   readonly checkpoints: Checkpoints
   readonly cleaner: LogCleaner
   readonly limit: DirLimit
+  readonly #replaced: ReplacedFiles
   /** A broker with tiered storage replaces this before it hosts partitions. */
   remote: RemoteLogs = NO_REMOTE_LOGS
   readonly topicIds: TopicIdRepair
@@ -144,6 +146,7 @@ export class LogManager {
     const { logger } = this.#lines
     this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
     this.limit = new DirLimit(this.environment)
+    this.#replaced = new ReplacedFiles(this.environment)
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.#tasks = new PeriodicTasks(this.environment.timers)
@@ -594,9 +597,17 @@ export class LogManager {
     for (const listener of this.#dirFailureListeners) listener(dir.path, error)
   }
 
-  /** Takes the log directories offline that have been removed. */
-  checkDirs(): void {
+  /**
+   * Takes the log directories offline that have been removed, or in which a file in use has been replaced.
+   *
+   * @param metadataLog is checked too. Its error is returned, since it may lie outside the log directories.
+   */
+  checkDirs(scope: 'due' | 'all', metadataLog?: Log): DiskError | undefined {
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.ensureInPlace())
+    const others = metadataLog && this.dirOf(metadataLog)?.isOnline !== false ? [metadataLog] : []
+    const errors = this.#replaced.find([...this.#everyLog()], others, scope)
+    for (const [log, error] of errors) this.failDir(log.dir, error)
+    return metadataLog && errors.get(metadataLog)
   }
 
   #guardDir(dir: string, action: () => void): void {
@@ -679,7 +690,7 @@ export class LogManager {
     if (this.#tasks.isStopped) return
     this.#tasks.stop()
     this.#retired.close()
-    this.checkDirs()
+    this.checkDirs('all')
     await this.#closeAll()
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')

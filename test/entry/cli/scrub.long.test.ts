@@ -82,9 +82,10 @@ t.test(
   { skip: process.platform === 'win32' },
   async (t) => {
     const dataDir = mkdtempSync(join(home, 'data-'))
-    const broker = await startBroker({ profile: 'production', dataDir, topics: { orders: 1 } })
+    const topics = { orders: { config: { 'internal.segment.bytes': '100' } } }
+    const broker = await startBroker({ profile: 'production', dataDir, topics })
     t.teardown(() => broker.stop())
-    await broker.produce('orders', ['a'])
+    for (const value of 'ab') await broker.produce('orders', [value])
     const file = segmentIn(dataDir)
     const original = readFileSync(file)
     rmSync(file)
