@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -7,6 +7,7 @@ import { ErrorCode } from '../protocol/errors.ts'
 import { startBroker } from '../src/entry/library/start-broker.ts'
 import { startCluster } from '../src/entry/library/start-cluster.ts'
 import { runCommand } from './entry/cli/command.ts'
+import { contentOf } from './node/storage/mishaps.ts'
 import { loadedLines } from './released/loaded.ts'
 import { Reader } from './released/reader.ts'
 import { RELEASES, readReleaseFile, releasedLines } from './released/releases.ts'
@@ -127,6 +128,24 @@ for (const [release, folder] of RELEASES) {
       },
     )
   }
+}
+
+for (const [release, folder] of RELEASES) {
+  t.test(`the data of release ${release} opens after a start with a missing log directory was refused`, async (t) => {
+    const dataDir = unpack(t, folder, 'clean.tar.gz')
+    const [late, before] = [`${dataDir}-late`, contentOf(dataDir)]
+    for (const dirs of [
+      [late, dataDir],
+      [dataDir, late],
+    ]) {
+      await t.rejects(startBroker({ config: { 'log.dirs': dirs.join() } }), /is empty, while .* mount its disk/)
+      mkdirSync(late, { recursive: true })
+    }
+    t.strictSame([contentOf(dataDir), contentOf(late)], [before, []])
+    await using broker = await startBroker({ dataDir })
+    const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
+    await checkContents(t, new Reader(broker.port), expected, 'after the refusal')
+  })
 }
 
 for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(join(folder, DUMP)))) {

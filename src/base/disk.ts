@@ -134,3 +134,13 @@ export function knownSpace(disk: Disk, path: string): ReturnType<Disk['space']> 
   const space = disk.space(path)
   return space.totalBytes > 0 && space.totalBytes < Number.MAX_SAFE_INTEGER ? space : undefined
 }
+
+/** Ignores a disk error, for a file that does not decide whether its directory has failed. */
+export function unlessFailed<T>(otherwise: T, call: () => T): T {
+  try {
+    return call()
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return otherwise
+  }
+}

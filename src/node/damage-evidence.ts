@@ -45,7 +45,7 @@ export function damageOf(
     isRepairing: [...logs.all()].some(({ damage }) => damage.hasRepairJob && !damage.obstacle),
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],
-    setAside: logs.environment.setAside.list().filter(({ isLoss }) => isLoss),
+    setAside: [...logs.strays.reported, ...logs.environment.setAside.list().filter(({ isLoss }) => isLoss)],
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,
     recoverCommand: quorum.recoverCommand,

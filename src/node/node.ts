@@ -1,18 +1,20 @@
 import { hostname } from 'node:os'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { REPLACED } from '../base/disk.ts'
+import { type DiskError, isDiskFull, REPLACED } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import type { Dispatch } from '../base/request.ts'
 import type { Timer } from '../base/time.ts'
 import { freshFeatureRecords } from '../controller/features.ts'
+import { ensureNoneMissing } from '../log/dirs/log-dirs.ts'
 import { LogManager } from '../log/dirs/log-manager.ts'
 import type { Volumes } from '../log/space/volumes.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
 import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
+import { QuorumError } from '../quorum/quorum-error.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
@@ -35,7 +37,9 @@ import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer, warnOfKeySets } from './sasl.ts'
 import { noteVersion } from './sent-versions.ts'
 import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/auto-recovery.ts'
-import { metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
+import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
+import { refuseStaticVoters } from './storage/other-quorum.ts'
+import { markProduction, RECOVER_KEY, withholdsRecovery, withoutRecovery } from './storage/production-mark.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
@@ -102,7 +106,9 @@ export class Node {
    * @param onFatal called if the node must stop, for example because an assertion has failed or the metadata log is
    *   damaged. If the node's disks have failed, the error is a DiskError.
    */
-  constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
+  constructor(system: System, given: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
+    const isWithheld = withholdsRecovery(system.disk, given.config, allDirsOf(given))
+    const setup = isWithheld ? withoutRecovery(given) : given
     this.#system = system
     this.#ownHold = ownHoldOf(setup)
     this.#setup = this.#ownHold ? { ...setup, clientHold: this.#ownHold } : setup
@@ -204,6 +210,7 @@ export class Node {
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
+    this.#refuseWrongDirs()
     renameWrongFiles(this.#system, this.#setup, this.#logger)
     const volumes = volumesOf(this.#system, this.#setup, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {
@@ -216,8 +223,21 @@ export class Node {
     // A failure is thrown last, because a locked directory explains more than a port in use.
     await Promise.allSettled(bound)
     this.#logs = await this.#openLogs(volumes)
+    if (!this.#logs.acceptsLoss && !this.#setup.temporary)
+      for (const { path, isOnline } of this.#logs.dirs) if (isOnline) markProduction(this.#system.disk, path)
     await Promise.all(bound)
     this.#registry = await this.#openRegistry()
+  }
+
+  #refuseWrongDirs(): void {
+    const { disk } = this.#system
+    const { config, nodesInProcess, storageArguments } = this.#setup
+    if (nodesInProcess !== undefined) return
+    if (!this.hasOtherNodes && config.values['controller.quorum.voters'].length === 0)
+      refuseStaticVoters(disk, metadataDirOf(this.#setup))
+    // A node that has others may get its metadata from them, and go on without a disk that it cannot open.
+    if (topologyOf(config.values) !== 'has-others' && (this.profile === 'development' || config.values[RECOVER_KEY]))
+      ensureNoneMissing(disk, allDirsOf(this.#setup), storageArguments)
   }
 
   async #openAdmin(): Promise<void> {
@@ -267,6 +287,8 @@ export class Node {
       await this.bind()
       await this.#start(voters)
     } catch (error) {
+      if (error instanceof QuorumError && this.profile === 'development' && !this.#live.values[RECOVER_KEY])
+        this.#logger.warn('this directory has run in production: only --profile development lets a start recover it')
       await this.stop()
       throw error
     }
@@ -538,9 +560,12 @@ export class Node {
    */
   unsavedBecause(): Error | undefined {
     if (this.#setup.temporary) return undefined
-    if (this.#stopping) return this.#diskFailure ?? this.#dirFailure
-    this.#checkFiles('all')
-    return this.#diskFailure
+    if (!this.#stopping) this.#checkFiles('all')
+    const error = this.#diskFailure ?? (this.#stopping ? this.#dirFailure : undefined)
+    if (!isDiskFull(error)) return error
+    // A full disk may have refused only a checkpoint.
+    const isUnsynced = [...this.#logs!.all()].some((log) => log.recoveryPoint < log.writtenEndOffset)
+    return this.#stopping && isUnsynced ? error : undefined
   }
 
   #fatal(cause: unknown): void {
@@ -548,8 +573,10 @@ export class Node {
   }
 
   /** Halts the node, as Apache Kafka does when the metadata directory or all log directories have failed. */
-  #disksFailed(error: Error): void {
+  #disksFailed(error: DiskError): void {
     this.#diskFailure ??= error
-    if (!this.#stopping) this.#failing ??= this.#system.timers.after(DISKS_FAILED_MS, () => this.#onFatal(error))
+    // Metadata that the controller wrote meanwhile would be missing at the next start.
+    const delayMs = error.code === REPLACED ? 0 : DISKS_FAILED_MS
+    if (!this.#stopping) this.#failing ??= this.#system.timers.after(delayMs, () => this.#onFatal(error))
   }
 }

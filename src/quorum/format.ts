@@ -7,7 +7,7 @@ import { KRAFT_VERSIONS } from '../raft/voters.ts'
 import { decodeBatches } from './batches.ts'
 import { isDamage } from './damage/metadata-damage.ts'
 import { metadataLogDir } from './metadata-log.ts'
-import { QuorumError } from './quorum-error.ts'
+import { DamagedFileError } from './quorum-error.ts'
 import { encodeSnapshot, recordsOf, snapshotName } from './snapshot.ts'
 
 /**
@@ -79,7 +79,7 @@ export function readBootstrap(disk: Disk, dir: string, { skipDamaged = false } =
       if (!isDamage(cause)) throw cause
       if (skipDamaged) continue
       const remedy = 'remove it if this controller joins an existing cluster, or else format the directory again'
-      throw new QuorumError(`${file} is damaged (${cause.message}): ${remedy}`, { cause })
+      throw new DamagedFileError(file, `(${cause.message}): ${remedy}`, cause)
     }
   }
   return []

@@ -8,6 +8,16 @@ export class QuorumError extends ExpectedError {
   override name = 'QuorumError'
 }
 
+/** Thrown for a file with the first metadata of a cluster that cannot be read. */
+export class DamagedFileError extends QuorumError {
+  readonly file: string
+
+  constructor(file: string, details: string, cause: unknown) {
+    super(`${file} is damaged ${details}`, { cause })
+    this.file = file
+  }
+}
+
 /** Stops a node whose metadata would be destroyed by following the current leader. */
 export class LostHistoryError extends QuorumError {
   override name = 'LostHistoryError'

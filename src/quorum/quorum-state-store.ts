@@ -1,7 +1,8 @@
 import path from 'node:path'
-import { decodeQuorumState, encodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
+import { decodeQuorumState, encodeQuorumState, type QuorumState } from '../../protocol/checkpoint/quorum-state.ts'
+import { DecodeError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { Disk } from '../base/disk.ts'
+import { type Disk, DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import { readLimited } from '../base/read-limited.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
@@ -34,11 +35,23 @@ export class QuorumStateStore {
    */
   read(): ElectionState | undefined {
     if (!this.#disk.exists(this.path)) return undefined
-    const { leaderEpoch, leaderId, votedId, votedDirectoryId } = decodeQuorumState(
-      readLimited(this.#disk, this.path).toString(),
-    )
+    const { leaderEpoch, leaderId, votedId, votedDirectoryId } = this.#decode()
     const votedKey = votedId === NO_NODE ? undefined : { id: votedId, directoryId: votedDirectoryId }
     return { epoch: leaderEpoch, leaderId, votedKey }
+  }
+
+  /** Returns the voters that were configured in the last run, or none if the file does not tell. */
+  staticVoters(): readonly number[] {
+    try {
+      return this.#disk.exists(this.path) ? this.#decode().currentVoters : []
+    } catch (error) {
+      if (!(error instanceof DecodeError || error instanceof DiskError)) throw error
+      return []
+    }
+  }
+
+  #decode(): QuorumState {
+    return decodeQuorumState(readLimited(this.#disk, this.path).toString())
   }
 
   /**

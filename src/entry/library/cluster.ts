@@ -17,6 +17,8 @@ import {
   refuseSingleNode,
   refuseTooManyEmpty,
 } from '../../node/storage/data-dirs.ts'
+import { refuseOwnVoters } from '../../node/storage/other-quorum.ts'
+import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
@@ -83,7 +85,9 @@ export class Cluster {
     refuseUnfinishedLoad(this.dataDirs[0]!, setup.backup)
     const { schemas = [], backup } = setup
     this.#initialData = { topics: [], schemas, backup, dataDir: this.dataDirs[0] }
-    const { values: common, given } = resolveConfig(setup.options)
+    refuseOwnVoters(system.disk, this.dataDirs)
+    const options = withRecoveryDefault(system.disk, setup.options, this.dataDirs)
+    const { values: common, given } = resolveConfig(options)
     this.#common = common
     if (!common['odradek.auto.recover.enable']) {
       const firstVoter = setup.controllers === 0 ? 0 : setup.brokers
@@ -107,7 +111,7 @@ export class Cluster {
     }
     this.nodes = ids.map((id, i) => {
       const make = (ports: Ports) => ({
-        ...nodeSetup(setup, common, { id, ports, voters: this.#voters }),
+        ...nodeSetup({ ...setup, options }, common, { id, ports, voters: this.#voters }),
         freshClusterId: this.#freshClusterId,
         clientHold: this.#clientHold,
       })

@@ -63,6 +63,11 @@ export class LostEnds {
     this.expect(undefined)
   }
 
+  /** Forgets the losses within offsets that have appeared while the node was stopped, since their files are back. */
+  noteReturned({ start, end }: Offsets): void {
+    this.#lost = this.#lost.filter((lost) => lost.start < start || end < lost.end)
+  }
+
   acknowledge(): void {
     this.#lost = []
     this.#save()

@@ -55,6 +55,8 @@ export class SegmentRepair {
   #batchCount = 0
   #endOffset: number
   #endsInDamage = false
+  /** No segment begins inside lost offsets, where it would hide the records of a file that comes back. */
+  #endsInFiller = false
   #hasReferenceGaps = false
 
   constructor(parts: RepairParts, old: Segment, source: CopySource, layoutVersion: number) {
@@ -138,7 +140,7 @@ export class SegmentRepair {
       offset = Math.max(offset, this.#log.logStartOffset)
       if (offset >= end) break
       const stretch = old.damage.stretches.find((one) => one.start <= offset && offset < one.end)
-      const isFull = target.sizeBytes >= fullBytes && this.#batchCount > 0 && !this.#endsInDamage
+      const isFull = target.sizeBytes >= fullBytes && this.#batchCount > 0 && !this.#endsInDamage && !this.#endsInFiller
       if (isFull && stretch?.end === end && offset > stretch.start && offset === this.#endOffset) return false
       const piece = await (stretch ? this.#source.read(offset, stretch.end) : this.#readIntact(offset, end))
       this.#ensureUnchanged()
@@ -182,6 +184,7 @@ export class SegmentRepair {
     this.#batchCount += batches.length
     this.#endOffset = batches.at(-1)?.nextOffset ?? this.#endOffset
     this.#endsInDamage = isMissing === true
+    this.#endsInFiller = batches.length > 0 && isFiller(batches.at(-1)!)
   }
 
   /**

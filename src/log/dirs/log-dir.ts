@@ -21,6 +21,17 @@ export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
 export type CheckpointEntry = TopicPartition & { offset: number }
 
+/** Returns the meta.properties of a directory, or undefined if the file is missing, unreadable or incomplete. */
+export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefined {
+  try {
+    const meta = decodeMetaProperties(readLimited(disk, fileIn(dir, META_FILE)))
+    return meta.clusterId !== null && meta.nodeId !== null ? meta : undefined
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
+    return undefined
+  }
+}
+
 /**
  * Manages one directory of `log.dirs`: its lock file, meta.properties, checkpoint files and clean shutdown marker. The
  * directory is locked from construction until `release` is called.
@@ -148,11 +159,6 @@ export class LogDir extends StoredDir {
       file.close()
     }
     await this.#disk.syncDirAsync(this.path)
-  }
-
-  /** Whether the directory holds a partition or the metadata log. */
-  get holdsAnything(): boolean {
-    return this.partitionDirs().some((name) => name !== 'lost+found')
   }
 
   /** Returns the names of all subdirectories. */

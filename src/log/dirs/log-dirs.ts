@@ -1,13 +1,16 @@
 import path from 'node:path'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
-import { DiskError, REPLACED } from '../../base/disk.ts'
+import { type Disk, DiskError, REPLACED, unlessFailed } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { randomUuid } from '../../base/random.ts'
 import type { LogEnvironment } from '../environment.ts'
+import { parseDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
-import { LogDir } from './log-dir.ts'
+import { LogDir, META_FILE, storedIdentity } from './log-dir.ts'
+import { CHECKPOINTS } from './stored-dir.ts'
 
 export interface Identity {
   readonly nodeId: number
@@ -92,6 +95,29 @@ function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
     if (!(error instanceof DiskError)) throw error
     failed(dir, error)
   })
+}
+
+const holdsLogs = (disk: Disk, dir: string): boolean =>
+  disk.list(dir).some(({ name, isDirectory }) => isDirectory && parseDirName(name) !== undefined)
+
+/**
+ * Throws if one of a node's directories is empty while another has been used, which usually means that a disk is not
+ * mounted. As in Apache Kafka, a directory that really is new must be formatted first. The check changes nothing.
+ */
+export function ensureNoneMissing(disk: Disk, dirs: readonly string[], storageArguments = ''): void {
+  if (dirs.length < 2) return
+  const isEmpty = (dir: string) =>
+    !disk.exists(dir) || !(disk.stat(fileIn(dir, META_FILE))?.size || holdsLogs(disk, dir))
+  const isUsed = (dir: string) => holdsLogs(disk, dir) || disk.exists(fileIn(dir, CHECKPOINTS.topicId))
+  const empty = dirs.find((dir) => unlessFailed(false, () => isEmpty(dir)))
+  const used = empty && dirs.find((dir) => storedIdentity(disk, dir) && unlessFailed(false, () => isUsed(dir)))
+  if (!used) return
+  const { nodeId, clusterId } = storedIdentity(disk, used)!
+  throw new LogDirError(
+    `log directory ${empty} is empty, while ${used} is in use by node ${nodeId}: mount its disk, ` +
+      'or, if the directory is new or its data is lost, accept it with ' +
+      `"odradek storage format --ignore-formatted --no-initial-controllers --cluster-id ${clusterId} ${storageArguments}"`,
+  )
 }
 
 const isOnline = (dir: LogDir | UnopenedDir): dir is LogDir => dir.isOnline
@@ -190,15 +216,16 @@ export class LogDirs {
    * @param failed called if the background sync of a meta.properties file fails
    */
   identify({ nodeId, clusterId, freshClusterId, storageArguments }: Identity, failed: Failed): void {
-    const { random, clock } = this.#environment
+    const { random, clock, disk } = this.#environment
     const known = this.#clusterOf(nodeId, clusterId) ?? freshClusterId ?? randomUuid(random)
-    this.#ensureNoneMissing(nodeId, known, storageArguments)
+    const paths = this.online.map((dir) => dir.path)
+    ensureNoneMissing(disk, paths, storageArguments)
     this.#clusterId = known
     for (const dir of this.online) {
       const { meta } = dir
       if (meta?.version === 1 && meta.directoryId !== null) continue
       const directoryId = meta?.directoryId ?? randomUuid(random)
-      if (meta === undefined && dir.holdsAnything)
+      if (meta === undefined && holdsLogs(disk, dir.path))
         this.#options.logger.warn(
           'meta.properties was missing and is written anew; docs/recovery.md says how to restore its ids',
           { dir: dir.path, clusterId: known, directoryId },
@@ -211,29 +238,6 @@ export class LogDirs {
   /** Removes the clean shutdown markers, since the logs are about to change. */
   removeCleanShutdownMarkers(failed: Failed): void {
     for (const dir of this.online) if (dir.clean) watch(dir, dir.removeCleanShutdownMarker(), failed)
-  }
-
-  /**
-   * Throws if one log directory is empty while another has data, which usually means that a disk is not mounted. As in
-   * Apache Kafka, a directory that really is new must be formatted first (`odradek storage format`).
-   */
-  #ensureNoneMissing(nodeId: number, clusterId: string, storageArguments = ''): void {
-    const unmarked = this.online.filter((dir) => dir.meta === undefined)
-    const empty = unmarked.find((dir) => !dir.holdsAnything)
-    const used = empty && this.online.find((dir) => dir.meta !== undefined && dir.holdsAnything)
-    if (empty === undefined || used === undefined) return
-    if (this.#options.config['odradek.auto.recover.enable']) {
-      const dirs = unmarked.flatMap((dir) => (dir.holdsAnything ? [] : dir.path)).join()
-      this.#options.logger.warn('a log directory is empty; unless it is new, the records that only it had are gone', {
-        dirs,
-      })
-      return
-    }
-    throw new LogDirError(
-      `log directory ${empty.path} is empty, while ${used.path} is in use by node ${nodeId}: mount its disk, ` +
-        'or, if the directory is new or its data is lost, accept it with ' +
-        `"odradek storage format --ignore-formatted --no-initial-controllers --cluster-id ${clusterId} ${storageArguments}"`,
-    )
   }
 
   /** Returns the cluster id that is stored in the directories, or `clusterId` if none of them stores an id. */

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, isBusy } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -25,6 +25,7 @@ import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
+import { type Stray, StrayLogs } from './stray-logs.ts'
 import { TopicIdRepair } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
@@ -107,6 +108,7 @@ export class LogManager {
   /** A broker with tiered storage replaces this before it hosts partitions. */
   remote: RemoteLogs = NO_REMOTE_LOGS
   readonly topicIds: TopicIdRepair
+  readonly strays: StrayLogs
   /** Caches the number of logs in each log directory, by path. The cache is cleared when a log is deleted or moved. */
   #counts: Map<string, number> | undefined
   #defaults: TopicConfig | undefined
@@ -149,6 +151,7 @@ export class LogManager {
     this.#replaced = new ReplacedFiles(this.environment)
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
+    this.strays = new StrayLogs(this.environment.disk, () => this.#dirs.online)
     this.#tasks = new PeriodicTasks(this.environment.timers)
     this.#retired = new RetiredLogs({
       environment: this.environment,
@@ -533,13 +536,16 @@ export class LogManager {
    * marks the other as stray. A partition can have two logs if a directory was offline while the topic was recreated,
    * or while the replica moved to another broker and back.
    * @param rankOf how well a log matches: 0 = wrong broker, 1 = right broker, 2 = right broker and directory
-   * @throws LogDirError if both logs belong on this broker and have the same rank
+   * @throws LogDirError if both logs belong on this broker and have the same rank, unless the node accepts losses
    */
   resolveDuplicates(rankOf: (log: Log, dirId: string | undefined) => number): void {
     const pairs = [...this.#duplicates].map(([name, duplicate]) => {
       const log = this.#logs.get(name)!
-      const advantage = rankOf(duplicate, this.dirOf(duplicate)?.id) - rankOf(log, this.dirOf(log)?.id)
-      if (advantage === 0 && rankOf(log, undefined) > 0) throw twoLogs(log, duplicate)
+      let advantage = rankOf(duplicate, this.dirOf(duplicate)?.id) - rankOf(log, this.dirOf(log)?.id)
+      const areBothPlaced = rankOf(log, undefined) > 0 && rankOf(duplicate, undefined) > 0
+      const isOpen = advantage === 0 || log.logEndOffset === 0 || duplicate.logEndOffset === 0
+      if (areBothPlaced && isOpen && this.acceptsLoss) advantage = duplicate.logEndOffset - log.logEndOffset
+      else if (areBothPlaced && advantage === 0) throw twoLogs(log, duplicate)
       return advantage > 0 ? { stays: duplicate, goes: log } : { stays: log, goes: duplicate }
     })
     for (const { stays } of pairs) this.#logs.set(partitionDirName(stays), stays)
@@ -562,6 +568,55 @@ export class LogManager {
       }
     }
     this.#markStray(strays)
+  }
+
+  /**
+   * Serves `-stray` directories again whose partitions have no records here, as after their metadata has come back.
+   *
+   * @param topicOf returns the name of the topic, if this broker is to have the partition with that topic id
+   */
+  takeBack(topicOf: (stray: Stray) => string | undefined): void {
+    // An offline directory may have a newer log.
+    if (this.dirs.some(({ isOnline }) => !isOnline)) return
+    for (const stray of this.strays.find()) {
+      const topic = topicOf(stray)
+      if (topic !== undefined) this.#guardDir(stray.dir, () => this.#takeBack({ ...stray, topic }))
+    }
+  }
+
+  /** A kill between the two renames leaves the partition without a log, and the next start goes on from there. */
+  #takeBack({ dir: from, topic, partition, topicId }: Stray): void {
+    const { disk } = this.environment
+    const name = partitionDirName({ topic, partition })
+    const dir = fileIn(path.dirname(from), name)
+    if (!this.#makeWayFor(name, topicId)) return
+    try {
+      this.#ensureNameFree(dir, { isRenamed: true })
+      this.checkpoints.ensureNotListed({ topic, partition, dir })
+      disk.rename(from, dir)
+    } catch (error) {
+      if (isBusy(error) || (error instanceof DiskError && NAME_PROBLEMS.has(error.code))) return
+      throw error
+    }
+    disk.syncDir(path.dirname(dir))
+    const log = Log.open({ ...this.#logOptions(dir), ...this.#startConfig(), topic, partition, topicId, clean: false })
+    this.#logs.set(name, log)
+    this.#hasLostRecords = true
+    const end = this.#formerEnds.get(`${name} ${topicId}`) ?? 0
+    if (end > log.logEndOffset) log.damage.losses.expect({ start: 0, end })
+    this.#logger.warn('took back a log that had been renamed to -stray', { dir, from })
+  }
+
+  /** Retires a partition's log if it is empty, or belongs to another topic. Returns whether no log has the name now. */
+  #makeWayFor(name: string, topicId: string): boolean {
+    if (this.#duplicates.has(name) || this.#futures.has(name)) return false
+    const log = this.#logs.get(name)
+    if (log === undefined) return true
+    if (log.logEndOffset > 0 && (log.topicId === topicId || log.topicId === ZERO_UUID)) return false
+    this.#logs.delete(name)
+    if (log.logEndOffset > 0) this.#markStray([log])
+    else this.#retire(log, 'delete')
+    return path.basename(log.dir) !== name
   }
 
   #markStray(logs: readonly Log[]): void {

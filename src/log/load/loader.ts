@@ -223,6 +223,8 @@ class Loader {
     if (parts.gaps.doubtedTo > 0) parts.gaps.saveNow()
     // Until its hole is listed, the next start would take this file for a roll that a power failure has torn.
     if (madeUp === this.#segments.first) this.#environment.disk.open(madeUp.path, { create: true }).close()
+    if (facts.clean && facts.lastWriter === 'us')
+      damage.losses.noteReturned({ start: facts.recoveryPoint, end: endOffset })
     damage.losses.expect(survey.formerOffsets(endOffset))
     if (endOffset < facts.recoveryPoint) {
       const fields = { dir: this.#options.dir, endOffset, recoveryPoint: facts.recoveryPoint }

@@ -1,3 +1,4 @@
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
@@ -5,7 +6,7 @@ import type { LogParts } from '../damage/check-segment.ts'
 import { SALVAGED_SUFFIX } from '../file-names.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
-import type { FilesReading } from '../read/disk-reader.ts'
+import { eachBatch, type FilesReading } from '../read/disk-reader.ts'
 import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
 import type { Segment } from '../segment.ts'
 import type { CutRecords } from '../set-aside.ts'
@@ -176,6 +177,23 @@ export class Recovery {
     disk.rename(file + SALVAGED_SUFFIX, file)
   }
 
+  /** A segment that has come back may begin at offsets which the segment before it has used for other records. */
+  #setAsideOverlap(segment: Segment, from: number): void {
+    const { path: file, sizeBytes: to } = segment
+    const start = this.#log.segments.next(segment)?.baseOffset
+    if (start === undefined || from >= to) return
+    let end = start
+    const visit = (batch: BatchView) => {
+      if (!batch.verifyCrc()) return false
+      if (batch.recordCount > 0 && !this.#log.truncated?.has(batch)) end = Math.max(end, batch.nextOffset)
+      return true
+    }
+    segment.readSync(eachBatch(from, to, visit))
+    if (end === start) return
+    const tail = { file, baseOffset: segment.baseOffset, copy: { from, to } }
+    this.#log.environment.setAside.keep(this.#survey.home.dir, { start, end, reason: 'diverged' }, [tail])
+  }
+
   /** Removes the bytes after the last valid batch. They have held no offset from `limit` on. */
   #cut(segment: Segment, valid: ValidEnd, limit = Number.POSITIVE_INFINITY): void {
     const { environment, segments } = this.#log
@@ -188,7 +206,7 @@ export class Recovery {
       if (environment.files.use(segment.path, (file) => file.hasBadBlocks))
         this.#replaceUnreadable(segment, endPosition, cut)
       else environment.setAside.keep(this.#survey.home.dir, cut, [tail])
-    }
+    } else this.#setAsideOverlap(segment, endPosition)
     const bytes = segment.endRecovery(endPosition)
     if (bytes > 0)
       environment.logger.warn('truncated a segment after its last valid batch', { file: segment.path, bytes })

@@ -1,8 +1,8 @@
-import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
+import { type Disk, type DiskFile, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Random } from '../../base/random.ts'
 
-const RESERVE_FILE = '.disk-reserve'
+export const RESERVE_FILE = '.disk-reserve'
 /** ZFS and Btrfs compress in units of this size. */
 const NOISE_BYTES = 128 * 1024
 
@@ -56,15 +56,5 @@ export class ReserveFile {
       }
       return true
     })
-  }
-}
-
-/** Ignores a disk error: only the files that hold data decide whether a directory has failed. */
-function unlessFailed<T>(otherwise: T, call: () => T): T {
-  try {
-    return call()
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    return otherwise
   }
 }

@@ -12,6 +12,7 @@ import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
+import type { Stray } from '../../log/dirs/stray-logs.ts'
 import type { AssignedReplica } from '../../log/dirs/topic-ids.ts'
 import type { Log } from '../../log/log.ts'
 import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
@@ -20,6 +21,7 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import { DIRECTORY } from '../../metadata/directory-id.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
 import { FetchSessionCache, MAX_CACHED_PARTITIONS } from '../../replica/fetch-session/fetch-session.ts'
@@ -179,6 +181,7 @@ export class BrokerPart {
     // partitions that now have another leader.
     await Promise.all([server.open().then(() => this.#maybeOpenTiering()), caughtUp])
     logs.topicIds.repair((log) => this.#assignedByName(log))
+    logs.takeBack((stray) => this.#topicToRestore(stray))
     await lifecycle.register(server.listeners)
     logs.resolveDuplicates((log, dirId) =>
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
@@ -189,6 +192,7 @@ export class BrokerPart {
     this.#isHosting = true
     loader.subscribe((delta, image) => this.#publish(delta, image))
     await publisher.settled()
+    logs.strays.report((stray) => this.#isMissed(stray))
     await lifecycle.unfence()
     await this.awaitReplicasOf(setup.topics)
     await this.createTopics(setup.topics)
@@ -392,6 +396,23 @@ export class BrokerPart {
     return image?.replicas.includes(live.values['node.id']) ? image : undefined
   }
 
+  #partitionOf({ topicId, partition }: Stray) {
+    return this.#resources.quorum.loader.image.topics.byId.get(topicId)?.partitions.get(partition)
+  }
+
+  /** A replica that has moved away is served elsewhere, and a tiered store describes its segments itself. */
+  #isMissed(stray: Stray): boolean {
+    return stray.topic !== REMOTE_METADATA_TOPIC && (this.#partitionOf(stray)?.replicas.includes(this.nodeId) ?? true)
+  }
+
+  /** In production, a replica that has others copies them: its stray log may be outdated since a reassignment. */
+  #topicToRestore(stray: Stray): string | undefined {
+    const { logs, quorum } = this.#resources
+    const replicas = this.#partitionOf(stray)?.replicas ?? []
+    const isNeeded = replicas.includes(this.nodeId) && (replicas.length === 1 || logs.acceptsLoss)
+    return isNeeded ? quorum.loader.image.topics.byId.get(stray.topicId)!.name : undefined
+  }
+
   #assignedByName({ topic, partition }: Log): AssignedReplica | undefined {
     const known = this.#resources.quorum.loader.image.topics.byName.get(topic)
     const replicas = known?.partitions.get(partition)?.replicas
@@ -499,7 +520,10 @@ export class BrokerPart {
         this.tiering?.status() ??
         statusWithoutStore(this.#resources.logs.all(), this.#resources.logs.environment.clock.wallMs()),
       store: (task) => this.tiering?.ask(task),
-      setAsideDirs: () => this.#resources.logs.environment.setAside.list().map(({ dir }) => dir),
+      setAsideDirs: () => {
+        const { environment, strays } = this.#resources.logs
+        return [...environment.setAside.list(), ...strays.reported].map(({ dir }) => dir)
+      },
       keepsReceipts: () => live.values['odradek.findings.repeats.enable'],
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {

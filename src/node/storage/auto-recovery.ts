@@ -1,9 +1,9 @@
 import { dirname, join } from 'node:path'
-import { isSameClusterId, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { type Disk, DiskError } from '../../base/disk.ts'
+import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
+import { type Disk, unlessFailed } from '../../base/disk.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
-import { LOCK_FILE, META_FILE } from '../../log/dirs/log-dir.ts'
+import { LOCK_FILE, META_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
 import type { Log } from '../../log/log.ts'
@@ -11,13 +11,14 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { LocalQuorum, type LocalRecovery, type LocalVoter } from '../../quorum/damage/local-quorum.ts'
 import { EPOCH_JUMP, type RecoveryPlan } from '../../quorum/damage/recover.ts'
 import { bootstrapFile, readBootstrap } from '../../quorum/format.ts'
-import { QuorumError } from '../../quorum/quorum-error.ts'
+import { DamagedFileError, QuorumError } from '../../quorum/quorum-error.ts'
 import { addressesOf } from '../../quorum/setup.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import type { NodeSetup } from '../config/options.ts'
-import { metadataDirOf, storedIdentity } from './data-dirs.ts'
+import { allDirsOf } from './data-dirs.ts'
 import { firstFeatures } from './format-storage.ts'
 import { KEPT_RECORDS, keepingRecords } from './record-keeping.ts'
+import { partitionOf, StoredPartitions } from './stored-partitions.ts'
 
 /** This file recovers what `odradek.auto.recover.enable` allows before a quorum opens (ADR 30). */
 
@@ -30,12 +31,12 @@ export interface LoadedNode extends Omit<LocalVoter, 'hasPartitions'> {
 
 /** Renames the files for which a data directory would be refused before its logs load. The node writes them anew. */
 export function renameWrongFiles(system: System, setup: NodeSetup, logger: Logger): void {
-  const { config, dataDirs, nodesInProcess, freshClusterId, clusterId } = setup
+  const { config, nodesInProcess, freshClusterId, clusterId } = setup
   if (!config.values['odradek.auto.recover.enable']) return
   // Ids that the user has chosen may be a mistake, so a directory with other ids is still refused.
   const isChosen = nodesInProcess === undefined || clusterId !== undefined
   const expected = isChosen ? undefined : { nodeId: config.values['node.id'], clusterId: freshClusterId! }
-  for (const dir of new Set([...dataDirs, metadataDirOf(setup)])) renameIn(system, dir, expected, logger)
+  for (const dir of allDirsOf(setup)) renameIn(system, dir, expected, logger)
 }
 
 function renameIn(
@@ -64,30 +65,28 @@ function renameIn(
   }
 }
 
+/** The node reports a file that it may not read when it opens the directory. */
 function isDamagedMeta(disk: Disk, dir: string): boolean {
-  return unlessUnreadable(() => disk.readFile(join(dir, META_FILE)).length > 0 && !storedIdentity(disk, dir))
-}
-
-function isDamagedBootstrap(disk: Disk, dir: string): boolean {
-  return unlessUnreadable(() => {
+  return unlessFailed(false, () => {
+    const file = disk.open(join(dir, META_FILE), { readOnly: true })
     try {
-      readBootstrap(disk, dir)
-      return false
-    } catch (error) {
-      if (!(error instanceof QuorumError)) throw error
-      return error.message.startsWith(bootstrapFile(dir))
+      return file.read(0, Buffer.alloc(1)) > 0 && !storedIdentity(disk, dir)
+    } finally {
+      file.close()
     }
   })
 }
 
-/** The node reports a file that it may not read when it opens the directory. */
-function unlessUnreadable(isDamaged: () => boolean): boolean {
-  try {
-    return isDamaged()
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    return false
-  }
+function isDamagedBootstrap(disk: Disk, dir: string): boolean {
+  return unlessFailed(false, () => {
+    try {
+      readBootstrap(disk, dir)
+      return false
+    } catch (error) {
+      if (!(error instanceof DamagedFileError)) throw error
+      return error.file === bootstrapFile(dir)
+    }
+  })
 }
 
 /**
@@ -95,18 +94,24 @@ function unlessUnreadable(isDamaged: () => boolean): boolean {
  * metadata, it does what `odradek storage recover` does, or begins a new cluster if no metadata is left.
  */
 export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], config: BrokerConfig, logger: Logger) {
-  if (!config['odradek.auto.recover.enable']) return
+  // The partitions on a disk that is offline would be missed.
+  if (!nodes.every(({ logs }) => logs.acceptsLoss && logs.dirs.every(({ isOnline }) => isOnline))) return
   const environment = createLogEnvironment(system, silentLogger)
   const voters = nodes.map((node) => ({ ...node, hasPartitions: !node.logs.all().next().done }))
   const quorum = new LocalQuorum(environment, voters)
   if (quorum.hasOtherVoters) return
   const logs = nodes.flatMap((node) => [...node.logs.all()])
   const verdict = quorum.judge()
-  const isOutdated = verdict.problem === undefined && verdict.image && epochsAhead(logs, verdict.image) > 0
-  const reason = isOutdated ? 'the metadata is older than the partitions' : verdict.problem
+  const stored = new StoredPartitions(system.disk, nodes, verdict.problem === undefined ? verdict.image : undefined)
+  for (const node of nodes) node.logs.strays.deletedTopicIds = stored.deletedTopicIds
+  const reason = verdict.problem ?? (verdict.image && stored.whyOutdated(verdict.image))
   if (reason === undefined) return
 
-  const recovery = { staticVoters: addressesOf(config).staticVoters, freshRecords: () => firstFeatures(config) }
+  const recovery: LocalRecovery = {
+    staticVoters: addressesOf(config).staticVoters,
+    freshRecords: () => firstFeatures(config),
+    complete: (image) => stored.restoreTopics(image),
+  }
   const found = planIfPossible(quorum, recovery)
   const brokers = [...(found?.image.cluster.brokers.keys() ?? [])]
   // The directory of a node from a larger cluster is not this broker's to rebuild.
@@ -116,7 +121,7 @@ export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], co
     const fields = { reason, ...goneTopics(logs, undefined), formerMetadata: quorum.clear().join() || 'none' }
     logger.warn('no metadata is left, so the broker starts empty', fields)
   } else {
-    const plan = quorum.plan({ ...recovery, epochJump: EPOCH_JUMP + epochsAhead(logs, found.image) })
+    const plan = quorum.plan({ ...recovery, epochJump: EPOCH_JUMP + stored.epochsAhead(found.image) })
     const survivors = { logs, hasStore: config['remote.log.storage.system.enable'], nowMs: system.clock.wallMs() }
     const formerMetadata = quorum.rebuild(recovery, { ...plan, image: keepingRecords(plan.image, survivors) }).join()
     const fields = { reason, ...goneTopics(logs, plan.image), ...lostOffsets(plan), formerMetadata }
@@ -136,15 +141,6 @@ function planIfPossible(quorum: LocalQuorum, recovery: LocalRecovery): RecoveryP
 
 const lostOffsets = ({ missing }: RecoveryPlan) =>
   missing.length > 0 && { lostOffsets: missing.map(({ start, end }) => `${start}-${end - 1}`).join() }
-
-function partitionOf({ topic, partition, topicId }: Log, image: MetadataImage | undefined) {
-  const known = image?.topics.byName.get(topic)
-  return topicId === ZERO_UUID || topicId === known?.id ? known?.partitions.get(partition) : undefined
-}
-
-/** Returns by how many leader epochs the logs are newer than the metadata. No leader could append to such a log. */
-const epochsAhead = (logs: readonly Log[], image: MetadataImage): number =>
-  logs.reduce((most, log) => Math.max(most, log.epochs.latest - (partitionOf(log, image)?.leaderEpoch ?? Infinity)), 0)
 
 function goneTopics(logs: readonly Log[], image: MetadataImage | undefined) {
   const gone = logs.filter((log) => partitionOf(log, image) === undefined)

@@ -1,18 +1,15 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { decodeMetaProperties, type MetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
-import { DecodeError } from '../../../protocol/errors.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
-import { readLimited } from '../../base/read-limited.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system/lock.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
-import { LogDir, META_FILE } from '../../log/dirs/log-dir.ts'
+import { LogDir, META_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
 import { LogDirError } from '../../log/dirs/log-dirs.ts'
 import { Volume } from '../../log/space/volume.ts'
 import { Volumes } from '../../log/space/volumes.ts'
@@ -102,17 +99,6 @@ export function refuseTooManyEmpty(
     )
 }
 
-/** Returns the meta.properties of a directory, or undefined if the file is missing, unreadable or incomplete. */
-export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefined {
-  try {
-    const meta = decodeMetaProperties(readLimited(disk, join(dir, META_FILE)))
-    return meta.clusterId !== null && meta.nodeId !== null ? meta : undefined
-  } catch (error) {
-    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
-    return undefined
-  }
-}
-
 /** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
 export function storedVoters(disk: Disk, dir: string): number[] {
   try {
@@ -162,12 +148,16 @@ export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Pr
 export const metadataDirOf = ({ config, dataDirs }: Pick<NodeSetup, 'config' | 'dataDirs'>): string =>
   resolve(config.values['metadata.log.dir'] ?? dataDirs[0]!)
 
+/** Returns the log directories, and the metadata directory if it is a separate one. */
+export const allDirsOf = (setup: NodeSetup): string[] => [
+  ...new Set([...setup.dataDirs.map((dir) => resolve(dir)), metadataDirOf(setup)]),
+]
+
 export function volumesOf(system: System, setup: NodeSetup, logger: Logger): Volumes {
-  const dirs = new Set([...setup.dataDirs.map((dir) => resolve(dir)), metadataDirOf(setup)])
   const options = { system, config: setup.config.values, logger: logger.child({}, 'odradek.log') }
   const wantsFile = options.config['odradek.disk.reserve.file.enable'] && setup.hooks === undefined && !setup.temporary
   const isKept = (dir: string) => wantsFile && !isTemporary(dir)
-  return new Volumes([...dirs].map((dir) => new Volume(dir, { ...options, isKept: isKept(dir) })))
+  return new Volumes(allDirsOf(setup).map((dir) => new Volume(dir, { ...options, isKept: isKept(dir) })))
 }
 
 /**

@@ -28,7 +28,7 @@ interface Copy extends Examined, LocalVoter {
   readonly progress: ProgressStore
 }
 
-export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from'>> {
+export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from' | 'complete'>> {
   readonly staticVoters: VoterSet
   readonly freshRecords: () => readonly MetadataRecord[]
 }

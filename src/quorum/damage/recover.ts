@@ -42,6 +42,8 @@ export interface RecoveryOptions {
   readonly freshRecords: () => readonly MetadataRecord[]
   /** The leader epochs to skip. The default is EPOCH_JUMP. */
   readonly epochJump?: number
+  /** Adds to the metadata that the copies of the log have. */
+  readonly complete?: (image: MetadataImage) => MetadataImage
 }
 
 export interface RecoveryPlan extends Salvaged {
@@ -98,7 +100,11 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   return {
     ...salvaged,
     missing: [...salvaged.missing, ...(formerEnd > endOffset ? [{ start: endOffset, end: formerEnd }] : [])],
-    image: withoutLeaders(withFeatures(salvaged.image, options), local.id, options.epochJump ?? EPOCH_JUMP),
+    image: withoutLeaders(
+      withFeatures(options.complete?.(salvaged.image) ?? salvaged.image, options),
+      local.id,
+      options.epochJump ?? EPOCH_JUMP,
+    ),
     sources: copies.map(({ source }) => source),
     snapshot,
     voters: isStatic ? undefined : [own],

@@ -97,8 +97,13 @@ export class Repairs {
 
   #settleAlone({ log }: Partition): void {
     if (!log.isTiered) this.#acceptGaps(log)
-    const lost = lostStartOf(log)
+    const lost = this.#lostStartOf(log)
     if (lost !== undefined) beginAt(log, lost.end, this.#options.logger)
+  }
+
+  /** A node that gives up records by itself keeps the start of the log, so that the files can come back. */
+  #lostStartOf(log: Log): DamagedRange | undefined {
+    return this.#options.acceptsLoss ? undefined : lostStartOf(log)
   }
 
   #acceptGaps({ damage, config, compactedTo, dir, repair }: Log): void {
@@ -148,7 +153,7 @@ export class Repairs {
   async #attempt(partition: Partition, job: Job): Promise<void> {
     const { peers } = this.#options
     const { log } = partition
-    const lost = lostStartOf(log)
+    const lost = this.#lostStartOf(log)
     if (peers && lost && !lost.mayBeCompacted)
       beginAt(log, await firstOffsetElsewhere(peers, partition, lost), this.#options.logger)
     const copies = peers && new PeerCopies(partition, peers)

@@ -1,5 +1,5 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import type { Running } from '../../../src/entry/library/common.ts'
@@ -8,7 +8,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
-import { apply, intactValues, mishaps, rollBackMetadata } from './mishaps.ts'
+import { apply, changedFiles, filesIn, intactValues, mishaps, rollBackMetadata } from './mishaps.ts'
 
 /** For a sweep, set MISHAPS to the number of directories of each kind. */
 const RUNS = Number(process.env.MISHAPS ?? 0)
@@ -31,9 +31,14 @@ const KEEPING = ['retention.ms=-1', 'retention.bytes=-1', 'cleanup.policy=delete
 const FIRST = { orders: { config: segments }, lone: { partitions: 3, replicationFactor: 1 } }
 const TOPICS = { ...FIRST, aging: {}, latest: {}, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
 
-function start(brokers: number, dataDir: string, topics: Partial<typeof TOPICS>): Promise<Running> {
-  const options = { dataDir, config, topics, logLevel: process.env.MISHAPS_LOG ? 'info' : 'error' } as const
-  return brokers === 1 ? startBroker(options) : startCluster({ ...options, brokers })
+const LAYOUTS = { 'one broker': 8, 'two log directories': 5, 'three brokers': 3 }
+type Layout = keyof typeof LAYOUTS
+
+function start(layout: Layout, dataDir: string, topics: Partial<typeof TOPICS>): Promise<Running> {
+  const options = { config, topics, logLevel: process.env.MISHAPS_LOG ? 'info' : 'error' } as const
+  if (layout === 'three brokers') return startCluster({ ...options, dataDir })
+  const dirs = layout === 'one broker' ? [dataDir] : [join(dataDir, 'a'), join(dataDir, 'b')]
+  return startBroker({ ...options, config: { ...config, 'log.dirs': dirs.join() } })
 }
 
 let written = 0
@@ -58,13 +63,13 @@ async function command(broker: Running, args: readonly string[]): Promise<void> 
 }
 
 /** Leaves copies of a directory: after a first stop, during the second run, and after its stop. */
-async function history(brokers: number) {
-  const [dir, earlier, running] = ['stopped', 'earlier', 'running'].map((name) => join(home, `${name}-${brokers}`))
-  const first = await start(brokers, dir!, { ...FIRST, ...FORGETFUL })
+async function history(layout: Layout) {
+  const [dir, earlier, running] = ['stopped', 'earlier', 'running'].map((name) => join(home, `${name}-${layout}`))
+  const first = await start(layout, dir!, { ...FIRST, ...FORGETFUL })
   const values = await write(first, FIRST, 7)
   await first.stop()
   cpSync(dir!, earlier!, { recursive: true })
-  await using second = await start(brokers, dir!, TOPICS)
+  await using second = await start(layout, dir!, TOPICS)
   for (const topic of Object.keys(FORGETFUL)) await command(second, ['configs', 'alter', 'topic', topic, ...KEEPING])
   values.push(...(await write(second, TOPICS, 7)))
   cpSync(dir!, running!, { recursive: true, filter: (file) => !/\.(lock|tmp|part)$/.test(file) })
@@ -76,44 +81,82 @@ async function served(broker: Running): Promise<Set<string>> {
   return new Set(messages.flat().map(({ value }) => value!))
 }
 
-/** Starts on `dir`, and writes. Returns what is not served of `all`, or else of what is intact and not set aside. */
-async function missingValues(brokers: number, dir: string, all: readonly string[] | undefined): Promise<string[]> {
-  const intact = intactValues(dir)
-  const startMs = performance.now()
-  await using broker = await start(brokers, dir, TOPICS)
-  const added = await write(broker, TOPICS, 3)
-  if (RUNS > 0) console.log(`# took writes after ${Math.round(performance.now() - startMs)} ms`)
+/** Starts on `dir`, and writes `count` records to each topic. Returns these, what is served, and what findings name. */
+async function live(layout: Layout, dir: string, count: number) {
+  await using broker = await start(layout, dir, TOPICS)
+  const added = count === 0 ? [] : await write(broker, TOPICS, count)
   await broker.clock.advance('2h')
   const read = await served(broker)
+  const findings = (await broker.findings()).flatMap(({ evidence }) => evidence).join()
   await broker.stop()
-  const aside = intactValues(dir, (file) => file.includes('-stray'))
-  return [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added].filter((value) => !read.has(value))
+  return { added, read, named: intactValues(dir, (file) => findings.includes(`${join(dir, dirname(file))} has`)) }
 }
 
-for (const brokers of [1, 3]) {
-  t.test(`a directory of ${brokers} starts and takes writes, whatever has happened to its files`, async (t) => {
-    t.setTimeout(120_000 + RUNS * 20_000)
-    const { values, earlier, copies } = await history(brokers)
-    const dir = join(home, 'tried')
-    const cases = fc.tuple(
-      fc.constantFrom('stopped', 'running' as const),
-      fc.array(mishaps, { minLength: 1, maxLength: 4 }),
-    )
-    const drawn = fc.sample(cases, RUNS || (brokers === 1 ? 12 : 4))
-    for (const [copy, list] of [['stopped', []], ['running', []], ...drawn] as const) {
-      rmSync(dir, { recursive: true, force: true })
-      cpSync(copies[copy], dir, { recursive: true })
-      const title = [copy, ...list.map((mishap) => apply(mishap, dir, earlier))].join('; ')
-      if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
-      if (RUNS > 0) t.comment(title)
-      const missing = await missingValues(brokers, dir, list.length === 0 ? values : undefined).catch(String)
-      t.strictSame(missing, [], `${title} ${missing}`)
-    }
-    rmSync(dir, { recursive: true })
-    cpSync(copies.stopped, dir, { recursive: true })
-    rollBackMetadata(dir, earlier)
-    t.strictSame(await missingValues(brokers, dir, undefined), [], 'all metadata is older than the configs')
-  })
+/** Returns what a start does not serve of `all`, or else of what is intact and not set aside. */
+async function firstLife(layout: Layout, dir: string, count: number, all?: readonly string[]) {
+  const [intact, before] = [intactValues(dir), filesIn(dir)]
+  try {
+    const { added, read } = await live(layout, dir, count)
+    const aside = intactValues(dir, (file) => file.includes('-stray'))
+    const expected = [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added]
+    return { added, missing: expected.filter((value) => !read.has(value)) }
+  } catch (error) {
+    if (!/is empty, while/.test(String(error))) return { added: [], missing: [String(error)] }
+    return { added: [], missing: filesIn(dir).filter((file) => !before.includes(file)) }
+  }
+}
+
+/** Copies files back. Returns the values that are then neither served nor named, unless the copy has overwritten them. */
+async function secondLife(
+  layout: Layout,
+  dir: string,
+  back: { from: string; files: string[] },
+  values: string[],
+  added: string[],
+) {
+  const overwritten = intactValues(dir, (file) => back.files.includes(file))
+  for (const file of back.files) cpSync(join(back.from, file), join(dir, file))
+  const { read, named } = await live(layout, dir, 0)
+  if (RUNS > 0) console.log(`# added ${added.length}, only named: ${values.filter((value) => !read.has(value)).join()}`)
+  const expected = [...values, ...added.filter((value) => !overwritten.has(value))]
+  return expected.filter((value) => !read.has(value) && !named.has(value))
+}
+
+for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
+  t.test(
+    `a start with ${layout} takes writes whatever has happened to the files, and the next one undoes it`,
+    async (t) => {
+      t.setTimeout(180_000 + RUNS * 20_000)
+      const { values, earlier, copies } = await history(layout)
+      const dir = join(home, 'tried')
+      const cases = fc.tuple(
+        fc.constantFrom('stopped', 'running' as const),
+        fc.array(mishaps, { minLength: 1, maxLength: 4 }),
+        fc.constantFrom(3, 0),
+      )
+      for (const [copy, list, count] of [
+        ['stopped', [], 3],
+        ['running', [], 3],
+        ...fc.sample(cases, RUNS || runs),
+      ] as const) {
+        rmSync(dir, { recursive: true, force: true })
+        cpSync(copies[copy], dir, { recursive: true })
+        const title = [copy, ...list.map((mishap) => apply(mishap, dir, earlier)), `${count} written`].join('; ')
+        if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
+        if (RUNS > 0) t.comment(title)
+        const back = { from: copies[copy], files: changedFiles(dir, copies[copy]) }
+        const { added, missing } = await firstLife(layout, dir, count, list.length === 0 ? values : undefined)
+        t.strictSame(missing, [], `${title} ${missing}`)
+        if (list.length === 0) continue
+        const lost = await secondLife(layout, dir, back, values, added).catch(String)
+        t.strictSame(lost, [], `${title}; files back ${lost}`)
+      }
+      rmSync(dir, { recursive: true })
+      cpSync(copies.stopped, dir, { recursive: true })
+      rollBackMetadata(dir, earlier)
+      t.strictSame((await firstLife(layout, dir, 3)).missing, [], 'all metadata is older than the configs')
+    },
+  )
 }
 
 for (const since of ['its creation', 'a lost change']) {

@@ -81,14 +81,6 @@ t.test('a sole voter with bootstrap servers recovers in development', async (t) 
   t.match((await complaintsOf(args)).join(), /no metadata is left/)
 })
 
-t.test('a log directory that is gone is named in development', async (t) => {
-  const dirs = [join(home, 'one'), join(home, 'two')]
-  const args = ['--port', '0', '--topic', 'orders:4', '-c', `log.dirs=${dirs}`]
-  t.strictSame(await complaintsOf(args), [])
-  rmSync(dirs[1]!, { recursive: true })
-  t.match(await complaintsOf(args), [/a log directory is empty.*two/])
-})
-
 t.test('one line counts the files that a power failure has left empty', async (t) => {
   const dataDir = join(home, 'power')
   await (await startBroker({ dataDir, topics: { orders: 20 } })).stop()
@@ -144,4 +136,16 @@ t.test('a cluster stops with fewer than two syncs for each replica that has a re
   }
   await cluster.stop()
   t.ok(syncs > 300 && syncs < 600, `${syncs} syncs`)
+})
+
+t.test('dump-log --verify finds nothing wrong with a broker whose replica has just moved away', async (t) => {
+  const dataDir = join(home, 'reassigned')
+  const cluster = await startCluster({ dataDir, topics: { orders: { partitions: 1, replicationFactor: 3 } } })
+  await cluster.produce('orders', ['a'])
+  await run(['topics', 'alter', 'orders', '--replication-factor', '1', '-b', cluster.bootstrapServers])
+  await until(() =>
+    readdirSync(dataDir).some((node) => /orders-0\.\w+-delete/.test(readdirSync(join(dataDir, node)).join())),
+  )
+  await cluster.stop()
+  t.match(await run(['dump-log', '--verify', dataDir]), { code: 0, stdout: /^Found no problems/ })
 })

@@ -37,7 +37,10 @@ async function lookAt(dataDir: string, topic: string) {
 async function running(dataDir: string) {
   const { program, bootstrap } = await startBrokerProcess({ args: ['-d', dataDir] })
   const produce = async (from: number) => {
-    const { code, stderr } = await runCommand(['produce', 'orders', '-b', bootstrap], valuesOf('orders', from).join('\n'))
+    const { code, stderr } = await runCommand(
+      ['produce', 'orders', '-b', bootstrap],
+      valuesOf('orders', from).join('\n'),
+    )
     if (code !== 0) throw new Error(stderr)
   }
   return { program, produce }

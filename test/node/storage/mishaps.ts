@@ -13,7 +13,7 @@ export const mishaps = fc.record({
 })
 type Mishap = typeof mishaps extends fc.Arbitrary<infer T> ? T : never
 
-const filesIn = (dir: string): string[] =>
+export const filesIn = (dir: string): string[] =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => statSync(join(dir, name)).isFile())
     .sort()
@@ -75,3 +75,15 @@ export function rollBackMetadata(dir: string, earlier: string): void {
     cpSync(join(earlier, log), join(dir, log), { recursive: true })
   }
 }
+
+/** Returns the files of `before` that `dir` lacks, or has with another content. */
+export const changedFiles = (dir: string, before: string): string[] =>
+  filesIn(before).filter(
+    (name) => !existsSync(join(dir, name)) || !readFileSync(join(dir, name)).equals(readFileSync(join(before, name))),
+  )
+
+/** Returns all names below `dir`, each file with its bytes. */
+export const contentOf = (dir: string): string[] =>
+  readdirSync(dir, { recursive: true, encoding: 'utf8' })
+    .sort()
+    .map((name) => (statSync(join(dir, name)).isFile() ? `${name} ${readFileSync(join(dir, name), 'hex')}` : name))

@@ -18,6 +18,7 @@ const NEW_CONTAINER: Container = {
     isWritable: () => true,
     list: () => [],
     storedVoters: () => [],
+    ranInProduction: () => false,
     read() {
       throw new Error('there is no such file')
     },

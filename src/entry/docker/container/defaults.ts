@@ -9,6 +9,7 @@ import { DEFAULT_PORT, type StartOptions, setUp } from '../../../node/config/opt
 import { PROFILE_KEY } from '../../../node/config/profiles.ts'
 import { topologyOf } from '../../../node/config/topology.ts'
 import { metadataDirOf } from '../../../node/storage/data-dirs.ts'
+import { RECOVER_KEY } from '../../../node/storage/production-mark.ts'
 import { imageCredentials } from './credentials.ts'
 import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
@@ -110,10 +111,13 @@ const hasOthers = (options: StartOptions, values: BrokerConfig, files: Container
 
 /** Compose files give even a single container a quorum configuration, since Apache Kafka needs one. */
 function withProfile<T extends StartOptions>(options: T, files: ContainerFiles): T {
-  const { values } = resolveConfig(options)
+  const { values, given } = resolveConfig(options)
   // The first node of a dynamic quorum may name only itself.
   const isMember = values['controller.quorum.auto.join.enable'] || hasOthers(options, values, files)
-  return isMember ? options : withFallbacks(options, { [PROFILE_KEY]: 'development' })
+  if (isMember || given.has(PROFILE_KEY)) return options
+  // The node would take this default for the user's choice.
+  const isWithheld = (values['log.dirs'] ?? [values['log.dir']]).some((dir) => files.ranInProduction(String(dir)))
+  return withFallbacks(options, { [PROFILE_KEY]: 'development', ...(isWithheld && { [RECOVER_KEY]: 'false' }) })
 }
 
 /**

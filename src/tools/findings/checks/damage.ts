@@ -192,7 +192,7 @@ const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
     evidence: firstOf(
       entries.map(({ start, end, reason, dir }) => `${dir} has ${offsetRange(start, end)} (${reason}).`),
     ),
-    advice: `Read them with "${dumpLogCommand(entries[0]!.dir)}", and save what you need${entries.every(({ reason }) => reason === 'unidentified') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
+    advice: `Read them with "${dumpLogCommand(entries[0]!.dir)}", and save what you need${entries.every(({ reason }) => reason === 'unidentified' || reason === 'stray') ? '' : ' before they expire'}. Then remove the directory. ${MANUAL}`,
     nodeId,
     topic: entries[0]!.topic,
     partition: entries[0]!.partition,

@@ -63,3 +63,25 @@ t.test('an oversized file counts as damaged, and is not read', async (t) => {
     t.equal((await open(disk)).get('orders', 0)?.logEndOffset, 3, name)
   }
 })
+
+t.test('a crash at any step of taking back a stray directory leaves its records for the next start', async (t) => {
+  const disk = await diskWithRecords()
+  const middle = await open(disk)
+  middle.retainOnly(() => false)
+  middle.getOrCreate('orders', 0, TOPIC_ID, configWith())
+  await middle.shutdown()
+  const manager = await open(disk)
+  const copies: MemoryDisk[] = []
+  disk.observer = () => void copies.push(disk.copy())
+  manager.takeBack(({ topic }) => topic)
+  t.ok(copies.length > 2)
+  for (const [step, copy] of [...copies, disk.copy()].entries()) {
+    for (const kind of ['written', 'synced', 'journaled'] as const) {
+      const crashed = copy.copy()
+      crashed.crash(kind)
+      const next = await open(crashed)
+      next.takeBack(({ topic }) => topic)
+      t.equal(next.get('orders', 0)?.logEndOffset, 3, `${kind} at step ${step}`)
+    }
+  }
+})

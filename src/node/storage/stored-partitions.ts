@@ -1,0 +1,63 @@
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import type { Disk } from '../../base/disk.ts'
+import type { LogManager } from '../../log/dirs/log-manager.ts'
+import type { Stray, StrayLogs } from '../../log/dirs/stray-logs.ts'
+import type { Log } from '../../log/log.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { TopicHistory } from '../../quorum/damage/topic-history.ts'
+import { metadataLogDir } from '../../quorum/metadata-log.ts'
+
+export function partitionOf({ topic, partition, topicId }: Log, image: MetadataImage | undefined) {
+  const known = image?.topics.byName.get(topic)
+  return topicId === ZERO_UUID || topicId === known?.id ? known?.partitions.get(partition) : undefined
+}
+
+const byId = ({ topicId, partition }: Log | Stray, image: MetadataImage | undefined) =>
+  image?.topics.byId.get(topicId)?.partitions.get(partition)
+
+/** Compares the metadata with the logs of all nodes, and with the `-stray` directories that they could take back. */
+export class StoredPartitions {
+  readonly #logs: readonly Log[]
+  readonly #strays: readonly (readonly [Stray, StrayLogs])[]
+  readonly #history: TopicHistory
+  readonly #isUsed: (topicId: string) => boolean
+
+  /** @param image the metadata, if it is intact. The metadata logs are read again only if it lacks a partition. */
+  constructor(disk: Disk, nodes: readonly { dir: string; logs: LogManager }[], image: MetadataImage | undefined) {
+    this.#logs = nodes.flatMap(({ logs }) => [...logs.all()])
+    this.#strays = nodes.flatMap(({ logs: { strays } }) => strays.find().map((stray) => [stray, strays] as const))
+    const used = [...this.#logs.filter((log) => log.logEndOffset > 0), ...this.#strays.map(([stray]) => stray)]
+    const usedIds = new Set(used.map(({ topicId }) => topicId))
+    const unknownIds = new Set(used.filter((one) => !byId(one, image)).map(({ topicId }) => topicId))
+    this.#isUsed = (topicId) => usedIds.has(topicId)
+    this.#history = new TopicHistory(
+      disk,
+      nodes.map(({ dir }) => metadataLogDir(dir)),
+      unknownIds,
+    )
+  }
+
+  get deletedTopicIds(): ReadonlySet<string> {
+    return this.#history.deleted
+  }
+
+  /** Returns why intact metadata must be rebuilt, if it must. */
+  whyOutdated(image: MetadataImage): string | undefined {
+    if (this.epochsAhead(image) > 0) return 'the metadata is older than the partitions'
+    return this.#history.hasReturned(image, this.#isUsed) ? 'files with lost topics have come back' : undefined
+  }
+
+  /** Returns by how many leader epochs the logs are newer than the metadata. No leader could append to such a log. */
+  epochsAhead(image: MetadataImage): number {
+    const ofLogs = this.#logs.map((log) => log.epochs.latest - (partitionOf(log, image)?.leaderEpoch ?? Infinity))
+    const ofStrays = this.#strays.map(([stray, strays]) => {
+      const partition = byId(stray, image)
+      return partition ? strays.endOf(stray).epoch - partition.leaderEpoch : 0
+    })
+    return [...ofLogs, ...ofStrays].reduce((most, ahead) => Math.max(most, ahead), 0)
+  }
+
+  restoreTopics(image: MetadataImage): MetadataImage {
+    return this.#history.restoreIn(image, this.#isUsed)
+  }
+}
