@@ -13,10 +13,10 @@ const TOTALS = /^# \{ total: \d+.*\}$/
 const END_OF_FILE = /^# end of file after (\d+) ms: /
 const SKIPPED = /^ *ok \d+ - (.*?) # SKIP(?! filter)(.*)/
 /**
- * Quick tests run much code for a short time, on cores that are all busy. V8's defaults would spend a third of the CPU
- * time in background threads, on optimizations that never pay off and on parallel garbage collection.
+ * Files that share a process run much code for a short time, on busy cores. V8's defaults would spend a third of the
+ * CPU time in background threads, on optimizations that never pay off and on parallel garbage collection.
  */
-const QUICK_FLAGS = ['--no-turbo-inlining', '--single-threaded-gc', '--min-semi-space-size=16', '--no-flush-bytecode']
+const SHARED_FLAGS = ['--no-turbo-inlining', '--single-threaded-gc', '--min-semi-space-size=16', '--no-flush-bytecode']
 
 /**
  * Runs test files in one process. Prints failed tests without their passed assertions, and skipped tests. Returns the
@@ -55,17 +55,13 @@ export async function runTestProcess(files, options) {
   return { counts: { ...counts, failed: Math.max(counts.failed, 1) }, rest: unfinished }
 }
 
-function start(files, { grep, bail, long }) {
+function start(files, { grep, bail }) {
   const env = { ...process.env, TAP_TIMEOUT: '0', TEST_FILES: JSON.stringify(files) }
   if (grep !== undefined) env.TAP_GREP = grep
   if (bail) env.TAP_BAIL = '1'
+  const flags = files.length === 1 && isLong(files[0]) ? [] : SHARED_FLAGS
   // tap names the folders of `t.testdir()` after the arguments, so each process has its own.
-  const args = [
-    '--enable-source-maps',
-    ...(long ? [] : QUICK_FLAGS),
-    'scripts/test-files.js',
-    randomBytes(4).toString('hex'),
-  ]
+  const args = ['--enable-source-maps', ...flags, 'scripts/test-files.js', randomBytes(4).toString('hex')]
   return spawn(NODE, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
