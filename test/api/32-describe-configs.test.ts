@@ -2,7 +2,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { CONFIG_TYPE, type ConfigType } from '../../src/base/config.ts'
-import { BROKER_KEYS, keysOf, TOPIC_KEYS } from '../node/config/kafka-4.4-keys.ts'
+import { publicConfigs } from '../fixtures/kafka/facts.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
 const TOPIC = 2
@@ -53,7 +53,7 @@ t.test('DescribeConfigs', async (t) => {
     'the config keys, their types, and their read-only and sensitive flags match those of Apache Kafka 4.4',
     async (t) => {
       const known = new Map((await ask(4, BROKER, nodeId)).configs.map((config) => [config.name, config]))
-      for (const { name, type, update } of keysOf(BROKER_KEYS)) {
+      for (const { name, type, update } of publicConfigs('broker')) {
         const expected = {
           readOnly: update === 'read-only',
           isSensitive: type === 'password',
@@ -69,7 +69,7 @@ t.test('DescribeConfigs', async (t) => {
       const ofTopic = (await ask(4, TOPIC, 't')).configs.map(({ name }) => name)
       t.strictSame(
         ofTopic.sort(),
-        keysOf(TOPIC_KEYS).map(({ name }) => name),
+        publicConfigs('topic').map(({ name }) => name),
       )
     },
   )

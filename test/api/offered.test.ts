@@ -1,10 +1,10 @@
 import t from 'tap'
 import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 import { GuardedNode } from './authorization.ts'
 import { extremeRequest, KNOWN } from './extreme-requests.ts'
 import { SOFTWARE } from './harness.ts'
-import { APIS, FEATURES } from './kafka-4.4-apis.ts'
 
 const LISTENERS = ['broker', 'controller'] as const
 
@@ -21,18 +21,18 @@ t.test(
   'ApiVersions lists the API versions that Apache Kafka 4.4 supports, and also the old API versions that Kafka 4.0 removed',
   async (t) => {
     const node = await GuardedNode.start(t)
-    const rows = APIS.trim()
-      .split('\n')
-      .map((line) => line.split(' ') as [string, string, string, string])
-    for (const [column, listener] of LISTENERS.entries()) {
+    const apis = kafkaFacts<{ listener: string; key: number; name: string; min: number; max: number }>('offered-apis')
+    const levels = kafkaFacts<{ name: string; min: number; max: number; default: number }>('features')
+    for (const listener of LISTENERS) {
       const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
-      const expected = rows.flatMap(([key, name, ...ranges]) => {
-        // A controller listener does not serve the old versions of Fetch. On that listener Fetch reads the metadata
-        // log, and no old client reads the metadata log.
-        const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
-        const range = ranges[column]!
-        return range === '-' ? [] : `${key} ${name} ${isOlder ? range.replace(/^\d+/, '0') : range}`
-      })
+      const expected = apis
+        .filter((api) => api.listener === listener)
+        .map(({ key, name, min, max }) => {
+          // A controller listener does not serve the old versions of Fetch. On that listener Fetch reads the metadata
+          // log, and no old client reads the metadata log.
+          const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
+          return `${key} ${name} ${isOlder ? 0 : min}-${max}`
+        })
       const listed = answer.apiKeys.map(
         ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
       )
@@ -43,7 +43,8 @@ t.test(
         name,
         [minVersion, maxVersion, finalized.get(name)],
       ])
-      t.strictSame(Object.fromEntries(features), FEATURES, `features of the ${listener}`)
+      const wanted = levels.map(({ name, min, max, default: level }) => [name, [min, max, level]])
+      t.strictSame(Object.fromEntries(features), Object.fromEntries(wanted), `features of the ${listener}`)
     }
   },
 )

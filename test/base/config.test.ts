@@ -21,7 +21,7 @@ import {
   string,
   unknownKey,
 } from '../../src/base/config.ts'
-import { kafkaFacts } from '../fixtures/kafka/facts.ts'
+import { kafkaConfigs } from '../fixtures/kafka/facts.ts'
 
 const table = configTable({
   'log.segment.bytes': int({ default: 1073741824, min: 14, update: 'cluster-wide', doc: 'Roll at this size.' }),
@@ -179,8 +179,7 @@ t.test('config types have the numeric codes that DescribeConfigs uses', async (t
 })
 
 t.test('numeric config values are formatted as in Apache Kafka', async (t) => {
-  const facts = kafkaFacts<{ name: string; type: string; default: string | null }>('broker-configs')
-  for (const { name, type, default: text } of facts) {
+  for (const { name, type, default: text } of kafkaConfigs('broker')) {
     const builder = { int, long, short, double }[type]
     if (builder === undefined || text === null) continue
     const key = builder({ default: null, doc: '' })

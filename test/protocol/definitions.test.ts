@@ -3,18 +3,18 @@ import { API_TABLE } from '../../protocol/api/index.ts'
 import type { AnyMessage } from '../../protocol/schema/message.ts'
 import { defaultOf, type FieldSpec, isPresent, type NamedField, type Type } from '../../protocol/schema/types.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { type MessageFact as Fact, type FactField, kafkaFacts, kafkaMessages } from '../fixtures/kafka/facts.ts'
+import {
+  type MessageFact as Fact,
+  type FactField,
+  kafkaFacts,
+  kafkaMessages,
+  MESSAGE_RELEASES,
+} from '../fixtures/kafka/facts.ts'
 import { allMessages } from './all-messages.ts'
 
 // These tests compare our message definitions with those of Apache Kafka. Each version must have the same fields in the
 // same order, with the same types, nullability and tags. Each field must have the same default and the same `ignorable`
-// flag.
-
-/**
- * The Apache Kafka releases that Odradek's message definitions are compared with, oldest first. For each message, the
- * newest definition wins.
- */
-const SOURCES = ['4.0-snapshot', '4.2', '4.3', '4.4'] as const
+// flag. For each message, the definition of the newest release wins.
 
 /** Patterns for the messages of Apache Kafka that this project deliberately does not define. */
 const LEFT_OUT = [
@@ -201,7 +201,7 @@ function compareVersions(t: Test, fact: Fact, message: AnyMessage, isNewest: boo
 
 tap.test('every message definition agrees with that of Apache Kafka', async (t) => {
   const messages = await allMessages()
-  const sources = SOURCES.map(kafkaMessages)
+  const sources = MESSAGE_RELEASES.map(kafkaMessages)
   const names = new Set(sources.flatMap((facts) => [...facts.keys()]))
   for (const name of names) {
     if (LEFT_OUT.some((pattern) => pattern.test(name))) continue
@@ -235,7 +235,7 @@ tap.test('every message definition agrees with that of Apache Kafka', async (t) 
 })
 
 tap.test('every message that is defined here also exists in Apache Kafka', async (t) => {
-  const facts = new Set(SOURCES.flatMap((source) => [...kafkaMessages(source).keys()]))
+  const facts = new Set(MESSAGE_RELEASES.flatMap((source) => [...kafkaMessages(source).keys()]))
   for (const [name, { struct }] of await allMessages()) {
     t.ok(facts.has(name), `${name} exists`)
     t.ok(struct.fields, name)
@@ -244,15 +244,10 @@ tap.test('every message that is defined here also exists in Apache Kafka', async
 
 tap.test('the APIs in API_TABLE agree with the definitions of Apache Kafka', (t) => {
   type Versions = { min: number; max: number; unstable?: number }
-  interface Row {
-    key: number
-    message: string
-    listeners?: string[]
-    flexibleFrom?: number
-    '4.4'?: Versions | null
-  }
-  const rows = kafkaFacts<Row>('api-versions')
-  const served = rows.filter((row) => row['4.4'])
+  type Row = { key: number; message: string; listeners?: string[]; flexibleFrom?: number }
+  const release = MESSAGE_RELEASES.at(-1)!
+  const rows = kafkaFacts<Row & Record<string, Versions | null>>('api-versions')
+  const served = rows.filter((row) => row[release])
   t.strictSame(
     API_TABLE.map(({ key, name, listeners, request, response }) => ({
       key,
@@ -264,7 +259,7 @@ tap.test('the APIs in API_TABLE agree with the definitions of Apache Kafka', (t)
       pair: [response.key, request.key, response.oldest, response.newest],
     })),
     served.map(({ key, message, listeners, flexibleFrom, ...releases }) => {
-      const range = releases['4.4']
+      const range = releases[release]
       const newest = range!.unstable === undefined ? range!.max : range!.unstable - 1
       const request = API_TABLE.find((api) => api.key === key)!.request
       return {

@@ -2,8 +2,9 @@ import t from 'tap'
 import { ErrorCode, errorMessage, errorName, isRetriable, ProtocolError } from '../../protocol/errors.ts'
 import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 
+const facts = kafkaFacts<{ code: number; name: string; retriable: boolean }>('error-codes')
+
 t.test('error codes have the names and the retriability of Apache Kafka', (t) => {
-  const facts = kafkaFacts<{ code: number; name: string; retriable: boolean }>('error-codes')
   for (const { code, name, retriable } of facts) {
     t.equal(errorName(code), name)
     t.equal(ErrorCode[name as keyof typeof ErrorCode], code)
@@ -12,27 +13,11 @@ t.test('error codes have the names and the retriability of Apache Kafka', (t) =>
   t.end()
 })
 
-t.test('error codes 129 to 136 are known', (t) => {
-  t.strictSame([129, 130, 131, 132, 133, 134, 135, 136].map(errorName), [
-    'REBOOTSTRAP_REQUIRED',
-    'STREAMS_INVALID_TOPOLOGY',
-    'STREAMS_INVALID_TOPOLOGY_EPOCH',
-    'STREAMS_TOPOLOGY_FENCED',
-    'SHARE_SESSION_LIMIT_REACHED',
-    'GROUP_DELETION_FAILED',
-    'STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED',
-    'CONTROLLER_ID_NOT_REGISTERED',
-  ])
-  t.equal(isRetriable(129), false)
-  t.equal(isRetriable(133), true)
-  t.end()
-})
-
-t.test('every code from -1 to 136 has a name and its own message', (t) => {
+t.test('there are no other codes than those of Apache Kafka, and each has its own message', (t) => {
   const codes = Object.values(ErrorCode).sort((a, b) => a - b)
   t.strictSame(
     codes,
-    Array.from({ length: 138 }, (_, i) => i - 1),
+    facts.map(({ code }) => code),
   )
   t.equal(new Set(codes.map(errorMessage)).size, codes.length)
   t.equal(errorMessage(0), null)

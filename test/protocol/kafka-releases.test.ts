@@ -72,7 +72,6 @@ t.test('featuresOf returns the highest metadata.version that Apache Kafka suppor
   const levels = kafkaFacts<Version>('metadata-versions')
   for (const release of KAFKA_RELEASES.filter((release) => release >= '3.3')) {
     const known = levels.filter((version) => version.release === release).map(({ level }) => level)
-    // Kafka 4.1 and 4.2 are skipped, because the fixture 'metadata-versions' has no levels for these two releases.
-    if (known.length > 0) t.equal(featuresOf(release).get('metadata.version')?.highest, Math.max(...known), release)
+    t.equal(featuresOf(release).get('metadata.version')?.highest, Math.max(...known), release)
   }
 })
