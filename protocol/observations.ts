@@ -139,6 +139,8 @@ export interface ClientEvidence {
   readonly host: string
   readonly listener: string
   readonly user: string
+  /** The client's library, such as `kafkajs`, if the broker knows it and all the client's connections agree. */
+  readonly library?: string | undefined
   readonly writes: readonly TopicUse[]
   readonly reads: readonly TopicUse[]
   readonly refusals: readonly Refusal[]

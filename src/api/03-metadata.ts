@@ -7,7 +7,7 @@
  *   topic requires CREATE on the cluster or on the topic.
  * - Creates a requested topic that is missing, if both `auto.create.topics.enable` and the request allow auto-creation.
  *   The same response names the new topic's leaders. Apache Kafka instead returns UNKNOWN_TOPIC_OR_PARTITION until the
- *   topic exists, and some clients do not retry after that error.
+ *   topic exists, and some clients do not retry after that error. `odradek.auto.create.topics.answer` chooses.
  *
  * Version notes:
  * - v0 requests all topics with an empty list, v1 and later with null. v4 can disable auto-creation. v8-10 include
@@ -101,7 +101,8 @@ function describeByName(
   outcome: ErrorCode | undefined,
   context: RequestContext,
 ): ResponseTopic {
-  const known = services.image().topics.byName.get(name)
+  const isWithheld = outcome === ErrorCode.NONE && services.config['odradek.auto.create.topics.answer'] === 'unknown'
+  const known = isWithheld ? undefined : services.image().topics.byName.get(name)
   return known ? describe(services, known, context) : failed(name, ZERO_UUID, outcome || errorOfMissing(name))
 }
 

@@ -11,17 +11,20 @@
  */
 import { JoinGroupRequest, JoinGroupResponse } from '../../protocol/api/11-join-group.ts'
 import { demand } from './authorize.ts'
+import { subscriptionWarning } from './auto-create.ts'
 import { groupContext } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
-export const joinGroup = (services: Services) =>
-  handlerFor(JoinGroupRequest, JoinGroupResponse, {
+export const joinGroup = (services: Services) => {
+  const maybeWarn = subscriptionWarning(services)
+  return handlerFor(JoinGroupRequest, JoinGroupResponse, {
     versions: [0, 9],
     requiredClusterAccess: 'per resource',
     waitsForClients: true,
     handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
+      maybeWarn(context)
       return services.groups.membership.joinGroup(request, groupContext(services, context))
     },
     refuse: (_request, errorCode, { apiVersion }) => ({
@@ -33,3 +36,4 @@ export const joinGroup = (services: Services) =>
       members: [],
     }),
   })
+}

@@ -30,14 +30,35 @@ export async function createMissingTopics(
     if (!isLegalTopicName(name)) return errorOfMissing(name)
     if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
     const outcome = await createMissingTopic(services, name)
-    if (outcome === ErrorCode.NONE && context.connection !== IN_PROCESS)
+    if (outcome === ErrorCode.NONE && context.connection !== IN_PROCESS) {
       services.observer?.autoCreated(name, context.clientId)
+      services.clients?.noteCreatedTopic(context.connection, name)
+    }
     return outcome
   }
   const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
   // Create the topics in parallel. Otherwise, if no controller is available, the client would wait for one timeout per
   // topic.
   return new Map(await Promise.all(missing.map(async (name) => [name, await outcomeOf(name)] as const)))
+}
+
+/**
+ * Returns a function for each JoinGroup. It warns once of a kafkajs consumer whose subscription has created its topic,
+ * since that consumer fails on Apache Kafka (ADR 4).
+ */
+export function subscriptionWarning(services: Services): (context: RequestContext) => void {
+  let hasWarned = false
+  return ({ connection, clientId }) => {
+    if (hasWarned || connection.library !== 'kafkajs') return
+    const topic = services.clients?.createdTopicOf(connection)
+    if (topic === undefined || services.config['odradek.auto.create.topics.answer'] !== 'warn') return
+    hasWarned = true
+    services.logger.warn(
+      'a kafkajs consumer has subscribed to a topic that did not exist. On Apache Kafka subscribe() fails there with ' +
+        'UNKNOWN_TOPIC_OR_PARTITION, so create the topic first. odradek.auto.create.topics.answer=unknown gives that answer',
+      { topic, client: clientId },
+    )
+  }
 }
 
 /**

@@ -1,10 +1,15 @@
-import { boolean, configTable, int } from '../base/config.ts'
+import { boolean, configTable, enumeration, int } from '../base/config.ts'
 
 /** Configuration keys of the request handlers. */
 export const apiConfig = configTable({
   'auto.create.topics.enable': boolean({
     default: true,
     doc: 'Whether a metadata request for a missing topic creates it.',
+  }),
+  'odradek.auto.create.topics.answer': enumeration({
+    default: 'topic',
+    values: ['topic', 'warn', 'unknown'],
+    doc: 'Answer to the metadata request that creates a topic. topic: the new topic. warn: the same, with one warning if a kafkajs consumer relies on that. unknown: UNKNOWN_TOPIC_OR_PARTITION, as on Apache Kafka.',
   }),
   'odradek.internal.topics.min.replicas': int({
     default: 1,

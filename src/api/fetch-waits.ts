@@ -1,8 +1,9 @@
 import { type ClientConnection, isFromNode } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
+import { SHORTCUT, type Shortcuts } from '../clients/shortcuts.ts'
 import type { FetchPartitionResult, FetchRequest } from '../replica/types.ts'
 
-const MIN_WAIT_KEY = 'odradek.fetch.min.wait.ms'
+const MIN_WAIT_KEY = SHORTCUT.EARLY_FETCH
 /** The share of its time without records that a connection waits. kafkajs gets its 5 seconds after 20. */
 const QUIET_SHARE = 1 / 4
 /** `hurry` leaves shorter waits alone. Clients that heartbeat on a thread of their own wait this long by default. */
@@ -14,12 +15,14 @@ const LONG_WAIT_MS = 500
  */
 export class FetchWaits {
   readonly #config: { readonly [MIN_WAIT_KEY]: number }
+  readonly #shortcuts: Shortcuts
   readonly #clock: Clock
   readonly #quietSinceMs = new WeakMap<ClientConnection, number>()
   readonly #longWaits = new Map<ClientConnection, () => void>()
 
-  constructor(config: { readonly [MIN_WAIT_KEY]: number }, clock: Clock) {
+  constructor(config: { readonly [MIN_WAIT_KEY]: number }, shortcuts: Shortcuts, clock: Clock) {
     this.#config = config
+    this.#shortcuts = shortcuts
     this.#clock = clock
   }
 
@@ -32,6 +35,7 @@ export class FetchWaits {
     const minWaitMs = this.#config[MIN_WAIT_KEY]
     const isConsumer = request.replicaId === -1 && connection.isOpen !== undefined && !isFromNode(connection)
     if (minWaitMs < 0 || !isConsumer || request.minBytes > 1) return fetch(request)
+    if (!this.#shortcuts(MIN_WAIT_KEY, connection.library)) return fetch(request)
     const nowMs = this.#clock.monotonicMs()
     const sinceMs = this.#quietSinceMs.get(connection) ?? nowMs
     this.#quietSinceMs.set(connection, sinceMs)

@@ -6,6 +6,7 @@ import type { ConfigOf } from '../base/config.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { ClientConnection } from '../base/request.ts'
+import type { ConnectedClients } from '../clients/connected-clients.ts'
 import type { ControllerConfig } from '../controller/config.ts'
 import type { Controller, TopicOnDemand } from '../controller/controller.ts'
 import type { groupConfig } from '../coordinator/group/config.ts'
@@ -87,6 +88,8 @@ export interface Services {
   readonly requests?: RequestLog | undefined
   /** Records the history of clients and groups for diagnostics; undefined on a node that is only a controller. */
   readonly observer?: Observer | undefined
+  /** Knows the library and the connections of each client; undefined on a node that is only a controller. */
+  readonly clients?: ConnectedClients | undefined
   /** Returns what this node knows about damage on its disks. */
   damage(): DamageEvidence
   /** Asks voters for their damage. Ids of other nodes are ignored. */

@@ -20,6 +20,19 @@ export const CONSOLE_CLIENT_ID = 'odradek-console'
 /** Client id with which the load of a dump asks brokers in other processes. */
 export const LOAD_CLIENT_ID = 'odradek-load'
 
+/** The client libraries that the broker can tell apart. Wrappers such as kcat and Spring Kafka count as their library. */
+export type Library =
+  | 'Java'
+  | 'librdkafka'
+  | 'kafkajs'
+  | 'Platformatic'
+  | 'franz-go'
+  | 'Sarama'
+  | 'kafka-go'
+  | 'aiokafka'
+  | 'kafka-python'
+  | 'Odradek'
+
 /** The client connection on which a request has arrived. */
 export interface ClientConnection {
   /** Name of the listener; it determines which advertised addresses the client gets (KIP-103). */
@@ -32,6 +45,8 @@ export interface ClientConnection {
   /** The name of the client library, which the client reports in ApiVersions v3 and later (KIP-511). */
   softwareName?: string
   softwareVersion?: string
+  /** What the requests so far say about the client's library; undefined if it is unknown or in doubt. */
+  library?: Library | undefined
   /**
    * Whether the connection is still open. The field is undefined if the client has no socket to this node, as for an
    * in-process request or a request that a broker has forwarded in an Envelope.

@@ -218,6 +218,9 @@ function servicesOf(
     get observer() {
       return parts.broker()?.observer
     },
+    get clients() {
+      return parts.broker()?.clients
+    },
     get replicas() {
       return broker().replicas
     },

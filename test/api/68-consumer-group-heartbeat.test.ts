@@ -49,9 +49,10 @@ t.test('if the consumer protocol is disabled, the error says how to enable it', 
 })
 
 t.test(
-  'a TestBroker tells group members to send a heartbeat every 200 ms, unless the group config sets another interval',
+  'a TestBroker tells Java members to send a heartbeat every 200 ms, unless the group config sets another interval',
   async (t) => {
     const broker = await TestBroker.start(t)
+    await broker.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '1' })
     t.equal((await join(broker)).heartbeatIntervalMs, 200)
     const configs = [{ name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: '7000' }]
     const resources = [{ resourceType: 32, resourceName: 'g', configs }]

@@ -95,9 +95,10 @@ t.test('an invalid or oversized topology is refused, and the group keeps working
 })
 
 t.test(
-  'a TestBroker assigns tasks without an initial delay, and tells group members to send a heartbeat every 200 ms',
+  'a TestBroker assigns tasks without an initial delay, and tells Java members to send a heartbeat every 200 ms',
   async (t) => {
     const broker = await TestBroker.start(t, { topics: ['orders'] })
+    await broker.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '1' })
     t.match(await join(broker, '0:orders'), { heartbeatIntervalMs: 200, activeTasks: [{ partitions: [0] }] })
     t.match(await join(broker, '0:orders', { memberId: 'b' }), { memberEpoch: 3 })
   },

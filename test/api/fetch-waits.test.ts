@@ -1,16 +1,21 @@
 import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { FetchWaits } from '../../src/api/fetch-waits.ts'
 import { IN_PROCESS } from '../../src/api/handler.ts'
 import { type ClientConnection, NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
 import type { Clock } from '../../src/base/time.ts'
+import { shortcutsOf } from '../../src/clients/shortcuts.ts'
 import type { FetchPartitionResult, FetchRequest } from '../../src/replica/types.ts'
 import { TestBroker } from './harness.ts'
 
+const KEY = 'odradek.fetch.min.wait.ms'
 const REQUEST = { replicaId: -1, maxWaitMs: 5000, minBytes: 1, maxBytes: 1000, isolationLevel: 0, apiVersion: 11 }
 
-function consumer(minWaitMs = 20, connection: ClientConnection = { ...IN_PROCESS, isOpen: true }) {
+const KAFKAJS: ClientConnection = { ...IN_PROCESS, isOpen: true, library: 'kafkajs' }
+
+function consumer(minWaitMs = 20, connection = KAFKAJS, given: string[] = []) {
   let nowMs = 0
-  const waits = new FetchWaits({ 'odradek.fetch.min.wait.ms': minWaitMs }, { monotonicMs: () => nowMs } as Clock)
+  const waits = new FetchWaits({ [KEY]: minWaitMs }, shortcutsOf(new Set(given)), { monotonicMs: () => nowMs } as Clock)
   /** Lets a Fetch wait for as long as it may, and returns that time. */
   const fetch = async (fields: Partial<FetchRequest> = {}, records: Buffer[] = []) => {
     const fromMs = nowMs
@@ -40,9 +45,16 @@ t.test('the waits of an idle consumer grow to its own limit, and begin again aft
 t.test('followers, nodes, a Fetch with min_bytes, and consumers in production wait as they ask', async (t) => {
   t.equal(await consumer().fetch({ replicaId: 2 }), 5000)
   t.equal(await consumer().fetch({ minBytes: 2 }), 5000)
-  t.equal(await consumer(20, IN_PROCESS).fetch(), 5000)
-  t.equal(await consumer(20, { ...IN_PROCESS, isOpen: true, softwareName: NODE_SOFTWARE_NAME }).fetch(), 5000)
+  t.equal(await consumer(20, IN_PROCESS, [KEY]).fetch(), 5000)
+  t.equal(await consumer(20, { ...KAFKAJS, softwareName: NODE_SOFTWARE_NAME }, [KEY]).fetch(), 5000)
   t.equal(await consumer(-1).fetch(), 5000)
+})
+
+t.test('a library that may fetch only once waits as it asks, unless the key is set', async (t) => {
+  for (const library of ['kafka-go', 'Platformatic', 'Sarama', 'franz-go', undefined] as const) {
+    t.equal(await consumer(20, { ...KAFKAJS, library }).fetch(), 5000, `${library}`)
+    t.equal(await consumer(20, { ...KAFKAJS, library }, [KEY]).fetch(), 20, `${library}`)
+  }
 })
 
 t.test('a rebalance ends a long wait, and the next wait is short', async (t) => {
@@ -60,5 +72,6 @@ t.test('a rebalance ends a long wait, and the next wait is short', async (t) => 
 
 t.test('a broker in development answers the first empty Fetch without waiting for an hour', async (t) => {
   const broker = await TestBroker.start(t, { topics: ['orders'] })
+  await broker.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '1' })
   t.match(await broker.fetch('orders', 0, 0, { minBytes: 1, maxWaitMs: 3_600_000 }), { errorCode: 0, highWatermark: 0 })
 })

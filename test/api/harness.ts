@@ -229,9 +229,11 @@ export class TestBroker {
     return this.broker.port
   }
 
-  async connect(): Promise<Wire> {
+  /** @param clientSoftwareName if given, the connection names its library */
+  async connect(clientSoftwareName?: string): Promise<Wire> {
     const wire = await Wire.open(this.port)
     this.#wires.push(wire)
+    if (clientSoftwareName) await wire.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName, clientSoftwareVersion: '1' })
     return wire
   }
 

@@ -13,6 +13,24 @@ export interface KnownBug {
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   {
+    name: 'shortcuts-for-all-clients',
+    breaks: 'a shortcut of development is granted to a client library',
+    tests: ['test/clients/shortcuts.test.ts'],
+    patches: [{ file: 'src/clients/shortcuts.ts', find: 'given.has(key) ||', replace: 'true ||' }],
+  },
+  {
+    name: 'closed-connection-passes-for-death',
+    breaks: 'a living client that closes a connection stays in its group',
+    tests: ['test/clients/closings.test.ts'],
+    patches: [{ file: 'src/clients/closings.ts', find: 'NEVER_CLOSE.includes(library)', replace: 'true' }],
+  },
+  {
+    name: 'created-topic-is-always-answered',
+    breaks: "a key gives Apache Kafka's answer to the request that creates a topic",
+    tests: ['test/api/auto-create-warning.test.ts'],
+    patches: [{ file: 'src/api/03-metadata.ts', find: 'isWithheld ? undefined : ', replace: '' }],
+  },
+  {
     name: 'local-call-without-defaults',
     breaks: "the first change of the ISR ends RECOVERING, also if the leader is on the active controller's node",
     patches: [

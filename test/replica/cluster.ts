@@ -118,7 +118,7 @@ export class Node {
     const services = {
       replicas,
       image: () => this.image,
-      fetchWaits: new FetchWaits({ 'odradek.fetch.min.wait.ms': -1 }, time),
+      fetchWaits: new FetchWaits({ 'odradek.fetch.min.wait.ms': -1 }, () => false, time),
       fetchSessions: new FetchSessionCache({ clock: time, random, slots: 1000 }),
     } as unknown as Services
     const api = new Map([fetch(services), listOffsets(services)].map((handler) => [handler.key, handler]))

@@ -127,8 +127,10 @@ export class Dispatcher {
         return this.#close(incoming, `${handler.request.name} v${apiVersion}: ${error.message}`)
       throw error
     }
+    this.#clients?.requested(connection, header, request)
     const response = await this.#respond({ handler, request, incoming, context })
     if (response instanceof CloseConnection) return this.#close(incoming, response.message)
+    this.#clients?.answered(connection, response)
     this.#observer?.answered(incoming, request, response)
     if (context.usage?.throttleMs) this.#observer?.throttled(incoming, context.usage.throttleMs)
     if (response === null) return { kind: 'none' }
@@ -142,6 +144,10 @@ export class Dispatcher {
 
   get #observer(): Observer | undefined {
     return this.kind === 'broker' ? this.#services.observer : undefined
+  }
+
+  get #clients(): Services['clients'] {
+    return this.kind === 'broker' ? this.#services.clients : undefined
   }
 
   /** Passes a request to the controller without decoding it. */

@@ -57,6 +57,7 @@ export class ClientHistory {
   #lastMs: number
   #principal: ClientConnection['principal']
   #software: string | null = null
+  readonly #libraries = new Set<string>()
   readonly #apis = new Map<number, { version: number; count: number; errors: number; bytes: number; lastMs: number }>()
   readonly #failures: { atMs: number; api: string; version: number; failure: Failure }[] = []
   #failedLogins = 0
@@ -83,6 +84,7 @@ export class ClientHistory {
     const { apiKey, apiVersion: version } = header
     this.#lastMs = nowMs
     this.#principal = connection.principal
+    if (connection.library !== undefined) this.#libraries.add(connection.library)
     if (failure !== undefined) this.#failed(apiName(apiKey), version, failure, nowMs)
     let api = this.#apis.get(apiKey)
     if (api === undefined) {
@@ -181,6 +183,7 @@ export class ClientHistory {
       host,
       listener,
       user: shortened(principalText(this.#principal)),
+      library: this.#libraries.size === 1 ? [...this.#libraries][0] : undefined,
       hasArrived,
       metadataMs: this.metadataMs,
       firstMetadataMs: this.#firstMetadataMs,

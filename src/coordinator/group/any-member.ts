@@ -1,4 +1,5 @@
 import { afterRemoval, forget } from './classic/rebalance.ts'
+import { decodeAssignment } from './consumer/embedded-protocol.ts'
 import * as consumers from './consumer/sessions.ts'
 import type { Decision } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
@@ -14,6 +15,7 @@ export interface AnyMember {
   readonly isAwaited: boolean
   /** Undefined until the client has joined with its member id. */
   readonly sessionTimeoutMs: number | undefined
+  hasPartitions(): boolean
   remove(reason: string): Decision
 }
 
@@ -34,6 +36,9 @@ function classicMember(shard: GroupShard, groupId: string, memberId: string): An
     isStatic: member !== undefined && member.groupInstanceId !== null,
     isAwaited: group.state === 'PreparingRebalance' || group.pendingSync.has(memberId),
     sessionTimeoutMs: member?.sessionTimeoutMs,
+    hasPartitions: () =>
+      (member && decodeAssignment(member.assignment))?.assignedPartitions.some((one) => one.partitions.length > 0) ===
+      true,
     remove(reason) {
       forget(shard.env, group, memberId)
       return afterRemoval(shard.env, group, reason)
@@ -53,6 +58,7 @@ function consumerMember(shard: GroupShard, groupId: string, memberId: string): A
     isStatic: member.metadata.instanceId !== null,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: consumers.sessionTimeoutOf(shard, groupId, member),
+    hasPartitions: () => member.current.assigned.size > 0,
     remove: (reason) => consumers.removeMembers(shard, group, [member], reason),
   }
 }
@@ -65,6 +71,7 @@ function streamsMember(shard: GroupShard, groupId: string, memberId: string): An
     isStatic: member.metadata.instanceId !== null,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'streams.session.timeout.ms'),
+    hasPartitions: () => member.current.assigned.activeTasks.size > 0,
     remove: (reason) => streams.removeMember(shard, group, member, reason),
   }
 }
@@ -77,6 +84,7 @@ function shareMember(shard: GroupShard, groupId: string, memberId: string): AnyM
     isStatic: false,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'share.session.timeout.ms'),
+    hasPartitions: () => member.current.assigned.size > 0,
     remove: (reason) => removeShareMember(shard, group, member, reason),
   }
 }

@@ -1,18 +1,23 @@
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
+import { SHORTCUT, type Shortcuts } from '../../clients/shortcuts.ts'
 import type { CoordinatorRuntime } from '../runtime/runtime.ts'
 import { type AnyMember, anyMember } from './any-member.ts'
 import type { GroupConfig } from './config.ts'
 import { NOTHING } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
-import type { MemberConnection } from './ports.ts'
+import type { Clients, MemberConnection } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
-const GRACE_KEY = 'odradek.group.disconnect.grace.ms'
+const GRACE_KEY = SHORTCUT.EARLY_REMOVAL
 const CHECK_MS = 50
+/** With a longer grace, a joining member does not wait for it. librdkafka allows 5 s when it joins again. */
+const MAX_HELD_GRACE_MS = 2000
 /** A connection usually carries one member. Earlier ones beyond this number keep their sessions. */
 const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_EXPLAINED_GROUPS = 100
+/** Limits the removed members that are remembered, and the groups in which one has returned. */
+const MAX_REMEMBERED = 1000
 const HOW_TO_LEAVE =
   'To leave at once, close the consumer on SIGTERM and SIGINT (kafkajs: disconnect(); NestJS: enableShutdownHooks(); ' +
   'Kafka Streams: close() with the option to leave the group)'
@@ -20,10 +25,12 @@ const HOW_TO_LEAVE =
 interface Options {
   readonly config: GroupConfig
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
+  readonly shortcuts: Shortcuts
+  readonly clients: Clients
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  readonly onDropped: ((groupId: string) => void) | undefined
+  readonly onDropped?: ((groupId: string) => void) | undefined
   partitionFor(groupId: string): number
 }
 
@@ -32,16 +39,27 @@ interface Member {
   readonly memberId: string
 }
 
+interface Disconnected extends Member {
+  readonly connection: MemberConnection
+  readonly sinceMs: number
+}
+
 const keyOf = (groupId: string, memberId: string): string => `${groupId.length}/${groupId}/${memberId}`
 
 /**
  * Removes members that are gone without leaving their groups, before their sessions end (ADR 29). A member counts as
- * gone when its client has ended the last connection that carried its requests, and it goes when a rebalance needs it.
+ * gone when its client has ended the last connection that carried its requests, and shows no other sign of life. It goes
+ * when a rebalance needs it.
  */
 export class Departures {
   readonly #options: Options
   readonly #open = new Map<MemberConnection, Map<string, Member>>()
-  readonly #gone = new Map<string, Member & { readonly sinceMs: number }>()
+  readonly #disconnected = new Map<string, Disconnected>()
+  readonly #removed = new Set<string>()
+  /** The groups in which a removed member has returned. They wait for sessions. */
+  readonly #misjudged = new Set<string>()
+  /** The joins that wait for `makeWay`, by group. */
+  readonly #heldJoins = new Map<string, (() => void)[]>()
   readonly #explained = new Set<string>()
   #timer: Timer | undefined
 
@@ -57,10 +75,24 @@ export class Departures {
       this.#lost(key, { groupId, memberId }, connection)
       return
     }
-    this.#gone.delete(key)
+    this.#disconnected.delete(key)
+    if (this.#removed.delete(key)) this.#returned(groupId, memberId)
     const members = this.#open.get(connection) ?? this.#watch(connection)
     members.set(key, { groupId, memberId })
     if (members.size > MAX_MEMBERS_OF_CONNECTION) members.delete(members.keys().next().value!)
+  }
+
+  /**
+   * Removes the members that are gone from a group that another is about to join. If the group has disconnected
+   * members, it returns a promise that resolves at the end of their grace.
+   */
+  makeWay(groupId: string): Promise<void> | undefined {
+    if (this.#options.config[GRACE_KEY] > MAX_HELD_GRACE_MS) return undefined
+    if (![...this.#disconnected.values()].some((member) => member.groupId === groupId)) return undefined
+    return new Promise((resume) => {
+      this.#heldJoins.set(groupId, [...(this.#heldJoins.get(groupId) ?? []), resume])
+      this.#check()
+    })
   }
 
   /** Removes a member of a group of any type, if this node is its coordinator. */
@@ -76,7 +108,8 @@ export class Departures {
   close(): void {
     this.#timer?.cancel()
     this.#open.clear()
-    this.#gone.clear()
+    this.#disconnected.clear()
+    this.#resumeJoins(new Set())
   }
 
   #watch(connection: MemberConnection): Map<string, Member> {
@@ -89,9 +122,10 @@ export class Departures {
   }
 
   #lost(key: string, member: Member, connection: MemberConnection): void {
-    if (!connection.isEndedByClient || this.#gone.has(key) || this.#find(member)?.isStatic !== false) return
+    if (!connection.isEndedByClient || !this.#options.shortcuts(GRACE_KEY, connection.library)) return
+    if (this.#disconnected.has(key) || this.#find(member)?.isStatic !== false) return
     for (const members of this.#open.values()) if (members.has(key)) return
-    this.#gone.set(key, { ...member, sinceMs: this.#options.clock.monotonicMs() })
+    this.#disconnected.set(key, { ...member, connection, sinceMs: this.#options.clock.monotonicMs() })
     this.#checkLater()
   }
 
@@ -109,22 +143,51 @@ export class Departures {
     this.#timer ??= this.#options.timers.after(CHECK_MS, () => {
       this.#timer = undefined
       this.#check()
-      if (this.#gone.size > 0) this.#checkLater()
+      if (this.#disconnected.size > 0) this.#checkLater()
     })
   }
 
   #check(): void {
-    const { clock, config } = this.#options
-    for (const [key, gone] of this.#gone) {
-      const member = this.#find(gone)
-      if (member === undefined) this.#gone.delete(key)
-      else if (member.isAwaited && clock.monotonicMs() - gone.sinceMs >= config[GRACE_KEY]) {
-        this.#gone.delete(key)
-        this.#explain(gone, member)
-        this.#options.onDropped?.(gone.groupId)
-        void this.remove(gone.groupId, gone.memberId, `member ${gone.memberId} disconnected without leaving`)
-      }
+    const { clock, config, clients } = this.#options
+    const groupsInGrace = new Set<string>()
+    for (const [key, disconnected] of this.#disconnected) {
+      const { groupId, connection, sinceMs } = disconnected
+      const member = this.#find(disconnected)
+      if (member === undefined || this.#misjudged.has(groupId)) this.#disconnected.delete(key)
+      else if (clock.monotonicMs() - sinceMs < config[GRACE_KEY]) groupsInGrace.add(groupId)
+      else if (
+        (member.isAwaited || this.#heldJoins.has(groupId)) &&
+        clients.hasGone(connection, member.hasPartitions())
+      )
+        this.#drop(key, disconnected, member)
     }
+    this.#resumeJoins(groupsInGrace)
+  }
+
+  #drop(key: string, gone: Member, member: AnyMember): void {
+    this.#disconnected.delete(key)
+    remember(this.#removed, key)
+    this.#explain(gone, member)
+    this.#options.onDropped?.(gone.groupId)
+    void this.remove(gone.groupId, gone.memberId, `member ${gone.memberId} disconnected without leaving`)
+  }
+
+  #resumeJoins(exceptOf: ReadonlySet<string>): void {
+    for (const [groupId, joins] of this.#heldJoins) {
+      if (exceptOf.has(groupId)) continue
+      this.#heldJoins.delete(groupId)
+      for (const resume of joins) resume()
+    }
+  }
+
+  #returned(groupId: string, memberId: string): void {
+    if (this.#misjudged.has(groupId)) return
+    remember(this.#misjudged, groupId)
+    this.#options.logger.warn(
+      'a member that was removed for ending its connection has returned, and has lost its partitions. From now on its ' +
+        `group waits for the sessions of its members, as on Apache Kafka. With ${GRACE_KEY}=-1 all groups do`,
+      { group: groupId, member: memberId },
+    )
   }
 
   #explain({ groupId, memberId }: Member, { sessionTimeoutMs }: AnyMember): void {
@@ -137,4 +200,9 @@ export class Departures {
       { group: groupId, member: memberId },
     )
   }
+}
+
+function remember(keys: Set<string>, key: string): void {
+  keys.add(key)
+  if (keys.size > MAX_REMEMBERED) keys.delete(keys.values().next().value!)
 }

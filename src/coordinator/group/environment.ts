@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Shortcuts } from '../../clients/shortcuts.ts'
 import type { GroupSetting } from '../../metadata/group-config.ts'
 import type { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { Outcome, ShardTimers } from '../runtime/ports.ts'
@@ -21,6 +22,7 @@ export interface GroupEnvironment {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>
   readonly topics: TopicDirectory
+  readonly shortcuts: Shortcuts
   readonly budget: MemoryBudget
   /** Names of the assignors for consumer groups; the first is the default. */
   readonly assignors: readonly string[]

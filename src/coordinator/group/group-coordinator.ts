@@ -4,6 +4,7 @@ import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Random } from '../../base/random.ts'
 import type { Clock, Timers } from '../../base/time.ts'
+import type { Shortcuts } from '../../clients/shortcuts.ts'
 import { groupSetting } from '../../metadata/group-config.ts'
 import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
@@ -21,7 +22,7 @@ import { GroupShard } from './group-shard.ts'
 import { javaUuid } from './java-uuid.ts'
 import type { CommittedOffset } from './offsets/committed-offset.ts'
 import { dropTopics } from './offsets/removal.ts'
-import type { TopicDirectory } from './ports.ts'
+import type { Clients, TopicDirectory } from './ports.ts'
 import { groupRecordCodec } from './record-codec.ts'
 import type { GroupRecord } from './records.ts'
 import { AdminRequests } from './requests/admin.ts'
@@ -41,6 +42,8 @@ export interface GroupCoordinatorOptions {
   readonly log: CoordinatorLog
   readonly topics: TopicDirectory
   readonly shares: SharePorts
+  readonly shortcuts: Shortcuts
+  readonly clients: Clients
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -134,15 +137,7 @@ export class GroupCoordinator {
     })
     const partitionFor = (groupId: string) => this.partitionFor(groupId)
     const runtime = this.#runtime
-    const departures = new Departures({
-      config,
-      runtime,
-      clock,
-      timers,
-      logger,
-      onDropped: options.onDropped,
-      partitionFor,
-    })
+    const departures = new Departures({ ...options, runtime, partitionFor })
     this.departures = departures
     const deps = { config, runtime, env, departures, log, topics, nowMs: env.nowMs, partitionFor }
     this.membership = new MembershipRequests(deps)
@@ -250,7 +245,7 @@ export class GroupCoordinator {
 }
 
 function environmentOf(options: GroupCoordinatorOptions, budget: MemoryBudget): Omit<GroupEnvironment, 'timers'> {
-  const { config, clock, logger, random, topics } = options
+  const { config, clock, logger, random, topics, shortcuts } = options
   const configured = config['group.consumer.assignors']
   const assignors = offeredAssignors(configured)
   for (const entry of configured.filter((one) => !assignors.includes(assignorName(one)))) {
@@ -259,6 +254,7 @@ function environmentOf(options: GroupCoordinatorOptions, budget: MemoryBudget): 
   return {
     config,
     topics,
+    shortcuts,
     budget,
     assignors,
     counters: { consumerRebalances: 0, shareRebalances: 0, streamsRebalances: 0, topicCreations: 0 },

@@ -25,7 +25,15 @@ export interface TopicDirectory {
   configsOfGroup(groupId: string): ReadonlyMap<string, string>
 }
 
-export type MemberConnection = Pick<ClientConnection, 'isOpen' | 'isEndedByClient' | 'whenClosed'>
+export type MemberConnection = Pick<ClientConnection, 'isOpen' | 'isEndedByClient' | 'whenClosed' | 'library'>
+
+export interface Clients {
+  /**
+   * Returns whether the process behind a closed connection has ended.
+   * @param isReading whether the member has partitions
+   */
+  hasGone(connection: MemberConnection, isReading: boolean): boolean
+}
 
 /** Identifies the client that sent a request, and the request's API version. */
 export interface GroupRequestContext {

@@ -2,6 +2,7 @@ import type { Logger } from '../../base/logger.ts'
 import { loopbackHost } from '../../base/loopback.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
+import { ConnectedClients } from '../../clients/connected-clients.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { ClientHold } from '../../node/client-hold.ts'
 import { MAX_CONTROLLERS, nodeIdsOf } from '../../node/config/cluster-layout.ts'
@@ -94,6 +95,7 @@ export class Cluster {
       refuseTooManyEmpty(system, setup.dataDir, this.dataDirs.slice(firstVoter), this.dataDirs.slice(0, firstVoter))
     }
     const links = new NodeLinks(system.network, system.timers)
+    const clients = new ConnectedClients(system.clock)
     this.chaos = new ClusterChaos(() => ({
       observed: this.observed!,
       faults: this.controls!.faults,
@@ -114,6 +116,7 @@ export class Cluster {
         ...nodeSetup({ ...setup, options }, common, { id, ports, voters: this.#voters }),
         freshClusterId: this.#freshClusterId,
         clientHold: this.#clientHold,
+        clients,
       })
       const port = setup.port === 0 ? 0 : setup.port + i
       return new ClusterMember(id, rolesOf(setup, id), port, {

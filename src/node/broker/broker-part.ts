@@ -10,6 +10,8 @@ import type { Services } from '../../api/services.ts'
 import type { Offset } from '../../base/brand.ts'
 import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
+import { ConnectedClients } from '../../clients/connected-clients.ts'
+import { type Shortcuts, shortcutsOf } from '../../clients/shortcuts.ts'
 import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
 import type { Stray } from '../../log/dirs/stray-logs.ts'
@@ -81,6 +83,7 @@ export class BrokerPart {
   readonly lifecycle: BrokerLifecycle
   readonly assignments: DirectoryAssignments
   readonly fetchSessions: FetchSessionCache
+  readonly clients: ConnectedClients
   readonly fetchWaits: FetchWaits
   readonly producerIds: ProducerIdManager
   readonly publisher: BrokerMetadataPublisher
@@ -110,7 +113,9 @@ export class BrokerPart {
     this.#peers = this.#brokerClient('transactions')
     this.offsetsClient = this.#brokerClient('offsets')
     this.observer = this.#createObserver()
-    this.fetchWaits = new FetchWaits(values, clock)
+    this.clients = resources.setup.clients ?? new ConnectedClients(clock)
+    const shortcuts = shortcutsOf(resources.setup.config.given)
+    this.fetchWaits = new FetchWaits(values, shortcuts, clock)
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
     const { replicas } = this
@@ -122,7 +127,7 @@ export class BrokerPart {
       client: this.#brokerClient('shares'),
       time: this.#recordTime,
     })
-    this.groups = this.#groupCoordinator()
+    this.groups = this.#groupCoordinator(shortcuts)
     this.transactions = this.#transactionCoordinator()
     this.#transactionCoordinators = new TransactionCoordinators({
       nodeId: values['node.id'],
@@ -534,7 +539,7 @@ export class BrokerPart {
     })
   }
 
-  #groupCoordinator(): GroupCoordinator {
+  #groupCoordinator(shortcuts: Shortcuts): GroupCoordinator {
     const { system, setup, live, logger, quorum } = this.#resources
     const time = setup.hooks?.groupTime
     const { clock, timers } = time ? { clock: time, timers: time } : system
@@ -546,6 +551,8 @@ export class BrokerPart {
         if (event.event === 'rebalance') this.fetchWaits.hurry()
       },
       onDropped: (groupId) => this.observer.memberDropped(groupId),
+      shortcuts,
+      clients: this.clients,
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),

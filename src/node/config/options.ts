@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
+import type { ConnectedClients } from '../../clients/connected-clients.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
@@ -83,6 +84,8 @@ export interface NodeSetup {
   readonly maxTailBytes?: number | undefined
   /** The number of nodes that share this process's heap. The default is 1. */
   readonly nodesInProcess?: number
+  /** Shared by the nodes of one process, so that each sees all connections of a client. */
+  readonly clients?: ConnectedClients
   /** If set, the started node serves only other nodes until this hold is released. */
   readonly clientHold?: ClientHold | undefined
   /** A hook that runs during startup, after the broker has created its initial topics and before it serves clients. */

@@ -6,6 +6,7 @@ export type Profile = (typeof PROFILES)[number]
 
 /**
  * The defaults in which development differs from production (ADR 29). No other code asks for the profile.
+ * Those in src/clients/shortcuts.ts hold only for some client libraries.
  * The keys of one row must fit each other, such as an interval and its minimum: if one is set, the row does not apply.
  */
 export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
@@ -31,6 +32,7 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.group.disconnect.grace.ms': 500 },
   { 'odradek.group.new.partitions.rebalance.enable': true },
   { 'odradek.fetch.min.wait.ms': 20 },
+  { 'odradek.auto.create.topics.answer': 'warn' },
   { 'odradek.findings.repeats.enable': true },
 ]
 

@@ -9,6 +9,9 @@ import { until } from '../../until.ts'
 /** A subscription of the consumer protocol, in version 0, to the topic `orders`. */
 const SUBSCRIPTION = Buffer.from('0000' + '00000001' + '0006' + '6f7264657273' + 'ffffffff', 'hex')
 const groupId = 'billing'
+const JAVA = 'apache-kafka-java'
+/** A library that never closes a connection while it lives. */
+const KAFKAJS = 'kafkajs'
 
 async function membersOf({ wire }: TestBroker): Promise<string[]> {
   const request = { groupIds: [groupId], groups: [groupId], includeAuthorizedOperations: false }
@@ -23,7 +26,8 @@ async function membersOf({ wire }: TestBroker): Promise<string[]> {
 
 async function start(t: Test, options: BrokerOptions = {}) {
   const test = await TestBroker.start(t, { topics: { orders: 2 }, ...options })
-  await test.send(API_KEY.FIND_COORDINATOR, 3, { key: groupId })
+  // The first request decides which client a connection belongs to, and the members are of the client `test`.
+  await test.wire.send(API_KEY.FIND_COORDINATOR, 3, { key: groupId }, { clientId: 'admin' })
   const members = async () => membersOf(test)
   /** Ends a connection, and returns when the broker has seen that. */
   const end = async (wire: Wire) => {
@@ -57,7 +61,7 @@ async function joinAlone(wire: Wire, groupInstanceId: string | null = null) {
 
 /** Sends a JoinGroup that has to wait. */
 async function beginJoin(test: TestBroker) {
-  const wire = await test.connect()
+  const wire = await test.connect(KAFKAJS)
   const memberId = await newId(wire)
   const joined = sendJoin(wire, memberId)
   joined.catch(() => {})
@@ -67,7 +71,7 @@ async function beginJoin(test: TestBroker) {
 
 t.test('a classic member whose client has disconnected stays until a rebalance waits for it', async (t) => {
   const { test, members, end, wait } = await start(t)
-  const wire = await test.connect()
+  const wire = await test.connect(KAFKAJS)
   const { memberId } = await joinAlone(wire)
   await end(wire)
   await wait()
@@ -78,7 +82,7 @@ t.test('a classic member whose client has disconnected stays until a rebalance w
 
 t.test('a join that was waiting, and a member id that was never used, hold up no one', async (t) => {
   const { test, members, end } = await start(t)
-  const [first, idle] = [await test.connect(), await test.connect()]
+  const [first, idle] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
   await joinAlone(first)
   await newId(idle)
   const killed = await beginJoin(test)
@@ -92,12 +96,12 @@ t.test('a join that was waiting, and a member id that was never used, hold up no
 const KEEPERS: Record<string, (t: Test) => Promise<Awaited<ReturnType<typeof start>>>> = {
   async 'is paused'(t) {
     const started = await start(t)
-    await joinAlone(await started.test.connect())
+    await joinAlone(await started.test.connect(KAFKAJS))
     return started
   },
   async 'has reconnected'(t) {
     const started = await start(t)
-    const wire = await started.test.connect()
+    const wire = await started.test.connect(KAFKAJS)
     const member = await joinAlone(wire)
     await started.end(wire)
     await started.test.send(API_KEY.HEARTBEAT, 3, member)
@@ -105,29 +109,43 @@ const KEEPERS: Record<string, (t: Test) => Promise<Awaited<ReturnType<typeof sta
   },
   async 'has ended one of two connections'(t) {
     const started = await start(t)
-    const [one, other] = [await started.test.connect(), await started.test.connect()]
+    const [one, other] = [await started.test.connect(KAFKAJS), await started.test.connect(KAFKAJS)]
     await other.send(API_KEY.HEARTBEAT, 3, await joinAlone(one))
     await started.end(other)
     return started
   },
   async 'is static'(t) {
     const started = await start(t)
-    const wire = await started.test.connect()
+    const wire = await started.test.connect(KAFKAJS)
     await joinAlone(wire, 'pod-1')
     await started.end(wire)
     return started
   },
   async 'was disconnected by an injected fault'(t) {
     const started = await start(t)
-    const wire = await started.test.connect()
+    const wire = await started.test.connect(KAFKAJS)
     const member = await joinAlone(wire)
     started.test.broker.faults.disconnect('Heartbeat', { times: 1 })
     await t.rejects(wire.send(API_KEY.HEARTBEAT, 3, member))
     return started
   },
+  async 'is of an unknown library'(t) {
+    const started = await start(t)
+    const wire = await started.test.connect('home-made')
+    await joinAlone(wire)
+    await started.end(wire)
+    return started
+  },
+  async 'still has another connection'(t) {
+    const started = await start(t)
+    const [wire] = [await started.test.connect(JAVA), await started.test.connect(JAVA)]
+    await joinAlone(wire)
+    await started.end(wire)
+    return started
+  },
   async 'has disconnected from a broker in production'(t) {
     const started = await start(t, { profile: 'production' })
-    const wire = await started.test.connect()
+    const wire = await started.test.connect(KAFKAJS)
     await joinAlone(wire)
     await started.end(wire)
     return started
@@ -157,13 +175,13 @@ const JOINS = {
 for (const [type, join] of Object.entries(JOINS)) {
   t.test(`a ${type} group drops a disconnected member when another joins, and keeps a paused one`, async (t) => {
     const { test, members, end, wait } = await start(t)
-    const [paused, killed] = [await test.connect(), await test.connect()]
+    const [paused, killed] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
     await join(paused, 'paused')
     await join(killed, 'killed')
     await end(killed)
     await wait()
     t.same(await members(), ['killed', 'paused'])
-    await join(await test.connect(), 'next')
+    await join(await test.connect(KAFKAJS), 'next')
     await wait()
     t.same(await members(), ['next', 'paused'])
   })
@@ -171,21 +189,51 @@ for (const [type, join] of Object.entries(JOINS)) {
 
 t.test('a consumer group keeps a static member whose client has disconnected', async (t) => {
   const { test, members, end, wait } = await start(t)
-  const wire = await test.connect()
+  const wire = await test.connect(KAFKAJS)
   await JOINS.consumer(wire, 'killed', 'pod-1')
   await end(wire)
-  await JOINS.consumer(await test.connect(), 'next')
+  await JOINS.consumer(await test.connect(KAFKAJS), 'next')
   await wait()
   t.same(await members(), ['killed', 'next'])
 })
 
-for (const [profile, errorCode] of [
-  ['development', ErrorCode.REBALANCE_IN_PROGRESS],
-  ['production', ErrorCode.NONE],
+t.test('a joining member of a consumer group gets the partitions of a killed one with its first answer', async (t) => {
+  const { test, end } = await start(t)
+  const killed = await test.connect('librdkafka')
+  await JOINS.consumer(killed, 'killed')
+  await end(killed)
+  const answer = await JOINS.consumer(await test.connect('librdkafka'), 'next')
+  t.same(answer.assignment?.topicPartitions[0]?.partitions, [0, 1])
+})
+
+t.test('a removed member that returns makes its group wait for sessions, and the log says so', async (t) => {
+  const { test, members, end, wait } = await start(t, { logLevel: 'warn' })
+  const written = t.capture(process.stderr, 'write', () => true)
+  const first = await test.connect(KAFKAJS)
+  const member = await joinAlone(first)
+  await end(first)
+  const second = await beginJoin(test)
+  const { generationId } = await second.joined
+  await second.wire.send(API_KEY.SYNC_GROUP, 3, { groupId, memberId: second.memberId, generationId, assignments: [] })
+  const returned = await test.connect(KAFKAJS)
+  t.match(await returned.send(API_KEY.HEARTBEAT, 3, member), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+  t.match(String(written()[0]?.args[0]), /has returned.*waits for the sessions.*group=billing/)
+  for (const wire of [returned, second.wire]) await end(wire)
+  await beginJoin(test)
+  await wait()
+  t.equal((await members()).length, 2)
+})
+
+const PARTITIONS_KEY = 'odradek.group.new.partitions.rebalance.enable'
+for (const [who, library, options, errorCode] of [
+  ['librdkafka in development', 'librdkafka', {}, ErrorCode.REBALANCE_IN_PROGRESS],
+  ['librdkafka in production', 'librdkafka', { profile: 'production' }, ErrorCode.NONE],
+  ['Java in development', JAVA, {}, ErrorCode.NONE],
+  ['any client if the key is set', undefined, { config: { [PARTITIONS_KEY]: true } }, ErrorCode.REBALANCE_IN_PROGRESS],
 ] as const) {
-  t.test(`in ${profile}, a classic member's heartbeat gets ${errorCode} after its topic has grown`, async (t) => {
-    const { test, wait } = await start(t, { profile, topics: { orders: 2, others: 1 } })
-    const member = await joinAlone(await test.connect())
+  t.test(`a classic heartbeat of ${who} gets ${errorCode} after its topic has grown`, async (t) => {
+    const { test, wait } = await start(t, { ...options, topics: { orders: 2, others: 1 } })
+    const member = await joinAlone(await test.connect(library))
     const heartbeatAfter = async (name: string) => {
       await test.send(API_KEY.CREATE_PARTITIONS, 3, {
         topics: [{ name, count: 3, assignments: null }],

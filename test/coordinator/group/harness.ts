@@ -101,6 +101,8 @@ export class Harness {
       config: { ...defaultsOf(groupConfig), 'offsets.topic.num.partitions': 1, ...config },
       log,
       shares: NO_SHARE_STATE,
+      shortcuts: () => true,
+      clients: { hasGone: () => true },
       heapBytes: () => heapBytes,
       topics: {
         topicIdOf: (name) => this.topics.get(name)?.topicId,

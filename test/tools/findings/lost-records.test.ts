@@ -24,7 +24,7 @@ function truncated(highWatermark: number): TruncationEvidence[] {
 function findingsOf(byNode: readonly TruncationEvidence[][], acksOneClient?: string) {
   const truncations = byNode.flatMap((all, at) => all.map((one) => ({ ...one, nodeId: at + 1 })))
   const acksOneClients = new Map(acksOneClient === undefined ? [] : [[partitionKey(ORDERS), acksOneClient]])
-  return lostRecords({ truncations, acksOneClients, nowMs: 0 } as unknown as Survey)
+  return lostRecords({ truncations, acksOneClients, clients: [], nowMs: 0 } as unknown as Survey)
 }
 
 t.test(

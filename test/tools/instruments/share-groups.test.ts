@@ -13,7 +13,7 @@ t.test('a share group', async (t) => {
     const { stdout, stderr } = await runCommand([...args, '-b', broker.bootstrapServers])
     return stdout + stderr
   }
-  const consumer = async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join()
+  const consumer = async (memberId: string) => new ShareConsumer(await test.connect('kgo'), memberId).join()
   const [one, two] = [await consumer('one'), await consumer('two')]
 
   await t.test('makes broker.waitForGroup() wait until the members are ready to receive records', async (t) => {

@@ -191,13 +191,14 @@ export class ClassicGroup implements Group {
   /** Updates protocols and timeouts of a member. */
   update(
     member: ClassicMember,
-    offer: Pick<ClassicMember, 'protocols' | 'rebalanceTimeoutMs' | 'sessionTimeoutMs'>,
+    offer: Pick<ClassicMember, 'protocols' | 'rebalanceTimeoutMs' | 'sessionTimeoutMs' | 'library'>,
   ): void {
     this.#count(member, -1)
     member.protocols = offer.protocols
     this.#count(member, 1)
     member.rebalanceTimeoutMs = offer.rebalanceTimeoutMs
     member.sessionTimeoutMs = offer.sessionTimeoutMs
+    member.library = offer.library
   }
 
   /**

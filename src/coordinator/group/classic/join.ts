@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Library } from '../../../base/request.ts'
 import { type Decision, type GroupEnvironment, NOTHING, withReason } from '../environment.ts'
 import { bytesOfClassicMember, bytesOfProtocols } from '../memory/estimates.ts'
 import { currentGeneration } from './generation.ts'
@@ -21,6 +22,7 @@ export interface JoinCommand {
   readonly groupInstanceId: string | null
   readonly clientId: string
   readonly clientHost: string
+  readonly library: Library | undefined
   readonly protocolType: string
   readonly protocols: readonly MemberProtocol[]
   readonly sessionTimeoutMs: number
@@ -142,6 +144,7 @@ function addMember(
     groupInstanceId: command.groupInstanceId,
     clientId: command.clientId,
     clientHost: command.clientHost,
+    library: command.library,
     rebalanceTimeoutMs: command.rebalanceTimeoutMs,
     sessionTimeoutMs: command.sessionTimeoutMs,
     protocols: command.protocols,

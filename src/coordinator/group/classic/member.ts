@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Library } from '../../../base/request.ts'
 
 /** A callback that sends the response to a request that has been kept waiting. */
 export type Reply<T> = (answer: T) => void
@@ -41,6 +42,8 @@ export interface ClassicMember {
   readonly clientId: string
   /** The client's host in Apache Kafka's format: a slash followed by the IP address. */
   readonly clientHost: string
+  /** The library of its last JoinGroup, which is not stored. */
+  library?: Library | undefined
   rebalanceTimeoutMs: number
   sessionTimeoutMs: number
   /** Supported protocols, the preferred one first. */

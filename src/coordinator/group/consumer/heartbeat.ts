@@ -3,9 +3,11 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from '../../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Library } from '../../../base/request.ts'
 import type { Outcome } from '../../runtime/ports.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { EPOCH, MEMBER_STATE } from '../modern/group-types.ts'
+import { heartbeatIntervalMs } from '../modern/heartbeat-interval.ts'
 import {
   checkEpoch,
   checkReleased,
@@ -34,6 +36,7 @@ import { unstoredGroup, upgrade } from './upgrade.ts'
 export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
   readonly clientId: string
   readonly clientHost: string
+  readonly library: Library | undefined
   mayDescribe(topic: string): boolean
 }
 
@@ -80,7 +83,7 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
     errorCode: ErrorCode.NONE,
     memberId,
     memberEpoch: epoch,
-    heartbeatIntervalMs: shard.env.setting(groupId, 'consumer.heartbeat.interval.ms'),
+    heartbeatIntervalMs: heartbeatIntervalMs(shard.env, groupId, 'consumer', command.library),
     assignment: sendsAssignment ? { topicPartitions: toList(withoutEpochs(assigned)) } : null,
   }
   return { ...deadlines.decisionOf(shard, change), response }

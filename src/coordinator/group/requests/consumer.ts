@@ -47,7 +47,12 @@ export class ConsumerRequests {
       const message = `ServerAssignor ${assignor} is not supported. Supported assignors: ${env.assignors.join(', ')}.`
       return heartbeatFailed(ErrorCode.UNSUPPORTED_ASSIGNOR, message)
     }
-    const command = { ...request, memberId: request.memberId || env.memberId(), clientId, clientHost, mayDescribe }
+    const memberId = request.memberId || env.memberId()
+    const command = { ...request, memberId, clientId, clientHost, library: connection?.library, mayDescribe }
+    departures.heard(request.groupId, memberId, connection)
+    // librdkafka's next heartbeat is 5 s away, so this one should get the partitions of a member that has gone.
+    const cleared = request.memberEpoch === EPOCH.JOIN ? departures.makeWay(request.groupId) : undefined
+    if (cleared !== undefined) await cleared
     const operation = request.memberEpoch < 0 ? leaveConsumerGroup : heartbeatConsumerGroup
     const answer = await runtime.write<HeartbeatOutcome['response']>(
       partitionFor(request.groupId),
@@ -55,7 +60,8 @@ export class ConsumerRequests {
       (code) => heartbeatFailed(storageErrorToResponse(code), messageOfRefusal(env, code)),
       spenderOf(command),
     )
-    departures.heard(command.groupId, command.memberId, connection)
+    // The connection may have closed before the group had this member.
+    departures.heard(request.groupId, memberId, connection)
     return 'memberEpoch' in answer
       ? { throttleTimeMs: 0, ...answer }
       : heartbeatFailed(answer.errorCode, answer.errorMessage)

@@ -157,6 +157,7 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
     groupInstanceId: request.groupInstanceId,
     clientId,
     clientHost,
+    library: context.connection?.library,
     protocolType: request.protocolType,
     protocols: request.protocols,
     sessionTimeoutMs,

@@ -4,10 +4,12 @@ import type {
 } from '../../../../protocol/api/76-share-group-heartbeat.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { memoized } from '../../../base/memoized.ts'
+import type { Library } from '../../../base/request.ts'
 import type { Outcome } from '../../runtime/ports.ts'
 import { sortedNames } from '../consumer/member.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { EPOCH, MEMBER_STATE } from '../modern/group-types.ts'
+import { heartbeatIntervalMs } from '../modern/heartbeat-interval.ts'
 import { checkRoom, fenced, findMember, notFound } from '../modern/member-checks.ts'
 import { NO_PARTITIONS, type Partitions, sameItems, samePartitions, toList } from '../modern/partitions.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
@@ -23,6 +25,7 @@ export interface ShareHeartbeatCommand extends ShareGroupHeartbeatRequest {
   readonly instanceId: null
   readonly clientId: string
   readonly clientHost: string
+  readonly library: Library | undefined
   /**
    * Whether this heartbeat may initialize share state for new partitions. It is false while another operation is
    * changing the group's share state.
@@ -80,7 +83,7 @@ export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCo
     errorCode: ErrorCode.NONE,
     memberId,
     memberEpoch: epoch,
-    heartbeatIntervalMs: env.setting(groupId, 'share.heartbeat.interval.ms'),
+    heartbeatIntervalMs: heartbeatIntervalMs(env, groupId, 'share', command.library),
     assignment: sendsAssignment ? { topicPartitions: toList(assigned) } : null,
   }
   const decision = deadlines.decisionOf(shard, change)

@@ -46,6 +46,7 @@ export class ShareRequests {
       instanceId: null,
       clientId,
       clientHost,
+      library: connection?.library,
       mayInitialize: !this.#changes.isBusy(groupId),
     }
     const problem = problemOfIds(command) ?? problemOfEpoch(request)

@@ -7,6 +7,7 @@ import type { Outcome } from '../../runtime/ports.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { EPOCH } from '../modern/group-types.ts'
+import { heartbeatIntervalMs } from '../modern/heartbeat-interval.ts'
 import { findMember, notFound, predecessorOf } from '../modern/member-checks.ts'
 import { samePartitions, withEpoch, withoutEpochs } from '../modern/partitions.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
@@ -101,7 +102,7 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     ...EMPTY_RESPONSE,
     memberId,
     memberEpoch: member.current.epoch,
-    heartbeatIntervalMs: env.setting(groupId, 'streams.heartbeat.interval.ms'),
+    heartbeatIntervalMs: heartbeatIntervalMs(env, groupId, 'streams', command.connection?.library),
     taskOffsetIntervalMs: env.setting(groupId, 'streams.task.offset.interval.ms'),
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),

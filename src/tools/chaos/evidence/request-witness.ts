@@ -4,7 +4,7 @@ import type { DecodedRequest } from '../../../api/dispatch/respond.ts'
 import { CloseConnection } from '../../../api/handler.ts'
 import { shortened } from '../../../api/observer/bounded.ts'
 import { type ClientConnection, isFromNode } from '../../../base/request.ts'
-import { type Client, isOwnClient, type Link, libraryOf } from './clients.ts'
+import { type Client, isOwnClient, type Link } from './clients.ts'
 import { ConsumeWitness } from './consume-witness.ts'
 import type { History } from './history.ts'
 import { ProduceWitness } from './produce-witness.ts'
@@ -15,12 +15,6 @@ const on = <Key extends ApiKey>(
   key: Key,
   listen: (request: ApiOf<Key>['request']['T'], response: ApiOf<Key>['response']['Input'], link: Link) => void,
 ): [number, Listener] => [key, listen as Listener]
-
-/**
- * kafkajs does not identify itself to the broker, but it can be recognized because it sends ApiVersions v2. Few other
- * libraries use that version.
- */
-const KAFKAJS_API_VERSIONS = 2
 
 /**
  * Observes the application's requests on all nodes, and records its writes, fetches and commits in the history of the
@@ -46,10 +40,7 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const { client } = link
     link.lastRequestMs = this.#history.nowMs
-    client.library ??= libraryOf(connection, client.clientId)
-    if (header.apiKey === API_KEY.API_VERSIONS && header.apiVersion === KAFKAJS_API_VERSIONS) client.mayBeKafkajs = true
-    if (header.apiKey === API_KEY.API_VERSIONS && header.apiVersion === 0) client.hasSentApiVersions0 = true
-    if (header.apiKey === API_KEY.METADATA) client.metadataVersion = Math.max(client.metadataVersion, header.apiVersion)
+    client.library ??= connection.library ?? connection.softwareName ?? null
     if (header.apiKey === API_KEY.PRODUCE) this.produces.requested(decoded.request as never, link)
     if (header.apiKey === API_KEY.FETCH) this.#consumes.fetchRequested(decoded.request as never, link)
     if (header.apiKey === API_KEY.OFFSET_COMMIT || header.apiKey === API_KEY.TXN_OFFSET_COMMIT)
@@ -132,9 +123,6 @@ export class RequestWitness implements Witness {
       clients.set(clientId, {
         clientId,
         library: null,
-        mayBeKafkajs: false,
-        hasSentApiVersions0: false,
-        metadataVersion: -1,
         groupIds: new Set(),
         lastFetchMs: Number.NEGATIVE_INFINITY,
       })

@@ -1,4 +1,4 @@
-import { type Client, likelyLibrary } from '../evidence/clients.ts'
+import type { Client } from '../evidence/clients.ts'
 
 /**
  * Maps each client library to advice on how to fix one mistake, such as producing without idempotence. An unlisted
@@ -154,14 +154,10 @@ const isNestJs = ({ clientId, groupIds }: Client): boolean =>
 /** Returns the advice for fixing a fault, worded with the setting names of the client's library. */
 export function remedyFor(fault: Fault, client: Client | undefined): string {
   const remedies = new Map<string | null, string>(Object.entries(REMEDIES[fault]))
-  const library = client === undefined ? null : likelyLibrary(client)
+  const library = client?.library ?? null
   if (library === 'Java' && fault in IN_SPRING) return `${remedies.get(library)}\n${IN_SPRING[fault]}`
   const ofFramework = library === 'kafkajs' && isNestJs(client!) ? remedies.get('NestJS') : undefined
-  const own = ofFramework ?? remedies.get(library)
-  if (own === undefined) return remedies.get('other') ?? `${remedies.get('Java')} ${JAVA_NAMES}`
-  return client!.library === null && !client!.mayBeKafkajs
-    ? `${own} (The client's requests look like those of ${library}.)`
-    : own
+  return ofFramework ?? remedies.get(library) ?? remedies.get('other') ?? `${remedies.get('Java')} ${JAVA_NAMES}`
 }
 
 export const remedyForSkip = (client: Client | undefined): string =>

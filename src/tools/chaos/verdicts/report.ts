@@ -1,4 +1,4 @@
-import { type Client, likelyLibrary } from '../evidence/clients.ts'
+import type { Client } from '../evidence/clients.ts'
 import type { Failure } from '../evidence/failures.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
@@ -104,7 +104,7 @@ export class Report {
         text: count === 0 ? what : `${countOf(count, 'record')} ${what}: ${placesOf(records, count)}`,
         remedy,
         clientId: client?.clientId ?? null,
-        library: client === undefined ? null : likelyLibrary(client),
+        library: client?.library ?? null,
         groupId,
         atMs: atMs === undefined ? null : this.#history.shownMs(atMs),
         cause:

@@ -1,5 +1,4 @@
 import { groupBy } from '../../../base/group-by.ts'
-import { likelyLibrary } from '../evidence/clients.ts'
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import type { Fates } from './fates.ts'
@@ -97,7 +96,7 @@ class RetryFinder {
   #isUnconfirmed(send: number): boolean {
     const { sends } = this.#history
     if (!this.#fates.isAcknowledged(send)) return true
-    return sends.has(send, Flag.PARTLY_REFUSED) && likelyLibrary(sends.clientOf(send)!) === 'kafkajs'
+    return sends.has(send, Flag.PARTLY_REFUSED) && sends.clientOf(send)!.library === 'kafkajs'
   }
 
   /**
@@ -135,7 +134,7 @@ class RetryFinder {
     }
     this.#pair(attempts, sequenceOf, () => true)
     const byStamp = [isUnconfirmed, mayBeRepeated].flatMap((isWaiting) => this.#pair(attempts, stampOf, isWaiting))
-    const isStampKept = KEEP_TIMESTAMPS.includes(likelyLibrary(sends.clientOf(attempts[0]!.send)!))
+    const isStampKept = KEEP_TIMESTAMPS.includes(sends.clientOf(attempts[0]!.send)!.library)
     const byContent = this.#pair(
       attempts,
       () => '',

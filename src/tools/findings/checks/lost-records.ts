@@ -2,6 +2,7 @@ import type { TruncationEvidence } from '../../../../protocol/observations.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
+import { settingFor } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, offsetRange } from '../words.ts'
 
@@ -33,7 +34,7 @@ export function lostRecords(survey: Survey): Finding[] {
       evidence: lost.slice(0, MAX_EVIDENCE).map((one) => describe(one, survey.nowMs, acksOneClient)),
       advice: isUnclean
         ? 'Set unclean.leader.election.enable=false and min.insync.replicas=2 on a topic with three replicas, and produce with acks=all.'
-        : 'Set acks=all in the producer (kafkajs: acks: -1).',
+        : `In the producer, set ${settingFor(survey, clientId, 'acks=all', 'acks: -1')}.`,
       topic,
       partition,
       ...(clientId !== undefined && { clientId }),

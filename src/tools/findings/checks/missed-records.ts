@@ -1,6 +1,7 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
+import { settingFor } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
@@ -48,6 +49,7 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
     const { topic } = span
     const missed = ofTopic.reduce((sum, one) => sum + one.offset - one.span.start, 0)
     const reset = survey.client.commands.moveGroupToStart(groupId, topic)
+    const setting = settingFor(survey, clientId, 'auto.offset.reset=earliest', 'fromBeginning: true in subscribe()')
     findings.push({
       kind: 'missed-records',
       severity: 'warning',
@@ -58,7 +60,7 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
         'No other consumer has read these records.',
       ],
       advice:
-        'Set auto.offset.reset=earliest (kafkajs: fromBeginning), or produce only when the consumer has its position. ' +
+        `Set ${setting}, or produce only when the consumer has its position. ` +
         `To read the records now, stop the consumers and run: ${reset}`,
       groupId,
       clientId,

@@ -1,0 +1,129 @@
+// Tells a client's library from its requests. The client id is no clue, since users choose it.
+import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import type { ApiVersionsRequest } from '../../protocol/api/18-api-versions.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import type { Library, RequestHeader } from '../base/request.ts'
+
+/** The software names that libraries send in ApiVersions (KIP-511). */
+const NAMES: Readonly<Record<Library, RegExp>> = {
+  Java: /^apache-kafka-java$/,
+  librdkafka: /rdkafka|^confluent-kafka/,
+  kafkajs: /^kafkajs$/,
+  Platformatic: /^platformatic-kafka$/,
+  'franz-go': /^(kgo|franz-go)$/,
+  Sarama: /^sarama$/,
+  'kafka-go': /^kafka-go$/,
+  aiokafka: /^aiokafka$/,
+  'kafka-python': /^kafka-python$/,
+  Odradek: /^odradek$/,
+}
+
+const LIBRARIES = Object.keys(NAMES) as Library[]
+const NAMED_SINCE = 3
+
+const { API_VERSIONS, METADATA, FETCH, JOIN_GROUP, SYNC_GROUP, HEARTBEAT, CONSUMER_GROUP_HEARTBEAT } = API_KEY
+const TELLING: readonly number[] = [
+  API_VERSIONS,
+  METADATA,
+  FETCH,
+  JOIN_GROUP,
+  SYNC_GROUP,
+  HEARTBEAT,
+  CONSUMER_GROUP_HEARTBEAT,
+]
+
+interface Signature {
+  readonly library: Library
+  /** The versions in which the library sends the APIs of TELLING. */
+  readonly versions: Readonly<Record<number, readonly number[]>>
+  /** Whether the library sends ApiVersions only on its first connection. */
+  readonly asksOnce?: true
+}
+
+/** The libraries that open connections without naming themselves. */
+const SIGNATURES: readonly Signature[] = [
+  {
+    library: 'kafkajs',
+    versions: {
+      [API_VERSIONS]: [2],
+      [METADATA]: [6],
+      [FETCH]: [11],
+      [JOIN_GROUP]: [5],
+      [SYNC_GROUP]: [3],
+      [HEARTBEAT]: [3],
+    },
+    asksOnce: true,
+  },
+  {
+    library: 'Platformatic',
+    versions: {
+      [METADATA]: [9, 10, 11, 12, 13],
+      [FETCH]: [12, 13, 14, 15, 16, 17, 18],
+      [JOIN_GROUP]: [6, 7, 8, 9],
+      [SYNC_GROUP]: [4, 5],
+      [HEARTBEAT]: [4],
+      [CONSUMER_GROUP_HEARTBEAT]: [0, 1],
+    },
+    asksOnce: true,
+  },
+  {
+    library: 'aiokafka',
+    versions: {
+      [API_VERSIONS]: [0],
+      [METADATA]: [5],
+      [FETCH]: [11],
+      [JOIN_GROUP]: [5],
+      [SYNC_GROUP]: [3],
+      [HEARTBEAT]: [1],
+    },
+  },
+  {
+    library: 'kafka-go',
+    versions: {
+      [API_VERSIONS]: [0],
+      [METADATA]: [6, 8],
+      [FETCH]: [10],
+      [JOIN_GROUP]: [1, 2],
+      [SYNC_GROUP]: [0],
+      [HEARTBEAT]: [0],
+    },
+  },
+]
+
+/** Collects what the requests of one connection say about its library. */
+export class LibraryClues {
+  /** Undefined while the requests fit no library, or more than one. */
+  library: Library | undefined
+  #fitting = SIGNATURES
+  #hasAskedForVersions = false
+
+  /** @param isUsedByClient whether another connection of the same client is known to be of a library */
+  note({ apiKey, apiVersion }: RequestHeader, request: unknown, isUsedByClient: (library: Library) => boolean): void {
+    if (apiKey === API_VERSIONS && apiVersion >= NAMED_SINCE) {
+      const { clientSoftwareName } = request as ApiVersionsRequest
+      this.library = LIBRARIES.find((library) => NAMES[library].test(clientSoftwareName))
+      this.#fitting = []
+    }
+    if (this.#fitting.length === 0 || !TELLING.includes(apiKey)) return
+    this.#fitting = this.#fitting.filter(({ versions }) => versions[apiKey]?.includes(apiVersion))
+    if (apiKey === API_VERSIONS) {
+      this.#hasAskedForVersions = true
+      this.library = undefined
+      return
+    }
+    const isShown = ({ library, asksOnce }: Signature): boolean =>
+      this.#hasAskedForVersions ||
+      library === this.library ||
+      (asksOnce === true && isUsedByClient(library)) ||
+      (library === 'kafkajs' && apiKey === FETCH && isFetchOfKafkajs(request as FetchRequest))
+    const shown = this.#fitting.filter(isShown)
+    this.library = shown.length === 1 ? shown[0]!.library : undefined
+  }
+}
+
+/** After a restart of the broker, this is all that kafkajs shows. Other libraries use a session, or know the epoch or log start. */
+const isFetchOfKafkajs = ({ replicaId, sessionEpoch, topics }: FetchRequest): boolean =>
+  replicaId === -1 &&
+  sessionEpoch === -1 &&
+  topics.length > 0 &&
+  topics.every(({ partitions }) => partitions.every((one) => one.currentLeaderEpoch === -1 && one.logStartOffset < 0))

@@ -1,0 +1,90 @@
+import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { Clients } from './harness.ts'
+
+/** The three connections of a Java consumer. */
+const java = (clients: Clients) => ({
+  bootstrap: clients.open('apache-kafka-java METADATA/13'),
+  group: clients.open('apache-kafka-java HEARTBEAT/4'),
+  fetcher: clients.open('apache-kafka-java FETCH/18'),
+})
+const KAFKA_GO = 'API_VERSIONS/0 JOIN_GROUP/2 SYNC_GROUP/0 HEARTBEAT/0'
+
+t.test('a killed client has gone, also beside another process with its client id', async (t) => {
+  for (const hasTwin of [false, true]) {
+    const clients = new Clients()
+    if (hasTwin) java(clients)
+    const killed = java(clients)
+    for (const connection of Object.values(killed)) connection.close()
+    java(clients)
+    t.ok(killed.group.hasGone())
+  }
+})
+
+t.test('a client that closes its idle connections lives while it has the one that fetches', async (t) => {
+  const clients = new Clients()
+  const { bootstrap, group, fetcher } = java(clients)
+  bootstrap.close()
+  group.close()
+  t.notOk(group.hasGone())
+  clients.nowMs += 5000
+  fetcher.close()
+  t.ok(group.hasGone())
+})
+
+t.test('a member without partitions has gone if any other connection has closed with its own', async (t) => {
+  const clients = new Clients()
+  java(clients)
+  const [early, other] = [clients.open('librdkafka METADATA/13'), clients.open('librdkafka METADATA/13')]
+  const alone = clients.open('librdkafka HEARTBEAT/3')
+  early.close()
+  clients.nowMs += 1000
+  alone.close()
+  t.notOk(alone.hasGone(false))
+  other.close()
+  t.ok(alone.hasGone(false))
+})
+
+t.test('a connection that was opened after the closing is no part of it', async (t) => {
+  const clients = new Clients()
+  const { group } = java(clients)
+  group.close()
+  java(clients).fetcher.close()
+  t.notOk(group.hasGone())
+})
+
+t.test('a connection that is open, or that the broker has closed, proves nothing', async (t) => {
+  const { close, hasGone } = new Clients().open('API_VERSIONS/2 METADATA/6')
+  t.notOk(hasGone())
+  close(false)
+  t.notOk(hasGone())
+})
+
+t.test('kafkajs has gone with its connection, whatever stays open', async (t) => {
+  const clients = new Clients()
+  clients.open('API_VERSIONS/2 METADATA/6')
+  const member = clients.open('JOIN_GROUP/5')
+  member.close()
+  t.ok(member.hasGone())
+})
+
+t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
+  const hasGoneAfter = (act: (member: ReturnType<Clients['open']>, clients: Clients) => unknown) => {
+    const clients = new Clients()
+    const member = clients.open(KAFKA_GO)
+    act(member, clients)
+    member.close()
+    return member.hasGone()
+  }
+  t.ok(hasGoneAfter((_, clients) => Object.assign(clients, { nowMs: 3000 })))
+  t.notOk(hasGoneAfter(({ send }) => send('HEARTBEAT/0', {}, ErrorCode.REBALANCE_IN_PROGRESS)))
+  t.notOk(hasGoneAfter(({ send }) => send('METADATA/6')))
+  t.notOk(
+    hasGoneAfter((_, clients) => Object.assign(clients, { nowMs: 5000 })),
+    'its answer was late',
+  )
+  t.notOk(
+    hasGoneAfter(({ send }, clients) => Object.assign(clients, { nowMs: 5000 }) && send('HEARTBEAT/0')),
+    'the broker stood still',
+  )
+})
