@@ -25,6 +25,7 @@ export const LIBRARIES = {
   'kafka-python': reader(PYTHON, 'kafka-python'),
   'franz-go': reader(GO, 'franz-go'),
   sarama: reader(GO, 'sarama'),
+  'kafka-go': reader(GO, 'kafka-go'),
 }
 
 export const READERS = {

@@ -43,7 +43,10 @@ export class SharedNode {
   #child
   #said = ''
 
-  /** @param moreListeners additional listeners, each as NAME://host:port */
+  /**
+   * @param config properties, or a function that makes them from the node's address
+   * @param moreListeners additional listeners, each as NAME://host:port
+   */
   static async create(config = {}, ...moreListeners) {
     const node = new SharedNode()
     const [client, sasl, controller] = await freePorts(3)
@@ -75,7 +78,7 @@ export class SharedNode {
       'share.coordinator.state.topic.replication.factor': 1,
       'share.coordinator.state.topic.min.isr': 1,
       'group.initial.rebalance.delay.ms': 0,
-      ...config,
+      ...(typeof config === 'function' ? config(node.bootstrap) : config),
     }
     writeFileSync(
       node.#file,
@@ -124,6 +127,10 @@ export class SharedNode {
     clearTimeout(timer)
     // A JVM exits with 143 after SIGTERM, even if it shuts down cleanly.
     if (code !== 0 && code !== 143) throw new Error(`exited with ${code ?? signal} after SIGTERM:\n${this.recentLog()}`)
+  }
+
+  signal(name) {
+    this.#child.kill(name)
   }
 
   async kill() {

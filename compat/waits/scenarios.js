@@ -1,6 +1,6 @@
 // The verdicts come from the broker's log, not from a clock. The seconds are printed as notes.
 import assert from 'node:assert/strict'
-import { LIBRARIES } from '../../dist/bench/waits/readers.js'
+import { LIBRARIES, READERS } from '../../dist/bench/waits/readers.js'
 import { withStage } from '../../dist/bench/waits/stage.js'
 import { Program } from '../../dist/test/node/broker-process.js'
 import { run, scenario } from '../lib/runner.js'
@@ -13,7 +13,9 @@ const PATIENT = ALL.filter((client) => client !== '@platformatic/kafka')
 function replacing(name, { clients, flags = [], signal, isRemovedEarly }) {
   const body = async ({ note }) => {
     const broker = new Program({ args: ['start', '--port', '0', ...flags] })
-    const [, bootstrap] = await broker.waitFor('its start', ({ stdout }) => /bootstrap: (\S+).*ready in/s.exec(stdout))
+    const [, bootstrap] = await broker.waitFor('its start', ({ stdout }) =>
+      /bootstrap: ([^\s,]+).*ready in/s.exec(stdout),
+    )
     const replace = (client) =>
       withStage(bootstrap, 1, async (stage) => {
         const first = stage.start(client)
@@ -31,7 +33,10 @@ function replacing(name, { clients, flags = [], signal, isRemovedEarly }) {
   scenario(name, body, { deadlineMs: 300_000 })
 }
 
-replacing('a killed reader makes way at once', { clients: ALL, signal: 'SIGKILL', isRemovedEarly: true })
+const KILLED = { signal: 'SIGKILL', isRemovedEarly: true }
+replacing('a killed reader makes way at once', { ...KILLED, clients: Object.keys(READERS) })
+// Here the connections of one client lead to different brokers.
+replacing('a killed reader makes way at once on three brokers', { ...KILLED, clients: ALL, flags: ['--brokers', '3'] })
 replacing('a paused reader keeps its session', { clients: PATIENT, signal: 'SIGSTOP', isRemovedEarly: false })
 replacing('in production, a dead reader keeps its session', {
   clients: PATIENT,

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/IBM/sarama"
+	"github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -37,10 +38,18 @@ func readWithFranz(bootstrap, name string) error {
 	return err
 }
 
-func main() {
-	read := readWithFranz
-	if os.Args[1] == "sarama" {
-		read = readWithSarama
+func readWithKafkaGo(bootstrap, name string) error {
+	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: []string{bootstrap}, GroupID: name, Topic: name})
+	for {
+		message, err := reader.ReadMessage(context.Background())
+		if err != nil {
+			return err
+		}
+		fmt.Println(string(message.Value))
 	}
-	panic(read(os.Args[2], os.Args[3]))
+}
+
+func main() {
+	readers := map[string]func(string, string) error{"franz-go": readWithFranz, "sarama": readWithSarama, "kafka-go": readWithKafkaGo}
+	panic(readers[os.Args[1]](os.Args[2], os.Args[3]))
 }

@@ -1,0 +1,91 @@
+// The clients of the suite, and the programs that run them.
+//
+// One program runs many members. Each line of its input starts one: `ID CLIENT BOOTSTRAP NAME MODE`. The member joins
+// the group NAME, reads the topic NAME from its start, and prints `ID read VALUE` for each record and `ID error TEXT`
+// for each error that an application would see. Apart from its mode, it has the defaults of its library:
+//
+//   plain    commits as the library does by itself
+//   commits  commits after each record, and waits for the answer
+//   holds    never commits
+//   slow     takes 5 s for each record
+//   idle     closes a connection that is idle for 5 s, and sends a heartbeat every 10 s
+//   watches  refreshes its metadata every 2 s
+//   once     joins no group. It prints `ID waits`, makes one call that waits up to 10 s, and prints `ID done`
+import { delimiter } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Program } from '../../dist/test/node/broker-process.js'
+import { SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'
+
+const path = (name) => fileURLToPath(new URL(name, import.meta.url))
+const CLASSES = [path('../groups/target/streams-jars/*'), path('target/classes')].join(delimiter)
+const JAVA = ['java', ...SHORT_LIVED_JVM, '-cp', CLASSES, 'Members']
+const NODE = [process.execPath, path('members.js')]
+const PYTHON = [path('../python/target/bin/python'), path('members.py')]
+const GO = [path('target/members')]
+
+const BASIC = ['plain', 'slow']
+const GROUP = [...BASIC, 'commits', 'holds', 'watches']
+
+const client = (program, protocol, modes) => ({ program, protocol, modes })
+
+export const CLIENTS = {
+  kafkajs: client(NODE, 'classic', GROUP),
+  platformatic: client(NODE, 'classic', [...GROUP, 'once']),
+  'platformatic/consumer': client(NODE, 'consumer', GROUP),
+  kcat: client(NODE, 'classic', ['plain', 'watches']),
+  odradek: client(NODE, 'classic', ['plain']),
+  java: client(JAVA, 'classic', [...GROUP, 'idle', 'once']),
+  'java/consumer': client(JAVA, 'consumer', GROUP),
+  'java/share': client(JAVA, 'share', [...BASIC, 'commits']),
+  streams: client(JAVA, 'classic', BASIC),
+  'streams/streams': client(JAVA, 'streams', BASIC),
+  confluent: client(PYTHON, 'classic', [...GROUP, 'idle', 'once']),
+  'confluent/consumer': client(PYTHON, 'consumer', GROUP),
+  'confluent/share': client(PYTHON, 'share', BASIC),
+  aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once']),
+  'kafka-python': client(PYTHON, 'classic', [...GROUP, 'once']),
+  'franz-go': client(GO, 'classic', [...GROUP, 'idle', 'once']),
+  'franz-go/consumer': client(GO, 'consumer', GROUP),
+  'franz-go/share': client(GO, 'share', BASIC),
+  sarama: client(GO, 'classic', [...GROUP, 'once']),
+  'kafka-go': client(GO, 'classic', [...GROUP, 'once']),
+}
+
+/** A process that runs members. */
+export class Host {
+  #program
+  #members = []
+
+  constructor(command, scratch) {
+    // A process group of its own, so that a kill also reaches the programs that it has started.
+    this.#program = new Program({ command: ['setsid', ...command], cwd: scratch })
+    let rest = ''
+    this.#program.child.stdout.on('data', (text) => {
+      const lines = (rest + text).split('\n')
+      rest = lines.pop()
+      for (const line of lines) {
+        const [, id, event, text = ''] = /^(\d+) (\w+) ?(.*)/.exec(line) ?? []
+        this.#members[id]?.events.push({ event, text })
+      }
+    })
+  }
+
+  /** Returns the member, whose `said(event)` lists the texts that it has printed for this event. */
+  start(client, bootstrap, name, mode) {
+    const events = []
+    const said = (wanted) => events.filter(({ event }) => event === wanted).map(({ text }) => text)
+    const member = { events, said, host: this }
+    this.#program.child.stdin.write(`${this.#members.push(member) - 1} ${client} ${bootstrap} ${name} ${mode}\n`)
+    return member
+  }
+
+  /** The last lines of the process if it has ended by itself. */
+  get crash() {
+    return this.#program.exit?.signal === null ? this.#program.stderr.slice(-2000) : undefined
+  }
+
+  async kill() {
+    if (this.#program.exit === undefined) process.kill(-this.#program.child.pid, 'SIGKILL')
+    await this.#program.exited
+  }
+}

@@ -1,0 +1,16 @@
+#!/bin/bash
+# Each client library goes through the same scenarios in development and in production, and must get the outcome that
+# it gets from Apache Kafka.
+#   run.sh [--on development|production|apache]... [--client NAME]... [--jobs N] [PART OF A SCENARIO'S NAME]...
+#   run.sh --planted    gives each shortcut to all clients in a copy of the broker, and fails unless the scenarios show it
+# Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
+set -euo pipefail
+cd "$(dirname "$0")"
+source ../lib/jars.sh
+(cd ../platformatic && source ../lib/install.sh)
+(cd ../python && source ../lib/venv.sh)
+(cd ../groups && download_jars target/streams-jars)
+[[ " $* " != *" apache "* ]] || (cd ../apache && download_jars target/jars)
+javac -cp '../groups/target/streams-jars/*' -d target/classes Members.java
+(cd ../go && go build -o ../profiles/target/members ./members)
+if [ "${1:-}" = --planted ]; then node planted.js "${@:2}"; else node main.js "$@"; fi
