@@ -12,6 +12,7 @@ import { loadedLines } from './released/loaded.ts'
 import { Reader } from './released/reader.ts'
 import { RELEASES, readReleaseFile, releasedLines } from './released/releases.ts'
 import { stateOf } from './released/state.ts'
+import { QUICK_TIERING } from './soak/tiering.ts'
 
 // Tests that the broker can still serve data written by earlier releases. The fixtures are archived data directories,
 // in one folder per release.
@@ -172,5 +173,16 @@ for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(
       )
       await broker.stop()
     }
+  })
+
+  t.test(`the store of release ${release} is restored without its disk`, async (t) => {
+    const tieredStorage = join(unpack(t, folder, TIERED), 'store')
+    const broker = await startBroker({ tieredStorage, restore: true, config: QUICK_TIERING, logLevel: 'error' })
+    t.teardown(() => broker.stop())
+    const numbers = (await broker.messages('events')).map(({ value }) => Number(value))
+    t.strictSame(
+      numbers,
+      Array.from({ length: 3940 }, (_, index) => index + 1),
+    )
   })
 }

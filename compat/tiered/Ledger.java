@@ -64,12 +64,9 @@ public class Ledger {
                 return admin.listConsumerGroupOffsets(TOPIC).partitionsToOffsetAndMetadata().get().get(PARTITION).offset();
             }
             case "restored" -> {
-                // A transaction counts only if its marker, which follows its last record, was uploaded.
-                while (committed.get(committed.size() - 1) + 1 >= Long.parseLong(words[1]))
-                    committed.subList(committed.size() - RECORDS_PER_TRANSACTION, committed.size()).clear();
                 committing.close(Duration.ZERO);
                 aborting.close(Duration.ZERO);
-                connect(words[2]);
+                connect(words[1]);
             }
             case "delete" -> admin.deleteTopics(List.of(TOPIC)).all().get();
             case "leader" -> {

@@ -61,6 +61,12 @@ const untilShrunk = (...nodes) =>
     WAIT_MS,
   )
 
+async function commandOn({ bootstrap }, line, input) {
+  const { code, stdout, stderr } = await odradek([...line.split(' '), '-b', bootstrap], { input })
+  assert.equal(code, 0, stderr)
+  return stdout
+}
+
 async function checkServer(server) {
   const open = (address, changes) => openBucket(address, { environment: { ...server.environment, ...changes } })
   await checkContract(await open('s3://bucket/contract'), 8 * MIB)
@@ -85,11 +91,7 @@ async function killInMultipartUpload(server) {
   }
   // At this rate the upload stays unfinished for a quarter of a minute.
   let broker = await start({ 'remote.log.manager.copy.max.bytes.per.second': 2 * MIB })
-  const command = async (line, input) => {
-    const { code, stdout, stderr } = await odradek([...line.split(' '), '-b', broker.bootstrap], { input })
-    assert.equal(code, 0, stderr)
-    return stdout
-  }
+  const command = (line, input) => commandOn(broker, line, input)
   try {
     const lines = Array.from({ length: 400 }, (_, at) => `${''.padEnd(100_000, `${at},`)}\n`).join('')
     await command('topics create large')
@@ -107,6 +109,60 @@ async function killInMultipartUpload(server) {
     assert.ok((await command('consume large --from-beginning --exit')) === lines, 'all records are read back')
   } finally {
     await broker.program.kill()
+  }
+}
+
+async function rehearseBesideOwner(server) {
+  const reader = await server.readOnly()
+  const settings = Object.entries(CONFIG).flatMap((pair) => ['-c', pair.join('=')])
+  const brokers = []
+  const start = async (name, env, ...flags) => {
+    const args = ['-d', join(server.dir, name), '--tiered-storage=s3://bucket/live', ...settings, ...flags]
+    brokers.push(await startBrokerProcess({ args, env }))
+    return brokers.at(-1)
+  }
+  const rehearse = () => start('trial', reader.environment, '--restore', '--rehearse')
+  const read = (broker) => commandOn(broker, 'consume events --from-beginning --exit')
+  let written = ''
+  try {
+    const refused = (
+      await openBucket('s3://bucket', {
+        environment: { ...reader.environment, AWS_ENDPOINT_URL_S3: server.environment.AWS_ENDPOINT_URL_S3 },
+      })
+    ).put('a', [])
+    await assert.rejects(refused, { code: 'refused' })
+    const owner = await start('owner', server.environment)
+    const produce = async () => {
+      const lines = `${written.length}\n`.repeat(100)
+      await commandOn(owner, 'produce events', lines)
+      written += lines
+    }
+    const besideWrites = async (work) => (await Promise.all([work, produce()]))[0]
+    await commandOn(owner, 'topics create events --config remote.storage.enable=true --config local.retention.ms=1')
+    await produce()
+    const uploaded = written
+    await eventually(
+      'the first segment leaves the disk',
+      () => !existsSync(join(server.dir, `owner/events-0/${'0'.repeat(20)}.log`)),
+      WAIT_MS,
+    )
+    let trial = await besideWrites(rehearse())
+    assert.match(trial.program.stderr, /rehearsal: events has 1 partition, .* Nothing is written to the store\./)
+    const history = await read(trial)
+    assert.ok(history.startsWith(uploaded) && written.startsWith(history), 'the rehearsal serves what was uploaded')
+    await besideWrites(commandOn(trial, 'produce events', 'mine\n'))
+    trial.program.signal('SIGTERM')
+    await trial.program.exited
+    trial = await besideWrites(rehearse())
+    assert.equal(await read(trial), `${history}mine\n`)
+    await besideWrites(commandOn(trial, 'topics delete events'))
+    trial.program.signal('SIGTERM')
+    await trial.program.exited
+    assert.equal(await read(owner), written)
+    assert.deepEqual([...reader.methods], ['GET'])
+  } finally {
+    reader.close()
+    await Promise.all(brokers.map(({ program }) => program.kill()))
   }
 }
 
@@ -149,8 +205,7 @@ async function dumpAndLoad(nodes, ledger, records) {
 async function loseAllDisks(nodes, ledger) {
   const committed = await ledger('commit')
   const dump = await odradek(['dump', '-b', nodes.bootstrap.join(), '--skip-tiered', '-o', 's3://bucket/tuesday'])
-  assert.equal(dump.stdout, '0 records, 1 group, 0 schemas\n', dump.stderr)
-  const offloaded = Math.max(...nodes.all.map((node) => localSegments(node)[0]))
+  assert.match(dump.stdout, /^[\d,]+ records?, 1 group, 0 schemas\n$/, dump.stderr)
   await Promise.all(nodes.all.map((node) => node.kill()))
   for (const node of nodes.all) rmSync(node.property('log.dirs'), { recursive: true })
   const flagsOf = ({ id }) => [
@@ -163,12 +218,8 @@ async function loseAllDisks(nodes, ledger) {
       node.start({ ...ODRADEK, start: (file) => new Program({ args: ['start', '--config', file, ...flagsOf(node)] }) }),
     ),
   )
-  const end = Math.max(...nodes.all.map((node) => localSegments(node)[0]))
-  assert.ok(end >= offloaded, `the log continues at ${end}, behind all that had left the disks`)
-  const records = await ledger('restored', end, nodes.bootstrap)
-  const position = await ledger('position')
-  // Up to two markers abort the transactions that were open at the end.
-  assert.ok(position >= Math.min(committed, end) && position <= end + 2, `the group continues at ${position}`)
+  const records = await ledger('restored', nodes.bootstrap)
+  assert.equal(await ledger('position'), committed)
   await ledger('write', 1)
   await ledger('read', nodes.bootstrap)
   return records
@@ -209,6 +260,12 @@ for (const name of Object.keys(SERVERS)) {
     DEADLINE,
   )
 }
+
+scenario(
+  'minio: a rehearsal with a read-only key writes, restarts and deletes a topic beside the producing owner',
+  () => withServer('minio', rehearseBesideOwner),
+  DEADLINE,
+)
 
 scenario(
   'mixed: Odradek and Apache Kafka each read what the other has uploaded, and start a new replica from it',

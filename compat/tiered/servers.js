@@ -1,5 +1,9 @@
 // Runs an S3 server from conda-forge on loopback.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { AwsClient } from 'aws4fetch'
@@ -41,6 +45,39 @@ export const SERVERS = {
   },
 }
 
+/** Returns a key of MinIO that may only read, and a proxy that notes the methods of its requests. */
+async function readOnlyAccess(environment) {
+  const endpoint = environment.AWS_ENDPOINT_URL_S3
+  const Statement = [{ Effect: 'Allow', Action: ['s3:ListBucket', 's3:GetObject'], Resource: ['arn:aws:s3:::*'] }]
+  const Policy = JSON.stringify({ Version: '2012-10-17', Statement })
+  const body = String(new URLSearchParams({ Action: 'AssumeRole', Version: '2011-06-15', Policy }))
+  const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+  const sts = new AwsClient({ ...KEYS, service: 'sts', region: environment.AWS_REGION, retries: 0 })
+  const xml = await (await sts.fetch(endpoint, { method: 'POST', headers, body })).text()
+  const field = (name) => new RegExp(`<${name}>(.*?)<`).exec(xml)?.[1] ?? assert.fail(xml)
+  const methods = new Set()
+  const proxy = createServer((asked, answer) => {
+    const { url, method, headers } = asked
+    methods.add(method)
+    const passed = request(endpoint + url, { method, headers }, (got) =>
+      got.pipe(answer.writeHead(got.statusCode, got.headers)),
+    )
+    asked.pipe(passed.on('error', () => answer.destroy()))
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  return {
+    methods,
+    close: () => proxy.close().closeAllConnections(),
+    environment: {
+      ...environment,
+      AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${proxy.address().port}`,
+      AWS_ACCESS_KEY_ID: field('AccessKeyId'),
+      AWS_SECRET_ACCESS_KEY: field('SecretAccessKey'),
+      AWS_SESSION_TOKEN: field('SessionToken'),
+    },
+  }
+}
+
 /** Runs `use` with a server that has the empty bucket `bucket`. */
 export async function withServer(name, use) {
   const { file, scheme, args, env } = SERVERS[name]
@@ -62,6 +99,7 @@ export async function withServer(name, use) {
     dir,
     hasUnfinishedUpload: async () => (await (await server.fetch('?uploads')).text()).includes('<Upload>'),
     fetch: (path, init) => client.fetch(`${endpoint}/bucket${path}`, init),
+    readOnly: () => readOnlyAccess(server.environment),
     async start() {
       program = new Program({ command, args: args(dir, port), env, cwd: dir })
       const isWritable = async () => {

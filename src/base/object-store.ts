@@ -77,9 +77,10 @@ export type OpenObjectStore = (location: StoreLocation) => Promise<ObjectStore>
  * - `unsupported`: the object is intact, but compressed or encrypted.
  * - `refused`: the credentials, the permissions or the settings are wrong.
  * - `full`: the store has no space.
- * - `unavailable`: the store is down, too slow, throttling or closed, or the credentials await their renewal.
+ * - `unavailable`: the store is down, too slow or throttling, or the credentials await their renewal.
+ * - `closed`: this process has closed the store.
  */
-export type StoreFailure = 'missing' | 'damaged' | 'unsupported' | 'refused' | 'full' | 'unavailable'
+export type StoreFailure = 'missing' | 'damaged' | 'unsupported' | 'refused' | 'full' | 'unavailable' | 'closed'
 
 /** The message is written for users, and has no credentials. */
 export class ObjectStoreError extends ExpectedError {
@@ -89,6 +90,11 @@ export class ObjectStoreError extends ExpectedError {
   constructor(code: StoreFailure, message: string, cause?: unknown) {
     super(message, { cause })
     this.code = code
+  }
+
+  /** Whether a later attempt, or another broker, may succeed without a change by the user. */
+  get isPassing(): boolean {
+    return this.code === 'unavailable' || this.code === 'closed'
   }
 }
 

@@ -84,12 +84,15 @@ export class ControllerClient {
    * Creates a topic, and then waits at most TOPIC_APPEARS_MS for the topic to appear in this node's metadata image. If
    * the controller refuses to create the topic, the result holds the controller's error.
    */
-  async createTopic(topic: TopicOnDemand, timeoutMs = TOPIC_CREATION_MS): Promise<TopicOutcome> {
+  async createTopic(
+    { validateOnly = false, ...topic }: TopicOnDemand & { readonly validateOnly?: boolean },
+    timeoutMs = TOPIC_CREATION_MS,
+  ): Promise<TopicOutcome> {
     const wanted = { ...topic, configs: [...topic.configs], assignments: [] }
-    const request = { topics: [wanted], timeoutMs, validateOnly: false }
+    const request = { topics: [wanted], timeoutMs, validateOnly }
     const { topics } = await this.channel('to-controller').send(API_KEY.CREATE_TOPICS, request, { timeoutMs })
     const { errorCode, errorMessage } = topics[0]!
-    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS)
+    if (!validateOnly && (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS))
       await this.#watch.until(({ topics }) => topics.byName.has(topic.name), TOPIC_APPEARS_MS)
     return { errorCode: errorCode as ErrorCode, errorMessage }
   }

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
-import { type ObjectStore, ObjectStoreError, STORE_CLOSED } from '../base/object-store.ts'
+import { type ObjectStore, ObjectStoreError } from '../base/object-store.ts'
 import type { System } from '../base/ports.ts'
 import { chooseStore } from '../tiered/store/choose-store.ts'
 import { LocalLayout } from '../tiered/store/local-layout.ts'
@@ -42,6 +42,6 @@ async function warnIfUnusable(objects: ObjectStore, logger: Logger): Promise<voi
     await objects.list('start-check/')[Symbol.asyncIterator]().next()
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error
-    if (!error.message.endsWith(STORE_CLOSED)) logger.warn(`tiered storage does not work yet: ${error.message}`)
+    if (error.code !== 'closed') logger.warn(`tiered storage does not work yet: ${error.message}`)
   }
 }

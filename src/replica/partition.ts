@@ -379,8 +379,9 @@ export class Partition {
     for (const batch of stored) {
       if (batch.magic === 2) batch.setPartitionLeaderEpoch(leaderEpoch)
       // The batch was imported from a dump or a test's snapshot. Its producer id and sequence number mean nothing in
-      // this cluster.
-      batch.clearProducer()
+      // this cluster, unless it is the marker of a transaction that a restored log has open.
+      if (!batch.isControl || this.log.producers.producers.get(batch.producerId)?.txnFirstOffset === undefined)
+        batch.clearProducer()
       this.log.appendAsFollower(batch.bytes, { leaderEpoch, isFilling: true })
     }
   }

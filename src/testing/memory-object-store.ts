@@ -86,7 +86,7 @@ class MemoryObjectStore implements ObjectStore {
   async #run<T>(operation: Operation, key: string, apply: () => T): Promise<T> {
     const { delayMs = 0, failure, applied } = this.#bucket.faults(operation, key, this.#host) ?? {}
     if (delayMs > 0 && !this.#closed) await this.#wait(delayMs)
-    if (this.#closed) throw new ObjectStoreError('unavailable', `cannot ${operation} ${key}: ${STORE_CLOSED}`)
+    if (this.#closed) throw new ObjectStoreError('closed', `cannot ${operation} ${key}: ${STORE_CLOSED}`)
     if (failure === undefined) return apply()
     if (applied) apply()
     throw new ObjectStoreError(failure, `cannot ${operation} ${key}: ${failure}`)

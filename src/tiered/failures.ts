@@ -7,6 +7,9 @@ import { SegmentChanged } from '../log/scrub/segment-scrub.ts'
 export const unavailable = (reason: string, cause?: unknown): ProtocolError =>
   new ProtocolError(ErrorCode.KAFKA_STORAGE_ERROR, reason, { cause })
 
+/** Returns an error that no repetition will overcome. */
+export const refusal = (reason: string): ObjectStoreError => new ObjectStoreError('refused', reason)
+
 export function check(errorCode: number, partitionName: string): void {
   if (errorCode !== ErrorCode.NONE) throw unavailable(`the leader of ${partitionName} answers ${errorName(errorCode)}`)
 }
@@ -18,9 +21,19 @@ export const isFailure = (error: unknown): error is Error =>
 export const isLoss = (error: unknown): error is ObjectStoreError & { code: 'missing' | 'damaged' } =>
   error instanceof ObjectStoreError && (error.code === 'missing' || error.code === 'damaged')
 
+export async function unlessLost<T>(read: Promise<T> | undefined): Promise<T | undefined> {
+  try {
+    return await read
+  } catch (error) {
+    if (!isLoss(error)) throw error
+    return undefined
+  }
+}
+
 /** Apache Kafka answers UNKNOWN_SERVER_ERROR to all of them, at which some clients stop for good. */
 const CODES: Partial<Record<StoreFailure, ErrorCode>> = {
   unavailable: ErrorCode.KAFKA_STORAGE_ERROR,
+  closed: ErrorCode.KAFKA_STORAGE_ERROR,
   damaged: ErrorCode.CORRUPT_MESSAGE,
 }
 

@@ -65,7 +65,7 @@ export class FollowerStart {
         ensureComplete(catalog, segment, history, localStart)
         return history
       } catch (error) {
-        if (!(error instanceof ObjectStoreError) || error.code === 'unavailable') throw error
+        if (!(error instanceof ObjectStoreError) || error.isPassing) throw error
         if (failures.push(error) === MAX_ATTEMPTS) break
       }
     }

@@ -1,4 +1,5 @@
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
+import { assert } from '../base/assert.ts'
 import type { Log } from '../log/log.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { TieringContext } from './context.ts'
@@ -50,6 +51,7 @@ export class Offload {
       while (end < wantedEnd) {
         const copy = await this.#confirmedCopy(log, end)
         if (copy === undefined) break
+        assert(copy.startOffset <= end && end <= copy.endOffset, 'the copies of offloaded records leave no gap')
         copies.push(copy)
         end = copy.endOffset + 1
       }

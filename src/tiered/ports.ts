@@ -43,8 +43,8 @@ interface Cluster extends PartitionReads {
   /** Returns an image with every change that was committed before this call. */
   currentImage(): Promise<MetadataImage>
   topicConfig(image: MetadataImage, topic: string): TopicConfig
-  /** Also resolves if the topic exists. */
-  createTopic(topic: NewTopic): Promise<void>
+  /** Also resolves if the topic exists. Rejects with a `refusal` if its settings are not allowed. */
+  createTopic(topic: NewTopic, options?: { readonly validateOnly: boolean }): Promise<void>
   /** Sets or removes default configs of all brokers. Resolves when `image` has the change. */
   note(changes: Readonly<Record<string, string | null>>): Promise<void>
   send<Key extends ApiKey>(

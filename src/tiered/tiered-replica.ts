@@ -1,5 +1,6 @@
 import type { Offsets } from '../../protocol/offsets.ts'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
+import { assert } from '../base/assert.ts'
 import type { TaskQueue } from '../base/task-queue.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../log/segment.ts'
@@ -14,9 +15,11 @@ import { obsoleteSegments, retainedStart } from './lead/expiry.ts'
 import { abortLostTransactions, resume, storedBeyond } from './lead/resume.ts'
 import { StoreCheck } from './lead/store-check.ts'
 import type { Catalog } from './metadata/catalog.ts'
-import { gapsIn, uploadedEnd } from './metadata/lineage.ts'
+import { belongsTo, gapsIn, uploadedEnd } from './metadata/lineage.ts'
 import { Offload } from './offload.ts'
 import { writeLogStart } from './owner/log-starts.ts'
+import { isRehearsal } from './owner/notes.ts'
+import { followOwner } from './restore/follow-owner.ts'
 import type { ByteRate } from './waits.ts'
 
 /** The store is searched for the late objects of former leaders in one of this many rounds. */
@@ -75,7 +78,7 @@ export class TieredReplica {
   readonly #copier: Copier
   readonly #offloader: Offload
   /** Separate jobs, so that retention goes on while the store hangs. */
-  readonly #jobs: Readonly<Record<'expire' | 'check' | 'copy' | 'offload' | 'delete', Job>>
+  readonly #jobs: Readonly<Record<'expire' | 'check' | 'copy' | 'offload' | 'delete' | 'follow', Job>>
   readonly #dueSinceMs = new WeakMap<object, number>()
   #rounds = 0
   #notedStart = 0
@@ -94,6 +97,7 @@ export class TieredReplica {
       expire: job('cannot learn which segments are in tiered storage'),
       copy: job('cannot upload a segment; it stays on the local disk'),
       offload: job('cannot read an uploaded segment, so it stays on the local disk; all brokers need the same store'),
+      follow: job('cannot learn which records the owner of tiered storage has deleted'),
       delete: job('cannot delete segments from tiered storage'),
     }
   }
@@ -102,6 +106,7 @@ export class TieredReplica {
     const jobs = this.#jobs
     await jobs.expire.run(() => this.#expire())
     if (jobs.expire.problem !== undefined) return
+    if (isRehearsal(this.#context.cluster.image())) return this.#rehearse()
     const offloading = () => jobs.offload.run(() => this.#offload())
     if (!this.#partition.isLeader) return offloading()
     if (this.#partition.awaitsStore) return
@@ -110,6 +115,16 @@ export class TieredReplica {
       jobs.copy.run(() => this.#copy()).then(offloading),
       jobs.delete.run(() => inQueue(this.#limits.deletions, () => this.#delete())),
     ])
+  }
+
+  async #rehearse(): Promise<void> {
+    abortLostTransactions(this.#context, this.#partition)
+    await this.followOwner()
+  }
+
+  /** In a rehearsal, moves the log start past the records that the owner of the store has deleted. */
+  followOwner(): Promise<void> {
+    return this.#jobs.follow.run(() => followOwner(this.#context, this.#partition))
   }
 
   /** Lets a new leader serve once its log is known to reach the end of the store's, or that cannot be learned in time. */
@@ -220,6 +235,15 @@ export class TieredReplica {
     const catalog = context.metadata.known(log)
     if (log.isTiered) {
       const obsolete = obsoleteSegments(catalog, this.#partition, context.environment.clock)
+      assert(
+        !obsolete.some(
+          (one) =>
+            one.endOffset >= log.logStartOffset &&
+            catalog.stateOf(one) === SEGMENT_STATE.COPY_FINISHED &&
+            belongsTo(one, log),
+        ),
+        'a segment with retained records of the log is never deleted',
+      )
       await log.logStartSaved
       if (context.metadata.id !== undefined) await this.noteStart()
       await deleteSegments(context, obsolete, () => this.#partition.isLeader)

@@ -11,17 +11,20 @@ import type { MetadataDelta } from '../metadata/delta.ts'
 import type { Partition } from '../replica/partition.ts'
 import { Counter, type Counters, type TieringContext } from './context.ts'
 import { DeletedTopics } from './deleted-topics.ts'
-import { forClient, isFailure } from './failures.ts'
+import { forClient, isFailure, isLoss } from './failures.ts'
 import { FollowerStart, type Leadership } from './follower-start.ts'
 import { Job } from './job.ts'
 import { uploadedEnd } from './metadata/lineage.ts'
 import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { tieringMetrics } from './metrics.ts'
 import { otherOwners, topicsText } from './owner/claims.ts'
+import { isRehearsal, isRehearsalUnderWay } from './owner/notes.ts'
 import { Ownership } from './owner/ownership.ts'
 import type { TieringPorts } from './ports.ts'
+import { ensureRetained } from './read/find-piece.ts'
 import { RemoteReader } from './read/remote-reader.ts'
-import { type RestoredTopic, type RestoreOptions, restore } from './restore/restore.ts'
+import type { RestorePlan } from './restore/plan.ts'
+import { type RestoreOptions, restore } from './restore/restore.ts'
 import { StoreScrub } from './scrub/store-scrub.ts'
 import { type Limits, TieredReplica, type TieredStatus } from './tiered-replica.ts'
 import { ByteRate, Waits } from './waits.ts'
@@ -46,6 +49,7 @@ export class Tiering implements RemoteLogs {
   readonly #replicas = new WeakMap<Partition, TieredReplica>()
   readonly #counters = new Map<string, Counters>()
   #scrub: StoreScrub | undefined
+  #wasUnderWay = false
 
   constructor(ports: TieringPorts) {
     const { timers, clock, config } = ports
@@ -87,7 +91,7 @@ export class Tiering implements RemoteLogs {
     return this.#briefly(this.#context.ownership.release())
   }
 
-  restore(options: RestoreOptions): Promise<RestoredTopic[] | undefined> {
+  restore(options: RestoreOptions): Promise<RestorePlan | undefined> {
     return restore(this.#context, options)
   }
 
@@ -97,7 +101,7 @@ export class Tiering implements RemoteLogs {
     if (metadata.id !== undefined) return undefined
     const [other] = (await otherOwners(store.objects, undefined).catch((error) => this.#ignoreFailure(error))) ?? []
     if (other === undefined || other.claim.owner === metadata.id) return undefined
-    return `${store.name} has the topics of another cluster (${topicsText(other.content)}); if its disks are lost, start with --restore to bring them back`
+    return `${store.name} has the topics of another cluster (${topicsText(other.content)}); if its disks are lost, start with --restore to bring them back, or add --rehearse to only read them`
   }
 
   async #briefly(work: Promise<unknown>): Promise<void> {
@@ -118,6 +122,10 @@ export class Tiering implements RemoteLogs {
 
   /** Called when the replicas match a new image. */
   apply({ topics }: MetadataDelta): void {
+    const isUnderWay = isRehearsalUnderWay(this.#context.cluster.image())
+    // The transactions that a rehearsal has left open end now.
+    if (this.#wasUnderWay && !isUnderWay) this.#tasks.after(0, () => void this.runRound())
+    this.#wasUnderWay = isUnderWay
     if (topics.deleted.size === 0) return
     for (const topic of topics.deleted.values()) this.#deletedTopics.add(topic)
     this.#tasks.after(0, () => void Promise.all([this.#claim(), this.#clearDeletedTopics()]))
@@ -195,8 +203,8 @@ export class Tiering implements RemoteLogs {
     return this.#briefly(this.#replicaOf(this.#context.replicas.partition(log.topic, log.partition)!).noteStart())
   }
 
-  #clearDeletedTopics(): Promise<void> {
-    return this.#clearing.run(() => this.#deletedTopics.runRound())
+  async #clearDeletedTopics(): Promise<void> {
+    if (!isRehearsal(this.#context.cluster.image())) await this.#clearing.run(() => this.#deletedTopics.runRound())
   }
 
   #replicaOf(partition: Partition): TieredReplica {
@@ -252,7 +260,15 @@ export class Tiering implements RemoteLogs {
   }
 
   read(log: Log, options: ReadOptions): Promise<FetchSlice> {
-    return this.#reader.read(log, options)
+    return this.#reader.read(log, options).catch(async (error: unknown) => {
+      const { cluster, replicas } = this.#context
+      const partition = replicas.partition(log.topic, log.partition)
+      if (!isFailure(error) || !isLoss(error.cause) || !isRehearsal(cluster.image()) || !partition) throw error
+      // The owner may have deleted these records since the last round.
+      await this.#replicaOf(partition).followOwner()
+      ensureRetained(log, options.offset)
+      throw error
+    })
   }
 
   offsetForTimestamp(log: Log, timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined> {

@@ -31,7 +31,7 @@ export const TIERED = {
 export const numbered = (from: number, to: number, prefix = 'v'): string[] =>
   Array.from({ length: to - from }, (_, i) => prefix + String(from + i).padStart(4, '0'))
 
-interface Spec {
+export interface Spec {
   readonly brokers?: number
   readonly replicas?: readonly number[]
   readonly config?: Config

@@ -1,6 +1,10 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { silentLogger } from '../../src/base/logger.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
+import { unavailable } from '../../src/tiered/failures.ts'
+import { Ownership } from '../../src/tiered/owner/ownership.ts'
+import { LocalLayout } from '../../src/tiered/store/local-layout.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
 
 /** Leaves the store as another copy of the cluster does by its next claim. */
@@ -47,7 +51,7 @@ t.test('a store without a claim is adopted, and no client sees or removes the no
   await topic.write(numbered(10, 16))
   await topic.rounds(30)
   t.equal(topic.keys().length, 5)
-  t.ok([...bucket.objects.keys()].filter((key) => key.startsWith('odradek/')).length <= 2, 'old claims are removed')
+  t.ok([...bucket.objects.keys()].filter((key) => key.includes('/owners/')).length <= 2, 'old claims are removed')
 })
 
 t.test('no segment leaves the disk while the store cannot be listed', async (t) => {
@@ -60,4 +64,40 @@ t.test('no segment leaves the disk while the store cannot be listed', async (t) 
   await topic.rounds(5)
   t.equal(await topic.offset(-4), 0)
   t.has(await topic.tiering.ask(undefined), { problem: { kind: 'unusable', isRefused: true } })
+})
+
+t.test('a broker whose metadata lags does not take the claim of its own cluster for that of a copy', async (t) => {
+  const topic = await tiered(t)
+  const { time: clock, random } = topic.cluster.world
+  const { loader } = topic.cluster.components(1)
+  await topic.rounds()
+  let { image } = loader
+  await topic.rounds(20)
+  const cluster = {
+    image: () => image,
+    async currentImage() {
+      image = loader.image
+    },
+    note: () => Promise.reject(unavailable('it goes on to renew the claim')),
+  }
+  const store = new LocalLayout(topic.bucket.open(undefined as never))
+  const config = { 'remote.log.manager.task.interval.ms': 200 }
+  const ports = { cluster, store, clock, random, config, environment: { clock }, logger: silentLogger, brokerId: 2 }
+  const ownership = new Ownership(ports as never, image.topics.byName.get('__remote_log_metadata') as never)
+  await t.rejects(ownership.isOwner(), /it goes on to renew the claim/)
+})
+
+t.test('a damaged segment that the metadata does not list holds up no upload', async (t) => {
+  const topic = await tiered(t, { topic: { 'local.retention.bytes': '-2' } })
+  await topic.write(numbered(0, 4))
+  await topic.rounds(5)
+  const store = new LocalLayout(topic.bucket.open(undefined as never))
+  const segment = { ...(await store.describe((await store.list(topic.log))[0]!)), segmentId: 'A'.repeat(22) }
+  const none = Buffer.alloc(0)
+  const indexes = { offset: none, timestamp: none, producerSnapshot: none, leaderEpoch: none, transaction: none }
+  await store.upload(segment, [Buffer.alloc(segment.sizeBytes)], indexes)
+  await topic.restart('stop')
+  await topic.write(numbered(4, 10))
+  await topic.rounds(5)
+  t.equal(topic.keys().length, 4)
 })

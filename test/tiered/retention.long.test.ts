@@ -246,3 +246,19 @@ t.test('a segment that has left the disk is listed again if the metadata loses t
   await topic.rounds(10)
   t.same(await topic.read(), numbered(0, 16))
 })
+
+t.test('no segment is deleted before the new log start offset is on the disk', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  let save = () => {}
+  const value = new Promise<void>((resolve) => {
+    save = resolve
+  })
+  Object.defineProperty(topic.log, 'logStartSaved', { value })
+  await topic.configure({ 'retention.bytes': '1' })
+  await topic.rounds()
+  t.same([topic.log.logStartOffset, topic.keys().length], [9, 3])
+  save()
+  await topic.rounds()
+  t.same(topic.keys(), [])
+})

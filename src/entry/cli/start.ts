@@ -78,6 +78,11 @@ export const START_OPTIONS = {
     type: 'string',
     describe: 'bring the topics of tiered storage back into an empty cluster; takes an id if clusters share the store',
   },
+  rehearse: {
+    type: 'boolean',
+    implies: 'restore',
+    describe: 'let --restore only read the store, whose cluster may be running; new records stay on the disk',
+  },
   'accept-loss': {
     type: 'boolean',
     implies: 'restore',
@@ -212,7 +217,9 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     ...given(args.logFormat, 'logFormat'),
   }
   const restore =
-    args.restore === undefined ? undefined : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true }
+    args.restore === undefined
+      ? undefined
+      : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true, rehearses: args.rehearse }
   const backup = await maybeOpenBackup(args.load, restore, plain)
   return secured(await withRegistry({ ...plain, backup }, args), args)
 }

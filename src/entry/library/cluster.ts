@@ -23,7 +23,12 @@ import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
-import { type InitialData, startView, writeInitialData } from '../../tools/initial-data/initial-data.ts'
+import {
+  type InitialData,
+  refuseTieredTopics,
+  startView,
+  writeInitialData,
+} from '../../tools/initial-data/initial-data.ts'
 import type { TestControls } from '../../tools/instruments/controls.ts'
 import { Instruments } from '../../tools/instruments/instruments.ts'
 import type { ObservedCluster } from '../../tools/instruments/observed-cluster.ts'
@@ -208,6 +213,7 @@ export class Cluster {
   async start(topics: readonly TopicToCreate[]): Promise<void> {
     this.#initialData = { ...this.#initialData, topics }
     try {
+      refuseTieredTopics(this.#initialData)
       storeLayout(this.#system.disk, this.#setup.dataDir, this.#setup)
       // Bind the ports of all nodes first, since each node needs the ports of all controllers when it starts.
       for (const node of [...this.#controllers, ...this.#observers]) await node.bind()

@@ -43,10 +43,10 @@ export interface CommonOptions {
   tieredStorage?: string
   /**
    * Makes a new cluster take over the tiered topics of `tieredStorage`, with their ids, configs and offsets. `clusterId`
-   * chooses among clusters that share the store, and `acceptLoss` gives up the segments that the store has lost. The
-   * store has the only copy of their records, so `reset` and snapshots are refused.
+   * chooses among clusters that share the store, and `acceptLoss` gives up the segments that the store has lost. With
+   * `rehearse`, the cluster only reads the store, whose owner may be running. `reset` and snapshots are refused.
    */
-  restore?: boolean | { clusterId?: string; acceptLoss?: boolean }
+  restore?: boolean | { clusterId?: string; acceptLoss?: boolean; rehearse?: boolean }
   /**
    * Makes the broker offer the APIs, features and defaults of this Apache Kafka release, such as '3.9'. The default is
    * the newest release.

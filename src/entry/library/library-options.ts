@@ -43,8 +43,10 @@ function restoreOf(option: CommonOptions['restore']): Backup['restore'] {
   const given = option === true ? {} : option
   if (typeof given !== 'object' || given === null || typeof (given.clusterId ?? '') !== 'string')
     throw new ConfigError("restore must be true, or an object such as { clusterId: '...', acceptLoss: true }")
-  checkOptions('restore', given, ['clusterId', 'acceptLoss'])
-  return { owner: given.clusterId, acceptsLoss: given.acceptLoss === true }
+  checkOptions('restore', given, ['clusterId', 'acceptLoss', 'rehearse'])
+  // A value that merely looks true must not start a restore that takes the store over.
+  if (typeof (given.rehearse ?? false) !== 'boolean') throw new ConfigError('restore: rehearse must be true or false')
+  return { owner: given.clusterId, acceptsLoss: given.acceptLoss === true, rehearses: given.rehearse }
 }
 
 /** Throws a ConfigError unless `level` is a known log level. */

@@ -250,7 +250,13 @@ export class BrokerPart {
     const factors = topics
       .filter(({ name }) => !quorum.loader.image.topics.byName.has(name))
       .map(({ replicationFactor: asked }) => (asked < 0 ? live.values['default.replication.factor'] : asked))
-    await this.#client.awaitBrokers(Math.max(0, ...factors), OTHER_BROKERS_MS)
+    const [needed, { size }] = [Math.max(0, ...factors), quorum.loader.image.cluster.brokers]
+    if (size < needed)
+      this.#resources.logger.info(
+        `waiting up to ${OTHER_BROKERS_MS / 1000} s for ${needed} brokers, since a topic has that many replicas`,
+        { registered: size },
+      )
+    await this.#client.awaitBrokers(needed, OTHER_BROKERS_MS)
   }
 
   get nodeId(): number {
@@ -301,9 +307,10 @@ export class BrokerPart {
   }
 
   /** Creates those of `topics` that do not exist yet. Throws a ConfigError if a topic cannot be created. */
-  async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
+  async createTopics(topics: readonly TopicToCreate[], { validateOnly = false } = {}): Promise<void> {
     const creating = topics.map(async ({ name, partitions, replicationFactor, configs }) => {
       const { errorCode, errorMessage } = await this.#client.createTopic({
+        validateOnly,
         name,
         numPartitions: partitions,
         replicationFactor,

@@ -5,7 +5,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { AssertionFailure } from '../../base/assert.ts'
 import { parseConfig } from '../../base/config.ts'
 import { topicConfig } from '../../log/topic-config.ts'
-import { unavailable } from '../../tiered/failures.ts'
+import { refusal, unavailable } from '../../tiered/failures.ts'
 import { type TopicSettings, topicSettings } from '../../tiered/metadata/topic-settings.ts'
 import { REQUEST_MS, type TieringPorts } from '../../tiered/ports.ts'
 import { Tiering } from '../../tiered/tiering.ts'
@@ -16,6 +16,16 @@ import { openNodeStore } from '../tiered-store.ts'
 import type { BrokerClient } from './broker-client.ts'
 import type { BrokerPart } from './broker-part.ts'
 import { partitionReads } from './partition-reads.ts'
+
+/** A controller gives these answers to CreateTopics again. */
+const FINAL: readonly ErrorCode[] = [
+  ErrorCode.INVALID_CONFIG,
+  ErrorCode.INVALID_PARTITIONS,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+  ErrorCode.POLICY_VIOLATION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+]
 
 /** Connects tiered storage to the logs, the replicas and the cluster. It closes `brokers`. */
 export async function openTiering(
@@ -46,10 +56,12 @@ export async function openTiering(
       image: () => quorum.loader.image,
       currentImage: () => controller.currentImage(broker.lifecycle.epoch).catch(unanswered),
       topicConfig: (image, topic) => live.effective.topicValues(topicConfig, image, topic),
-      async createTopic(topic) {
-        const { errorCode, errorMessage } = await controller.createTopic(topic).catch(unanswered)
+      async createTopic(topic, options) {
+        const { errorCode, errorMessage } = await controller.createTopic({ ...topic, ...options }).catch(unanswered)
         if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
-          throw unavailable(`cannot create ${topic.name}: ${errorMessage ?? errorName(errorCode)}`)
+          throw (FINAL.includes(errorCode) ? refusal : unavailable)(
+            `cannot create ${topic.name}: ${errorMessage ?? errorName(errorCode)}`,
+          )
         await broker.publisher.settled()
       },
       async note(changes) {

@@ -5,6 +5,7 @@ import { localRetention } from '../../log/topic-config.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { uploadedEnd } from '../metadata/lineage.ts'
+import { isRehearsal } from '../owner/notes.ts'
 import type { ByteRate } from '../waits.ts'
 import { type Candidate, Upload } from './upload.ts'
 
@@ -24,8 +25,9 @@ export class Copier {
   /** Returns the closed segments that the store lacks, and whose records are committed and in no open transaction. */
   due(): Candidate[] {
     const { log, isLeader, lastStableOffset } = this.#partition
-    const { metadata, environment } = this.#context
+    const { metadata, environment, cluster } = this.#context
     if (!isLeader || log.isClosed || !log.isTiered || log.config['remote.log.copy.disable']) return []
+    if (isRehearsal(cluster.image())) return []
     const from = uploadedEnd(metadata.known(log), log)
     const due: Candidate[] = []
     let laterBytes = log.sizeBytes

@@ -1,4 +1,5 @@
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import type { TieringContext } from '../context.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
 
@@ -21,6 +22,7 @@ export async function deleteSegments(
       DELETE_STARTED,
     )
     const started = some.filter((segment) => stateOf(segment) === DELETE_STARTED)
+    assert(!started.some((one) => metadata.known(one).finished.includes(one)), 'no reader is sent to a deleted segment')
     for (const segment of started) await countersOf(segment.topic).delete.count(store.delete(segment))
     await metadata.write(
       started.filter((segment) => stateOf(segment) === DELETE_STARTED),

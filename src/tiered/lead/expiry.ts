@@ -1,5 +1,7 @@
 // What the leader of a tiered partition no longer keeps. Nothing here needs the store.
+
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import { ageMs, type Clock } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
 import { isDeleted } from '../../log/topic-config.ts'
@@ -37,6 +39,7 @@ export function retainedStart(catalog: Catalog, log: Log, clock: Clock): number 
     if (!isExcess && (maxAgeMs < 0 || ageMs(clock, segment.maxTimestampMs) <= maxAgeMs)) break
     start = end
   }
+  assert(logStartOffset <= start && start <= localLogStartOffset, 'the store expires only what has left the disk')
   return start
 }
 

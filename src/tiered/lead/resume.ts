@@ -1,6 +1,8 @@
 // A leader that has lost its disk, was elected uncleanly, or is restored has fewer records than the store. Only committed
 // records are uploaded, so it continues behind them.
+
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { assert } from '../../base/assert.ts'
 import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
@@ -8,6 +10,7 @@ import { isLoss } from '../failures.ts'
 import type { Catalog } from '../metadata/catalog.ts'
 import { lastEpochOf, piecesFrom, type StoredLog, storedLog, uploadedEnd } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
+import { isRehearsalUnderWay } from '../owner/notes.ts'
 import { REQUEST_MS } from '../ports.ts'
 import { loadSnapshot } from '../scrub/verify.ts'
 
@@ -35,6 +38,7 @@ export async function resume(context: TieringContext, partition: Partition, asks
   const isUnchanged =
     partition.leaderEpoch === leaderEpoch && partition.log === log && log.logEndOffset === logEndOffset
   if (!partition.isLeader || !isUnchanged || log.isClosed || !log.isTiered || history.offset <= logEndOffset) return
+  assert(start <= history.logStartOffset && history.logStartOffset <= history.offset, 'deleted records stay deleted')
   partition.continueAfter(history)
   replicas.changed(partition)
   logger.info('the log continues behind its records in tiered storage; any that were not uploaded are lost', {
@@ -59,11 +63,13 @@ async function historyOf(context: TieringContext, { last, epochs }: StoredLog, s
  * A segment is uploaded only when its transactions have ended. So one that is open and begins in the store has lost its
  * marker, and with it its outcome. The markers are appended before this returns.
  */
-export function abortLostTransactions({ metadata, replicas, environment }: TieringContext, partition: Partition): void {
+export function abortLostTransactions(context: TieringContext, partition: Partition): void {
+  const { metadata, replicas, environment, cluster } = context
   const { log, topic, topicId, index, isLeader } = partition
   if (!isLeader || log.isClosed || !log.isTiered || log.producers.firstUnstableOffset === undefined) return
   const end = uploadedEnd(metadata.known(log), log)
-  if (log.producers.firstUnstableOffset >= end) return
+  // DeleteRecords can move the log start into a transaction that is alive.
+  if (end <= log.logStartOffset || isRehearsalUnderWay(cluster.image())) return
   for (const { producerId, epoch, coordinatorEpoch, txnFirstOffset = end } of [...log.producers.producers.values()]) {
     if (txnFirstOffset >= end) continue
     const timestamp = Math.floor(environment.clock.wallMs())

@@ -7,6 +7,7 @@ import type { TieringContext } from '../context.ts'
 import { isLoss, unavailable } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { belongsTo, fillsGap } from '../metadata/lineage.ts'
+import { isRehearsal } from '../owner/notes.ts'
 import { type ListedSegment, MANIFEST, problemOfListed } from '../store/segment-store.ts'
 import { contestedOffset, differsAt, isOfComingEpoch } from './clash.ts'
 
@@ -32,7 +33,8 @@ export class StoreCheck {
 
   /** Lists the segments again whose records the metadata has lost. Throws if the store is another one. */
   async run(partition: Partition): Promise<void> {
-    if (this.#hasPassed) return
+    // The store of a rehearsal goes on with the records of its owner.
+    if (this.#hasPassed || isRehearsal(this.#context.cluster.image())) return
     const { log } = partition
     const { store, metadata, ownership, logger } = this.#context
     const isOwner = await ownership.isOwner()

@@ -1,5 +1,6 @@
 import { encodeLeaderEpochCheckpoint } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import { isUnreadable } from '../../base/disk.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
@@ -15,6 +16,7 @@ import type { TieringContext } from '../context.ts'
 import { unavailable } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { epochsIn } from '../metadata/lineage.ts'
+import { isRehearsal } from '../owner/notes.ts'
 import { fitsTxnIndex, newSegmentId } from '../segment-ids.ts'
 import { damaged, readVerified } from '../verified-batches.ts'
 import type { ByteRate } from '../waits.ts'
@@ -42,6 +44,8 @@ export class Upload {
   #isStored = false
 
   constructor(context: TieringContext, partition: Partition, { segment, end }: Candidate) {
+    assert(segment.baseOffset < end && end <= partition.lastStableOffset, 'only decided records are uploaded')
+    assert(!isRehearsal(context.cluster.image()), 'a rehearsal uploads nothing')
     this.#context = context
     this.#partition = partition
     this.#log = partition.log

@@ -1,4 +1,5 @@
 import { SEGMENT_STATE, type SegmentRecord } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import { countWhile } from '../../log/indexes/index-file.ts'
 import type { DescribedSegment, SegmentName, StoredPartition } from '../store/segment-store.ts'
 
@@ -81,7 +82,9 @@ export class Catalog {
   #withdraw(entry: Entry): void {
     const { segment } = entry
     if (entry.state === COPY_FINISHED) {
-      this.#finished.splice(this.#finished.indexOf(segment), 1)
+      const at = this.#finished.indexOf(segment)
+      assert(at >= 0, 'a complete segment is readable')
+      this.#finished.splice(at, 1)
       this.deletedEnd = Math.max(this.deletedEnd, segment.endOffset + 1)
     } else if (this.discarded.push(segment) > MAX_DISCARDED) this.discarded.shift()
     entry.state = DELETE_STARTED

@@ -1,4 +1,5 @@
 import { metadataPartitionOf, SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import type { Log } from '../../log/log.ts'
 import { RESTORED_AS } from '../../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
@@ -104,6 +105,10 @@ export class MetadataTopic {
     const event = { brokerId, eventTimestampMs: Math.floor(environment.clock.wallMs()) }
     const partition = this.partitionOf(segments[0]!)
     if (partition === undefined) throw unavailable(`${REMOTE_METADATA_TOPIC} does not exist`)
+    assert(
+      segments.every((one) => this.partitionOf(one) === partition),
+      'a record goes where its readers look for it',
+    )
     await partition.append(segments.flatMap((segment) => states.map((state) => recordOf(segment, state, event))))
   }
 }

@@ -1,15 +1,33 @@
 // A claim is an object by which a cluster shows that it still uses the store, with all that a restore needs besides the
 // segments. Claims are never overwritten: the one with the highest counter holds, so that a late upload does no harm.
+// A slow copy of the store misses such short-lived names, so the content is also kept as a list under a name that stays.
 import { crc32c } from '../../../protocol/checksum.ts'
 import { groupBy } from '../../base/group-by.ts'
+import {
+  checkShape,
+  count,
+  listOf,
+  oneOf,
+  optional,
+  positiveInt32,
+  recordOf,
+  type Shape,
+  text,
+  uuid,
+} from '../../base/json/shape.ts'
+import { isObject } from '../../base/json/value.ts'
 import { type ObjectStore, ObjectStoreError } from '../../base/object-store.ts'
 import { type Random, randomUuid } from '../../base/random.ts'
 import { problemOfTopicName } from '../../metadata/topic-names.ts'
 import { isLoss, unavailable } from '../failures.ts'
 
 const FOLDER = 'odradek/owners/'
+const LIST_FOLDER = 'odradek/topics/'
 const COUNTER_DIGITS = 12
-const MAX_CLAIM_BYTES = 128 * 1024 * 1024
+/** These limits allow some 50,000 topics, and bound the memory that a wrong claim can cost. */
+const MAX_CLAIM_BYTES = 16 * 1024 * 1024
+const MAX_JSON_VALUES = 1_000_000
+const MAX_PARTITIONS = 200_000
 /** A running cluster may be late with its claim by this many renewals. */
 export const PATIENCE = 2.5
 
@@ -27,6 +45,8 @@ export interface ClaimContent {
   readonly topics: readonly ClaimedTopic[]
   /** `retention.ms` and `retention.bytes` of each topic, since the defaults of another cluster could delete its records. */
   readonly retention: Readonly<Record<string, readonly string[]>>
+  /** The ids of the last topics that have left the claim, and why. Earlier releases note none. */
+  readonly gone?: Readonly<Record<string, 'deleted' | 'untiered'>>
   /** The highest one of all partitions. */
   readonly leaderEpoch: number
   /** The first data directory of each broker. */
@@ -35,6 +55,9 @@ export interface ClaimContent {
   /** The time until the next claim, or 0 if the cluster has stopped. */
   readonly renewalMs: number
 }
+
+/** What a claim says about the cluster's topics. */
+export type ClaimedState = Omit<ClaimContent, 'homes' | 'atMs' | 'renewalMs'>
 
 export interface Claim {
   /** The id of the cluster's `__remote_log_metadata`. */
@@ -70,28 +93,89 @@ export async function listClaims(store: ObjectStore, of?: string): Promise<Claim
 }
 
 /** Returns the newest claim of each cluster that uses the store. */
-export async function newestClaims(store: ObjectStore): Promise<Claim[]> {
+async function newestClaims(store: ObjectStore): Promise<Claim[]> {
   return [...groupBy(await listClaims(store), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
 }
 
 export async function writeClaim(store: ObjectStore, owner: string, name: string, content: ClaimContent) {
   const claim = { owner, name, topicsCrc: checksumOf(content.topics) }
-  await store.put(keyOf(claim), [Buffer.from(JSON.stringify({ format: 1, content, crc32c: checksumOf(content) }))])
+  await store.put(keyOf(claim), encoded(content))
 }
 
-export async function readClaim(store: ObjectStore, claim: Claim): Promise<ClaimContent> {
-  const bytes = await store.get(keyOf(claim), MAX_CLAIM_BYTES)
-  const damaged = (cause?: unknown) =>
-    new ObjectStoreError('damaged', `${keyOf(claim)} in ${store.name} is damaged, or of a later release`, cause)
-  try {
-    const { format, content, crc32c: stated } = JSON.parse(bytes.toString())
-    // Names and ids become paths in the store.
-    const isLegal = ({ name, id }: ClaimedTopic) => problemOfTopicName(name) === undefined && /^[\w-]{22}$/.test(id)
-    if (format === 1 && stated === checksumOf(content) && content.topics.every(isLegal)) return content
-  } catch (cause) {
-    throw damaged(cause)
+export const readClaim = (store: ObjectStore, claim: Claim): Promise<ClaimContent> => readContent(store, keyOf(claim))
+
+const listKeyOf = (owner: string): string => `${LIST_FOLDER}${owner}.json`
+
+export const writeTopicList = (store: ObjectStore, owner: string, content: ClaimContent): Promise<void> =>
+  store.put(listKeyOf(owner), encoded(content))
+
+export const readTopicList = (store: ObjectStore, owner: string): Promise<ClaimContent> =>
+  readContent(store, listKeyOf(owner))
+
+/** Returns the clusters that have a claim or a list of topics. */
+export async function listOwners(store: ObjectStore): Promise<string[]> {
+  const owners = new Set((await listClaims(store)).map(({ owner }) => owner))
+  for await (const { key } of store.list(LIST_FOLDER)) {
+    const owner = key.slice(LIST_FOLDER.length, -'.json'.length)
+    if (uuid(owner) && key === listKeyOf(owner)) owners.add(owner)
   }
-  throw damaged()
+  return [...owners]
+}
+
+const encoded = (content: ClaimContent): Buffer[] => [
+  Buffer.from(JSON.stringify({ format: 1, content, crc32c: checksumOf(content) })),
+]
+
+const upTo = (most: number) => (value: unknown) => count(value) && (value as number) <= most
+
+const CONTENT_SHAPE: Shape = {
+  clusterIds: (value) => listOf(text)(value) && (value as unknown[]).length > 0,
+  topics: [
+    {
+      // Names and ids become paths in the store.
+      name: (value) => typeof value === 'string' && problemOfTopicName(value) === undefined,
+      id: uuid,
+      partitions: positiveInt32,
+      replicationFactor: (value) => value !== 0 && upTo(2 ** 15 - 1)(value),
+      configs: recordOf(text),
+    },
+  ],
+  retention: recordOf((value) => listOf(text)(value) && (value as unknown[]).length === 2),
+  gone: optional(recordOf(oneOf(['deleted', 'untiered']))),
+  leaderEpoch: upTo(10 ** 9 / 2),
+  homes: recordOf(text),
+  atMs: upTo(8.64e15),
+  renewalMs: (value) => typeof value === 'number' && value >= 0,
+}
+
+async function readContent(store: ObjectStore, key: string): Promise<ClaimContent> {
+  const bytes = await store.get(key, MAX_CLAIM_BYTES)
+  try {
+    return decodeContent(bytes)
+  } catch (cause) {
+    const reason = cause instanceof SyntaxError ? 'it is not JSON' : (cause as Error).message
+    throw new ObjectStoreError('damaged', `${key} in ${store.name} cannot be used: ${reason}`, cause)
+  }
+}
+
+const BEGINS_VALUE = new Set(Buffer.from(',[{'))
+
+function decodeContent(bytes: Buffer): ClaimContent {
+  if (bytes.reduce((sum, byte) => sum + Number(BEGINS_VALUE.has(byte)), 0) > MAX_JSON_VALUES)
+    throw new Error('it has too many values')
+  const json: unknown = JSON.parse(bytes.toString())
+  if (!isObject(json) || json.format !== 1 || !isObject(json.content))
+    throw new Error('it is no claim, or one of a later release')
+  if (json.crc32c !== checksumOf(json.content)) throw new Error('its checksum is wrong')
+  checkShape(json.content, CONTENT_SHAPE)
+  const content = json.content as unknown as ClaimContent
+  const { topics, retention } = content
+  if (topics.some(({ name }) => !Object.hasOwn(retention, name))) throw new Error('it lacks the retention of a topic')
+  if ((['name', 'id'] as const).some((key) => new Set(topics.map((topic) => topic[key])).size < topics.length))
+    throw new Error('it has a topic twice')
+  if (topics.reduce((sum, { partitions }) => sum + partitions, 0) > MAX_PARTITIONS)
+    throw new Error(`it has more than ${MAX_PARTITIONS} partitions`)
+  return content
 }
 
 export const deleteClaim = (store: ObjectStore, claim: Claim): Promise<void> => store.delete(keyOf(claim))

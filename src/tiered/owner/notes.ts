@@ -5,12 +5,19 @@ import { STORE_NOTE } from '../../metadata/tiered-topics.ts'
 import type { TieringPorts } from '../ports.ts'
 
 export const CLAIM_NOTE = `${STORE_NOTE}claim.`
-/** Is set until a restore is complete. */
+/** Is set until a restore is complete. A rehearsal keeps it, so that earlier releases change nothing in the store either. */
 export const RESTORING_NOTE = `${STORE_NOTE}restoring`
 /** The ids of the clusters from which this one was restored. The ids of their segments are marked with them. */
 export const FORMER_IDS_NOTE = `${STORE_NOTE}former.cluster.ids`
+/** Marks a cluster that only reads the store, for good. It is `begun` or `complete`. */
+export const REHEARSAL_NOTE = `${STORE_NOTE}rehearsal`
 
 export const notesIn = (image: MetadataImage): ReadonlyMap<string, string> => image.configs.of(RESOURCE.BROKER, '')
+
+export const isRehearsal = (image: MetadataImage): boolean => notesIn(image).has(REHEARSAL_NOTE)
+
+/** Until then, the records of a dump are still being appended to the logs. */
+export const isRehearsalUnderWay = (image: MetadataImage): boolean => notesIn(image).get(REHEARSAL_NOTE) === 'begun'
 
 export const notedClaims = (image: MetadataImage): string[] =>
   [...notesIn(image).keys()].flatMap((key) => (key.startsWith(CLAIM_NOTE) ? key.slice(CLAIM_NOTE.length) : [])).sort()

@@ -1,14 +1,16 @@
 import type { StoreProblem } from '../../../protocol/store-observations.ts'
 import { clusterCommands } from '../../base/advice.ts'
+import { assert } from '../../base/assert.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
-import { isFailure, isLoss, unavailable } from '../failures.ts'
+import { isFailure, unavailable, unlessLost } from '../failures.ts'
 import type { MetadataTopic } from '../metadata/metadata-topic.ts'
 import type { TieringPorts } from '../ports.ts'
 import {
   type Claim,
   type ClaimContent,
+  type ClaimedState,
   type ClaimedTopic,
   checksumOf,
   deleteClaim,
@@ -19,13 +21,16 @@ import {
   PATIENCE,
   readClaim,
   writeClaim,
+  writeTopicList,
 } from './claims.ts'
 import { deleteLogStarts } from './log-starts.ts'
-import { CLAIM_NOTE, clusterIdsOf, notedClaims, notesIn, RESTORING_NOTE } from './notes.ts'
+import { CLAIM_NOTE, clusterIdsOf, isRehearsal, notedClaims, notesIn, RESTORING_NOTE } from './notes.ts'
 
 const MIN_RENEWAL_MS = 1000
 /** A note stays without its claim if its broker dies between the two, or has used another store. */
 const MAX_NOTES = 32
+const MAX_GONE = 500
+const REHEARSES = 'this cluster is a rehearsal, which never changes the store'
 const TAKE_OVER = `if this cluster replaces that one, run "${clusterCommands().takeOverStore()}"`
 
 /**
@@ -43,6 +48,8 @@ export class Ownership {
   #written: { readonly owner: string; readonly name: string; readonly content: ClaimContent } | undefined
   /** All attempts to store a claim use one name, so that an outage adds no notes. */
   #attempted: string | undefined
+  /** The checksum of the last list of topics that this process has stored. */
+  #listed: number | undefined
   #topics: { readonly image: MetadataImage; readonly all: ClaimedTopic[]; readonly crc: number } | undefined
 
   constructor(ports: TieringPorts, metadata: MetadataTopic) {
@@ -56,13 +63,14 @@ export class Ownership {
 
   /** Resolves if this cluster may change the store, and the store lists its present topics. */
   async ensure(): Promise<void> {
+    if (isRehearsal(this.#ports.cluster.image())) throw unavailable(REHEARSES)
     if (!(await this.isOwner())) throw unavailable(this.problem?.reason ?? 'no topic is tiered')
   }
 
   /** Rejects if the store cannot tell. */
   async isOwner(): Promise<boolean> {
     const owner = this.#metadata.id
-    if (owner === undefined) return false
+    if (owner === undefined || isRehearsal(this.#ports.cluster.image())) return false
     const sinceMs = this.#ports.clock.monotonicMs() - this.renewalMs / 2
     const { crc } = this.#currentTopics()
     const isKnown = () =>
@@ -74,14 +82,15 @@ export class Ownership {
   }
 
   /** Makes this cluster the owner, whatever the store says. A restore passes the content that it has found. */
-  async takeOver(content?: ClaimContent): Promise<void> {
+  async takeOver(content?: ClaimedState): Promise<void> {
     const owner = this.#metadata.id
     if (owner === undefined) throw unavailable('this cluster has never tiered a topic')
+    if (isRehearsal(this.#ports.cluster.image())) throw unavailable(REHEARSES)
     while (this.#checking !== undefined) await Promise.allSettled([this.#checking])
     await this.#alone(async () => {
       this.#attempted = undefined
       await this.#displaceSharers(owner)
-      await this.#renew(owner, await listClaims(this.#ports.store.objects, owner), { homes: {} }, content)
+      await this.#renew(owner, await listClaims(this.#ports.store.objects, owner), undefined, content)
       this.#checked = undefined
     })
   }
@@ -120,7 +129,7 @@ export class Ownership {
       this.#checked = isRestoring ? undefined : checked
     } catch (error) {
       if (isFailure(error) && this.problem?.kind !== 'foreign')
-        note('unusable', error.message, error instanceof ObjectStoreError && error.code !== 'unavailable')
+        note('unusable', error.message, error instanceof ObjectStoreError && !error.isPassing)
       throw error
     }
   }
@@ -139,7 +148,7 @@ export class Ownership {
     const sharers = await this.#sharers(owner, before?.topics ?? [])
     if (!sharers.every(({ content }) => this.#isForgotten(content))) return rival
     if (sharers.length > 0) await this.#displaceSharers(owner)
-    await this.#renew(owner, claims, before ?? { homes: {} })
+    await this.#renew(owner, claims, before)
     const after = await this.#ownClaims(owner)
     if (after === undefined) return rival
     await this.#tidy(after, before?.topics ?? [])
@@ -213,25 +222,31 @@ export class Ownership {
 
   async #contentOf(claim: Claim): Promise<ClaimContent | undefined> {
     if (claim.name === this.#written?.name) return this.#written.content
-    return readClaim(this.#ports.store.objects, claim).catch((error: unknown) => {
-      if (!isLoss(error)) throw error
-      return undefined
-    })
+    return unlessLost(readClaim(this.#ports.store.objects, claim))
   }
 
-  async #renew(owner: string, claims: readonly Claim[], { homes }: Pick<ClaimContent, 'homes'>, found?: ClaimContent) {
+  async #renew(owner: string, claims: readonly Claim[], before: ClaimContent | undefined, found?: ClaimedState) {
     const { store, cluster, random, clock, brokerId, home } = this.#ports
     const stored = claims.map(({ name }) => name)
     if (this.#attempted === undefined || this.#attempted <= (stored.at(-1) ?? ''))
       this.#attempted = nameAfter([...stored, ...notedClaims(cluster.image())], random)
     const name = this.#attempted
+    assert(
+      stored.every((earlier) => earlier < name),
+      'a new claim is the newest',
+    )
+    assert(!isRehearsal(cluster.image()), 'a rehearsal claims nothing')
     await cluster.note({ [CLAIM_NOTE + name]: 'true' })
     const content = {
-      ...(found ?? this.#contentNow()),
-      homes: { ...homes, [brokerId]: home.dir },
+      ...(found ?? this.#contentNow(before)),
+      homes: { ...before?.homes, [brokerId]: home.dir },
       atMs: Math.floor(clock.wallMs()),
       renewalMs: this.renewalMs,
     }
+    const listed = listChecksumOf(content)
+    if (listed !== this.#listed || before === undefined || listed !== listChecksumOf(before))
+      await writeTopicList(store.objects, owner, content)
+    this.#listed = listed
     await writeClaim(store.objects, owner, name, content)
     this.#written = { owner, name, content }
     this.#attempted = undefined
@@ -249,7 +264,7 @@ export class Ownership {
     if (outdated.length > 0) await cluster.note(Object.fromEntries(outdated.map((name) => [CLAIM_NOTE + name, null])))
   }
 
-  #contentNow(): Pick<ClaimContent, 'clusterIds' | 'topics' | 'leaderEpoch' | 'retention'> {
+  #contentNow(before: ClaimContent | undefined): ClaimedState {
     const { cluster } = this.#ports
     let leaderEpoch = 0
     for (const { partitions } of tieredTopics(cluster.image()))
@@ -262,6 +277,7 @@ export class Ownership {
     return {
       clusterIds: clusterIdsOf(cluster),
       topics,
+      gone: goneSince(before, topics, cluster.image()),
       leaderEpoch,
       retention: Object.fromEntries(topics.map(retentionOf)),
     }
@@ -275,6 +291,16 @@ export class Ownership {
     }
     return this.#topics
   }
+}
+
+const listChecksumOf = ({ clusterIds, topics, gone, retention, leaderEpoch }: ClaimContent): number =>
+  checksumOf([clusterIds, topics, gone, retention, leaderEpoch])
+
+function goneSince(before: ClaimContent | undefined, topics: readonly ClaimedTopic[], image: MetadataImage) {
+  const claimed = new Set(topics.map(({ id }) => id))
+  const former = [...Object.keys(before?.gone ?? {}), ...(before?.topics.map(({ id }) => id) ?? [])]
+  const gone = former.filter((id) => !claimed.has(id)).slice(-MAX_GONE)
+  return Object.fromEntries(gone.map((id) => [id, image.topics.byId.has(id) ? 'untiered' : 'deleted'] as const))
 }
 
 const byFirst = ([one]: readonly [string, unknown], [other]: readonly [string, unknown]) => (one < other ? -1 : 1)

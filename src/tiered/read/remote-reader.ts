@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { ReadFailure } from '../../../protocol/observations.ts'
 import { type BatchView, batches as batchesIn } from '../../../protocol/records/batch.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
+import { assert } from '../../base/assert.ts'
 import { RecentMap } from '../../base/budgets/recent-map.ts'
 import { giveBack, lend, release } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
@@ -162,6 +163,7 @@ export class RemoteReader {
       const from = { ...options, offset, maxBytes }
       const { result, end } = await fromAnyCopy(metadata, log, offset, (piece) => this.#fetchFrom(piece, log, from))
       if (result !== undefined) return result
+      assert(end > offset, 'a piece has the offset that it was found for')
       offset = end
     } while (offset < log.localLogStartOffset)
     return fetchLocal(log, { ...options, offset, maxBytes, minOneBatch: true })

@@ -1,132 +1,163 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { assert } from '../../base/assert.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
-import { RESTORED_AS } from '../../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { TieringContext } from '../context.ts'
-import { isFailure, unavailable } from '../failures.ts'
+import { isFailure, refusal, unavailable } from '../failures.ts'
 import { inQueue } from '../job.ts'
-import { piecesFrom } from '../metadata/lineage.ts'
-import type { ClaimedTopic, Owner } from '../owner/claims.ts'
-import { CLAIM_NOTE, FORMER_IDS_NOTE, notesIn, RESTORING_NOTE } from '../owner/notes.ts'
-import { storeSalvage } from '../scrub/give-up.ts'
-import { salvage } from '../scrub/salvage.ts'
-import { chooseOwner, ensureAbandoned, type FoundPartition, refusal, surveyTopics } from './survey.ts'
+import { gapsIn, storedLog } from '../metadata/lineage.ts'
+import type { ClaimedState } from '../owner/claims.ts'
+import {
+  FORMER_IDS_NOTE,
+  isRehearsal,
+  isRehearsalUnderWay,
+  notesIn,
+  REHEARSAL_NOTE,
+  RESTORING_NOTE,
+} from '../owner/notes.ts'
+import { batchesOf } from './additions.ts'
+import type { DumpedRecords } from './dumped-records.ts'
+import {
+  creationOf,
+  type PlannedPartition,
+  type PlannedTopic,
+  planRestore,
+  type RestoreChoices,
+  type RestorePlan,
+} from './plan.ts'
+import { repeated } from './repeated.ts'
+import { ensureNoNewClaim } from './source.ts'
+import { storeAddition } from './store-addition.ts'
 
 /** The lost cluster may have had elections after its last claim, and its clients ignore lower epochs than they know. */
 const EPOCH_MARGIN = 1000
-const PARTITIONS_AT_A_TIME = 16
-const RETRY_FOR_MS = 60_000
-const RETRY_MS = 50
+const LISTINGS_AT_A_TIME = 16
+const UPLOADS_AT_A_TIME = 4
 
-export interface RestoreOptions {
-  /** Needed if several clusters share the store. */
-  readonly owner: string | undefined
-  readonly acceptsLoss: boolean
-  /** Resolves when this many brokers have registered, or when no more are to be expected. */
-  awaitBrokers(count: number): Promise<void>
+/** Batches that a rehearsal appends to a log, since it cannot upload them. */
+export interface Tail {
+  readonly topic: string
+  readonly partition: number
+  batches(logEndOffset: number): AsyncIterable<BatchView>
 }
 
-export interface RestoredTopic {
-  readonly name: string
-  readonly partitions: number
-  readonly bytes: number
-  readonly newestMs: number | undefined
+export interface RestoreOptions extends RestoreChoices {
+  readonly dump?: DumpedRecords | undefined
+  /** Called before anything is changed. It may reject, and waits for the brokers that the topics need. */
+  prepare(plan: RestorePlan): Promise<void>
+  /** Called when the topics are served, as the last step. */
+  finish?(tails: readonly Tail[]): Promise<void>
 }
 
 /**
- * Makes this cluster the successor of the one whose topics are in the store (ADR 28). Each step can be repeated, and
- * until the last one no broker uploads or deletes. Returns undefined if the cluster is in use or restored already.
+ * Makes this cluster the successor of the one whose topics are in the store, or a reader beside it (ADR 28). Each step
+ * can be repeated, and until the last one no broker uploads or deletes. Returns undefined if that was done before.
  */
-export async function restore(context: TieringContext, options: RestoreOptions): Promise<RestoredTopic[] | undefined> {
-  const { cluster, metadata, ownership, store } = context
-  const notes = () => notesIn(cluster.image())
-  const begun = notes().get(RESTORING_NOTE)
-  if (begun === undefined && metadata.id !== undefined) {
-    if (notes().has(FORMER_IDS_NOTE)) return undefined
-    throw refusal('this cluster has used tiered storage already: give it an empty data directory')
+export async function restore(context: TieringContext, options: RestoreOptions): Promise<RestorePlan | undefined> {
+  const { cluster, metadata, ownership, store, environment } = context
+  const { rehearses = false } = options
+  if (isComplete(context, rehearses)) return undefined
+  const plan = await planRestore(context, options, options.dump)
+  await options.prepare(plan)
+  const { owner } = plan.source
+  const content = contentOf(context, plan)
+  // The plan may have taken long.
+  if (plan.takesOver) await ensureNoNewClaim(context, plan.source)
+  const notes = { [RESTORING_NOTE]: owner, [FORMER_IDS_NOTE]: content.clusterIds.join() }
+  await repeated(context, () => cluster.note({ ...notes, ...(rehearses && { [REHEARSAL_NOTE]: 'begun' }) }))
+  await repeated(context, () => metadata.create(owner))
+  if (metadata.id !== owner) throw refusal(`a client has created ${REMOTE_METADATA_TOPIC}: delete it`)
+  const partitions = plan.topics.flatMap((topic) => topic.partitions)
+  if (!rehearses) {
+    await repeated(context, () => ownership.takeOver(content))
+    await forEach(partitions, UPLOADS_AT_A_TIME, async (one) => {
+      for (const addition of one.additions) await storeAddition(context, one, addition)
+    })
   }
-  const owner = await chooseOwner(context, begun ?? options.owner)
-  const { claim, content } = owner
-  const taken = content.topics.find(({ name, id }) => (cluster.image().topics.byName.get(name)?.id ?? id) !== id)
-  if (taken !== undefined)
-    throw refusal(`the topic ${taken.name} exists already: delete it, and leave it out of the topics to create`)
-  if (!notes().has(CLAIM_NOTE + claim.name)) await ensureAbandoned(context, owner)
-  const found = await surveyTopics(context, content.topics)
-  const problems = found.flatMap(({ problem }) => problem ?? [])
-  if (problems.length > 0 && !options.acceptsLoss)
-    throw refusal(
-      `${problems[0]}${problems.length > 1 ? `, and ${problems.length - 1} more partitions have losses` : ''}; ` +
-        'put the objects back, or add --accept-loss',
-    )
-  for (const problem of problems) context.logger.warn(`${problem}; the loss is accepted`)
-  const replicas = content.topics.reduce((most, { replicationFactor }) => Math.max(most, replicationFactor), 1)
-  await options.awaitBrokers(replicas)
-  await repeated(context, () =>
-    cluster.note({ [RESTORING_NOTE]: claim.owner, [FORMER_IDS_NOTE]: content.clusterIds.join() }),
-  )
-  await repeated(context, () => metadata.create(claim.owner))
-  if (metadata.id !== claim.owner) throw refusal(`a client has created ${REMOTE_METADATA_TOPIC}: delete it`)
-  await repeated(context, () => ownership.takeOver(content))
-  const queue = new TaskQueue(PARTITIONS_AT_A_TIME)
-  await Promise.all(found.map((one) => inQueue(queue, () => repeated(context, () => listSegments(context, one)))))
-  const leaderEpoch = found.reduce((most, { epochs }) => Math.max(most, epochs.at(-1)?.epoch ?? 0), content.leaderEpoch)
-  for (const topic of content.topics)
-    await repeated(context, () => createTopic(context, owner, topic, leaderEpoch + EPOCH_MARGIN))
-  for (const one of found) await repeated(context, () => ensureServed(context, one))
-  await repeated(context, () => cluster.note({ [RESTORING_NOTE]: null }))
-  await ownership.ensure().catch((error: unknown) => {
+  await forEach(partitions, LISTINGS_AT_A_TIME, (one) => repeated(context, () => listSegments(context, one, rehearses)))
+  for (const topic of plan.topics)
+    await repeated(context, () => createTopic(context, topic, content.leaderEpoch + EPOCH_MARGIN))
+  for (const one of partitions) await repeated(context, () => ensureServed(context, one))
+  await options.finish?.(rehearses ? tailsOf(partitions, Math.floor(environment.clock.wallMs())) : [])
+  await repeated(context, () => cluster.note(rehearses ? { [REHEARSAL_NOTE]: 'complete' } : { [RESTORING_NOTE]: null }))
+  await ownership.isOwner().catch((error: unknown) => {
     if (!isFailure(error)) throw error
     context.logger.warn(`${store.name} does not know the restored cluster yet: ${error.message}`)
   })
-  return [...groupBy(found, ({ catalog }) => catalog.partition.topic)].map(([name, all]) => summaryOf(name, all))
+  return plan
 }
 
-/** Outlasts elections, brokers that are still starting, and a store that restarts. */
-async function repeated({ clock, waits }: TieringContext, step: () => Promise<void>): Promise<void> {
-  for (const endMs = clock.monotonicMs() + RETRY_FOR_MS; ; await waits.atMost(RETRY_MS)) {
-    try {
-      return await step()
-    } catch (error) {
-      if (!isFailure(error) || clock.monotonicMs() > endMs) throw error
-    }
+/** Throws if the cluster has used the store in another way than the one that is asked for. */
+function isComplete({ cluster, metadata }: TieringContext, rehearses: boolean): boolean {
+  const image = cluster.image()
+  const anew = 'give it an empty data directory'
+  if (!notesIn(image).has(FORMER_IDS_NOTE)) {
+    if (metadata.id !== undefined) throw refusal(`this cluster has used tiered storage already: ${anew}`)
+    return false
+  }
+  if (isRehearsal(image) && !rehearses) throw refusal(`this cluster is a rehearsal: add --rehearse, or ${anew}`)
+  if (!isRehearsal(image) && rehearses)
+    throw refusal(`this cluster is a real restore, which writes to the store: ${anew}`)
+  return rehearses ? !isRehearsalUnderWay(image) : !notesIn(image).has(RESTORING_NOTE)
+}
+
+/** Returns the claim that lists the topics of the plan, so that a repeated restore finds them again. */
+function contentOf({ cluster }: TieringContext, { source: { content }, topics }: RestorePlan): ClaimedState {
+  const epochs = topics.flatMap(({ partitions }) => partitions.map((one) => one.epochs.at(-1)!.epoch))
+  const kept = new Set(topics.map(({ id }) => id))
+  const replaced = (content?.topics ?? []).map(({ id }) => [id, 'deleted'] as const)
+  return {
+    clusterIds: content?.clusterIds ?? [cluster.id],
+    topics: topics.map(({ name, id, partitions: { length: partitions }, replicationFactor, configs }) => ({
+      name,
+      id,
+      partitions,
+      replicationFactor,
+      configs,
+    })),
+    gone: Object.fromEntries([...Object.entries(content?.gone ?? {}), ...replaced].filter(([id]) => !kept.has(id))),
+    retention: Object.fromEntries(topics.map(({ name, retention }) => [name, retention])),
+    leaderEpoch: epochs.reduce((most, epoch) => Math.max(most, epoch), content?.leaderEpoch ?? 0),
   }
 }
 
-async function listSegments(context: TieringContext, { catalog, epochs, gaps }: FoundPartition): Promise<void> {
-  const { metadata } = context
-  for (const gap of gaps.filter(({ start }) => !piecesFrom(catalog, epochs, start).some((one) => one.start === start)))
-    catalog.assume(
-      await storeSalvage(context, await salvage(context, { ...gap, log: catalog, epochs, segment: undefined })),
-    )
-  await metadata.partitionOf(catalog.partition)!.refresh()
-  const listed = new Set(metadata.known(catalog.partition).finished.map(({ segmentId }) => segmentId))
-  await metadata.add(catalog.finished.filter(({ segmentId }) => !listed.has(segmentId)))
+async function forEach<T>(all: readonly T[], atATime: number, work: (one: T) => Promise<void>): Promise<void> {
+  const queue = new TaskQueue(atATime)
+  await Promise.all(all.map((one) => inQueue(queue, () => work(one))))
 }
 
-async function createTopic(context: TieringContext, { content }: Owner, topic: ClaimedTopic, leaderEpoch: number) {
+async function listSegments(
+  { metadata }: TieringContext,
+  planned: PlannedPartition,
+  rehearses: boolean,
+): Promise<void> {
+  const { catalog, epochs, end } = planned
+  // A rehearsal cannot fill the gaps, so its log begins behind the last.
+  const start = rehearses ? (planned.gaps.at(-1)?.end ?? planned.start) : planned.start
+  assert(gapsIn(catalog, epochs, start, end).length === 0, 'a restored log has a segment for each offset')
+  await metadata.partitionOf(catalog.partition)!.refresh()
+  const listed = new Set(metadata.known(catalog.partition).finished.map(({ segmentId }) => segmentId))
+  const wanted = catalog.finished.filter(({ endOffset }) => !rehearses || endOffset >= start)
+  await metadata.add(wanted.filter(({ segmentId }) => !listed.has(segmentId)))
+}
+
+async function createTopic(context: TieringContext, topic: PlannedTopic, leaderEpoch: number): Promise<void> {
   const { cluster } = context
-  const { name, id, partitions: numPartitions } = topic
-  const image = cluster.image()
-  const defaults = cluster.topicConfig(image, name)
-  const inherited = (['retention.ms', 'retention.bytes'] as const)
-    .map((key, i) => [key, content.retention[name]![i]!] as const)
-    .filter(([key, value]) => String(defaults[key]) !== value)
-  const own = Object.entries(topic.configs).filter(([key]) => !key.endsWith('.throttled.replicas'))
-  const configs = Object.fromEntries([...inherited, ...own, [RESTORED_AS, `${id}:${leaderEpoch}`]])
+  const { name, id, partitions } = topic
   await cluster.createTopic({
-    name,
-    numPartitions,
-    replicationFactor: Math.min(topic.replicationFactor, image.cluster.brokers.size),
-    configs: Object.entries<string>(configs).map(([key, value]) => ({ name: key, value })),
+    ...creationOf(context, topic, leaderEpoch),
+    numPartitions: partitions.length,
+    replicationFactor: Math.min(topic.replicationFactor, cluster.image().cluster.brokers.size),
   })
   if (cluster.image().topics.byName.get(name)?.id !== id)
     throw unavailable(`a client has created the topic ${name}: delete it`)
 }
 
 /** The leader moves its empty log behind the listed segments by itself. */
-async function ensureServed({ cluster }: TieringContext, { catalog, end }: FoundPartition): Promise<void> {
+async function ensureServed({ cluster }: TieringContext, { catalog, start }: PlannedPartition): Promise<void> {
   const { topic, topicId, partition } = catalog.partition
+  const end = Math.max(start, (storedLog(catalog)?.last.endOffset ?? -1) + 1)
   const { leader: broker = -1, leaderEpoch = -1 } =
     cluster.image().topics.byId.get(topicId)?.partitions.get(partition) ?? {}
   const answer = broker < 0 ? undefined : await cluster.listOffset({ broker, topic, partition, leaderEpoch }, 'latest')
@@ -134,11 +165,9 @@ async function ensureServed({ cluster }: TieringContext, { catalog, end }: Found
     throw unavailable(`the leader of ${topic}-${partition} does not continue at offset ${end}`)
 }
 
-function summaryOf(name: string, partitions: readonly FoundPartition[]): RestoredTopic {
-  const segments = partitions.flatMap(({ catalog, epochs, start }) =>
-    piecesFrom(catalog, epochs, start).map(({ segment }) => segment),
+const tailsOf = (partitions: readonly PlannedPartition[], nowMs: number): Tail[] =>
+  partitions.flatMap(({ catalog: { partition }, additions }) =>
+    additions
+      .filter(({ isTail }) => isTail)
+      .map((tail) => ({ ...partition, batches: (from: number) => batchesOf(tail, nowMs, from) })),
   )
-  const newestMs = segments.reduce((most, { maxTimestampMs }) => Math.max(most, maxTimestampMs), 0)
-  const bytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  return { name, partitions: partitions.length, bytes, newestMs: newestMs > 0 ? newestMs : undefined }
-}

@@ -1,6 +1,7 @@
 import { encodeLeaderEpochCheckpoint } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
+import { assert } from '../../base/assert.ts'
 import { release } from '../../base/slabs.ts'
 import { OFFSET_ENTRY_BYTES } from '../../log/indexes/offset-index.ts'
 import { encodeTxnIndex } from '../../log/indexes/txn-index.ts'
@@ -9,6 +10,7 @@ import { unavailable } from '../failures.ts'
 import { deleteSegments } from '../lead/deletion.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { epochsIn } from '../metadata/lineage.ts'
+import { isRehearsal } from '../owner/notes.ts'
 import { newSegmentId } from '../segment-ids.ts'
 import { readVerified } from '../verified-batches.ts'
 import type { Salvage } from './salvage.ts'
@@ -34,9 +36,10 @@ export async function giveUp(context: TieringContext, saved: Salvage): Promise<v
 }
 
 /** Uploads and verifies the planned segment. */
-export async function storeSalvage(context: TieringContext, saved: Salvage): Promise<RemoteSegment> {
+export async function storeSalvage(context: TieringContext, saved: Omit<Salvage, 'lost'>): Promise<RemoteSegment> {
   const { store, random, cluster, brokerId, environment } = context
-  const { log, epochs, segment: old, start, end } = saved.wreck
+  const { log, epochs, start, end } = saved.wreck
+  assert(start < end && !isRehearsal(cluster.image()), 'a made segment has offsets, and is not of a rehearsal')
   const offset = Buffer.alloc(saved.index.length * OFFSET_ENTRY_BYTES)
   for (const [i, entry] of saved.index.entries()) {
     offset.writeInt32BE(entry.offset - start, i * OFFSET_ENTRY_BYTES)
@@ -49,7 +52,7 @@ export async function storeSalvage(context: TieringContext, saved: Salvage): Pro
     startOffset: start,
     endOffset: end - 1,
     sizeBytes: saved.sizeBytes,
-    maxTimestampMs: old?.maxTimestampMs ?? 0,
+    maxTimestampMs: saved.maxTimestampMs,
     brokerId,
     eventTimestampMs: Math.floor(environment.clock.wallMs()),
     leaderEpochs: epochsIn(epochs, start, end),
@@ -67,7 +70,10 @@ export async function storeSalvage(context: TieringContext, saved: Salvage): Pro
   return segment
 }
 
-async function* contentOf(context: TieringContext, { parts, wreck }: Salvage): AsyncGenerator<Buffer> {
+async function* contentOf(
+  context: TieringContext,
+  { parts, wreck }: Pick<Salvage, 'parts' | 'wreck'>,
+): AsyncGenerator<Buffer> {
   for (const part of parts) {
     if (!('end' in part)) {
       yield part

@@ -9,7 +9,7 @@ import type { OffsetPosition } from '../../log/indexes/offset-index.ts'
 import { type AbortedTxn, decodeTxnIndex } from '../../log/indexes/txn-index.ts'
 import { headerAt } from '../../log/read/disk-reader.ts'
 import type { TieringContext } from '../context.ts'
-import { isLoss } from '../failures.ts'
+import { unlessLost } from '../failures.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
 import { type Epochs, pieceAt } from '../metadata/lineage.ts'
 import { loadTxnIndex } from '../read/cached-store.ts'
@@ -17,7 +17,7 @@ import { LOG } from '../store/segment-store.ts'
 import { readVerified } from '../verified-batches.ts'
 import { loadSnapshot, READ_BYTES, sourceOf } from './verify.ts'
 
-const INDEX_INTERVAL_BYTES = 64 * 1024
+export const INDEX_INTERVAL_BYTES = 64 * 1024
 const MAGIC_AT = 16
 
 /** Offsets of a log. `segment` begins at `start` and had them, unless none is listed. */
@@ -37,15 +37,7 @@ export interface Salvage {
   readonly aborts: readonly AbortedTxn[]
   readonly snapshot: Buffer | undefined
   readonly sizeBytes: number
-}
-
-async function unlessLost<T>(read: Promise<T> | undefined): Promise<T | undefined> {
-  try {
-    return await read
-  } catch (error) {
-    if (!isLoss(error)) throw error
-    return undefined
-  }
+  readonly maxTimestampMs: number
 }
 
 export async function salvage(context: TieringContext, wreck: Wreck): Promise<Salvage> {
@@ -137,7 +129,15 @@ class Plan {
   finish(): Omit<Salvage, 'wreck' | 'snapshot'> {
     this.#skipTo(this.#wreck.end)
     const aborts = this.#storedAborts ?? this.#aborts
-    return { lost: this.#lost, parts: this.#parts, index: this.#index, aborts, sizeBytes: this.#sizeBytes }
+    const maxTimestampMs = this.#wreck.segment?.maxTimestampMs ?? 0
+    return {
+      maxTimestampMs,
+      lost: this.#lost,
+      parts: this.#parts,
+      index: this.#index,
+      aborts,
+      sizeBytes: this.#sizeBytes,
+    }
   }
 
   #end(producerId: number, lastOffset: number, isAborted: boolean): void {

@@ -15,6 +15,7 @@ import {
   type ListedSegment,
   listSegments,
   ofStatedSize,
+  partitionNamed,
   readFully,
   type SegmentIndexes,
   type SegmentName,
@@ -27,6 +28,8 @@ export const DEFAULT_CHUNK_BYTES = 4 * 1024 * 1024
 const CACHED_MANIFESTS = 1000
 const SUFFIXES = ['.rsm-manifest', '.indexes', '.log'] as const
 
+const FOLDER = /^(?<topic>[^/]+)-(?<topicId>[\w-]{22})\/(?<partition>0|[1-9]\d{0,3})\/$/
+
 const folderOf = ({ topic, topicId, partition }: StoredPartition) => `${topic}-${topicId}/${partition}/`
 const keyOf = (segment: SegmentName, suffix: (typeof SUFFIXES)[number]) =>
   folderOf(segment) + baseName(segment) + suffix
@@ -35,6 +38,7 @@ const keyOf = (segment: SegmentName, suffix: (typeof SUFFIXES)[number]) =>
 export class AivenLayout implements SegmentStore {
   readonly name: string
   readonly objects: ObjectStore
+  readonly suffixes = SUFFIXES
   readonly needed = SUFFIXES
   readonly #chunkBytes: number
   readonly #manifests = new RecentMap<string, Promise<IndexRanges>>(CACHED_MANIFESTS)
@@ -68,7 +72,11 @@ export class AivenLayout implements SegmentStore {
   }
 
   list(partition: StoredPartition): Promise<ListedSegment[]> {
-    return listSegments(this.objects, folderOf(partition), SUFFIXES, partition)
+    return listSegments(this, folderOf(partition), partition)
+  }
+
+  partitionIn(folder: string): StoredPartition | undefined {
+    return partitionNamed(FOLDER, folder)
   }
 
   async describe(segment: SegmentName): Promise<DescribedSegment> {

@@ -10,6 +10,7 @@ import {
   MANIFEST,
   MAX_INDEX_BYTES,
   ofStatedSize,
+  partitionNamed,
   readFully,
   type SegmentIndexes,
   type SegmentName,
@@ -28,6 +29,8 @@ const SUFFIXES = {
   transaction: '.txnindex',
 } as const
 
+const FOLDER = /^(?<topic>[^/]+)-(?<partition>0|[1-9]\d{0,3})-(?<topicId>[\w-]{22})\/$/
+
 const folderOf = ({ topic, partition, topicId }: StoredPartition) => `${topic}-${partition}-${topicId}/`
 const keyOf = (segment: SegmentName, suffix: string) => folderOf(segment) + baseName(segment) + suffix
 
@@ -35,6 +38,7 @@ const keyOf = (segment: SegmentName, suffix: string) => folderOf(segment) + base
 export class LocalLayout implements SegmentStore {
   readonly name: string
   readonly objects: ObjectStore
+  readonly suffixes = Object.values(SUFFIXES)
   readonly needed = [SUFFIXES.log, SUFFIXES.producerSnapshot, SUFFIXES.leaderEpoch]
 
   constructor(store: ObjectStore) {
@@ -74,7 +78,11 @@ export class LocalLayout implements SegmentStore {
   }
 
   list(partition: StoredPartition): Promise<ListedSegment[]> {
-    return listSegments(this.objects, folderOf(partition), Object.values(SUFFIXES), partition)
+    return listSegments(this, folderOf(partition), partition)
+  }
+
+  partitionIn(folder: string): StoredPartition | undefined {
+    return partitionNamed(FOLDER, folder)
   }
 
   async delete(segment: SegmentName): Promise<void> {

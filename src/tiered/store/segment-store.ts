@@ -1,4 +1,5 @@
-import { type ObjectContent, type ObjectStore, ObjectStoreError } from '../../base/object-store.ts'
+import { type ObjectContent, type ObjectStore, ObjectStoreError, type StoredObject } from '../../base/object-store.ts'
+import { problemOfTopicName } from '../../metadata/topic-names.ts'
 
 /** Ids are in Kafka's text form. */
 export interface StoredPartition {
@@ -54,6 +55,8 @@ export interface SegmentStore {
   readonly name: string
   /** For what the cluster keeps beside the segments. */
   readonly objects: ObjectStore
+  /** The suffixes of all objects of a segment. */
+  readonly suffixes: readonly string[]
   /** The suffixes of the objects that every segment needs. */
   readonly needed: readonly string[]
   /**
@@ -67,6 +70,8 @@ export interface SegmentStore {
   index(segment: SegmentName, kind: IndexKind): Promise<Buffer | undefined>
   /** Returns the segments of which the store has at least one object. Objects with other names are left out. */
   list(partition: StoredPartition): Promise<ListedSegment[]>
+  /** Returns the partition whose segments are in this folder, if the layout has such a folder. */
+  partitionIn(folder: string): StoredPartition | undefined
   /** Reads the manifest. */
   describe(segment: SegmentName): Promise<DescribedSegment>
   /** Exists if other writers of this layout store no manifest. */
@@ -79,21 +84,43 @@ export interface SegmentStore {
 export const baseName = ({ startOffset, segmentId }: SegmentName): string =>
   `${String(startOffset).padStart(20, '0')}-${segmentId}`
 
-export async function listSegments(
-  store: ObjectStore,
-  folder: string,
-  suffixes: readonly string[],
-  { topic, topicId, partition }: StoredPartition,
-): Promise<ListedSegment[]> {
-  const found = new Map<string, ListedSegment>()
-  for await (const { key, bytes } of store.list(folder)) {
-    const [, offset, segmentId = '', suffix = ''] = /^(\d{20})-([\w-]{22})(\..+)$/.exec(key.slice(folder.length)) ?? []
-    if (!suffixes.includes(suffix)) continue
-    if (!found.has(segmentId))
-      found.set(segmentId, { topic, topicId, partition, startOffset: Number(offset), segmentId, sizes: new Map() })
-    found.get(segmentId)!.sizes.set(suffix, bytes)
+/** Gathers the objects in the folder of one partition into segments. */
+export class SegmentListing {
+  readonly partition: StoredPartition
+  readonly #suffixes: readonly string[]
+  readonly #found = new Map<string, ListedSegment>()
+
+  constructor({ topic, topicId, partition }: StoredPartition, suffixes: readonly string[]) {
+    this.partition = { topic, topicId, partition }
+    this.#suffixes = suffixes
   }
-  return [...found.values()].sort((a, b) => a.startOffset - b.startOffset)
+
+  /** Returns false if the object is not of a segment. */
+  add(folder: string, { key, bytes }: StoredObject): boolean {
+    const [, offset, segmentId = '', suffix = ''] = /^(\d{20})-([\w-]{22})(\..+)$/.exec(key.slice(folder.length)) ?? []
+    if (!this.#suffixes.includes(suffix) || !Number.isSafeInteger(Number(offset))) return false
+    if (!this.#found.has(segmentId))
+      this.#found.set(segmentId, { ...this.partition, startOffset: Number(offset), segmentId, sizes: new Map() })
+    this.#found.get(segmentId)!.sizes.set(suffix, bytes)
+    return true
+  }
+
+  get segments(): ListedSegment[] {
+    return [...this.#found.values()].sort((a, b) => a.startOffset - b.startOffset)
+  }
+}
+
+export async function listSegments(store: SegmentStore, folder: string, of: StoredPartition): Promise<ListedSegment[]> {
+  const listing = new SegmentListing(of, store.suffixes)
+  for await (const object of store.objects.list(folder)) listing.add(folder, object)
+  return listing.segments
+}
+
+/** @param pattern has the groups `topic`, `topicId` and `partition` */
+export function partitionNamed(pattern: RegExp, folder: string): StoredPartition | undefined {
+  const { topic, topicId, partition } = pattern.exec(folder)?.groups ?? {}
+  if (topic === undefined || problemOfTopicName(topic) !== undefined) return undefined
+  return { topic, topicId: topicId!, partition: Number(partition) }
 }
 
 /** Compares a segment with what the store lists of it. */

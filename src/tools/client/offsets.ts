@@ -14,10 +14,10 @@ import {
 } from './topic-partitions.ts'
 
 /**
- * The special timestamps with which ListOffsets asks for the latest offset, the earliest offset, or the offset of the
- * record with the highest timestamp.
+ * The special timestamps with which ListOffsets asks for the latest offset, the earliest offset, the offset of the
+ * record with the highest timestamp, the first offset on the disk, or the last one in tiered storage.
  */
-export const OFFSET_OF = { LATEST: -1, EARLIEST: -2, MAX_TIMESTAMP: -3 } as const
+export const OFFSET_OF = { LATEST: -1, EARLIEST: -2, MAX_TIMESTAMP: -3, EARLIEST_LOCAL: -4, LATEST_TIERED: -5 } as const
 
 export const ISOLATION = { READ_UNCOMMITTED: 0, READ_COMMITTED: 1 } as const
 export type IsolationLevel = (typeof ISOLATION)[keyof typeof ISOLATION]

@@ -4,6 +4,18 @@
 import { sep } from 'node:path'
 import { crc32c } from '../../../protocol/checksum.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
+import {
+  checkShape,
+  count,
+  listOf,
+  oneOf,
+  optional,
+  positiveInt32,
+  recordOf,
+  type Shape,
+  text,
+  uuid,
+} from '../../base/json/shape.ts'
 import { isObject } from '../../base/json/value.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { LOG_SUFFIX, partitionDirName, segmentFile } from '../../log/file-names.ts'
@@ -51,6 +63,8 @@ export interface DumpedPartition {
 
 export interface DumpedTopic {
   readonly name: string
+  /** Earlier releases note none, and brokers before Kafka 2.8 have none. */
+  readonly id?: string
   readonly configs: Readonly<Record<string, string>>
   /** All partitions of the topic, in the order of their numbers. */
   readonly partitions: readonly DumpedPartition[]
@@ -114,25 +128,12 @@ export function decodeManifest(bytes: Buffer): Manifest {
     throw new Error(`it has format ${json.format}, but this release reads format ${FORMAT}: use a newer Odradek`)
   const { crc32c: checksum, ...fields } = json
   if (checksum !== checksumOf(fields)) throw new Error('its checksum is wrong, so it was changed after the dump')
-  checkShape(json, MANIFEST_SHAPE, '')
+  checkShape(json, MANIFEST_SHAPE)
   const manifest = json as unknown as Manifest
   checkNames(manifest)
   return manifest
 }
 
-/**
- * A minimal schema for validating JSON. For example, `{ names: [isString] }` describes an object whose `names` field is
- * a list of values that pass `isString`.
- */
-type Shape = ((value: unknown) => boolean) | readonly [Shape] | { readonly [field: string]: Shape }
-
-const text = (value: unknown) => typeof value === 'string'
-const count = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
-const positiveInt32 = (value: unknown) => count(value) && value !== 0 && (value as number) < 2 ** 31
-const optional = (fits: (value: unknown) => boolean) => (value: unknown) => value === undefined || fits(value)
-
-const oneOf = (words: readonly unknown[]) => (value: unknown) => words.includes(value)
-const listOf = (fits: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
 const subjectOrNull = (value: unknown) => value === null || text(value)
 const level = oneOf(COMPATIBILITY_LEVELS)
 
@@ -151,7 +152,8 @@ const MANIFEST_SHAPE: Shape = {
   topics: [
     {
       name: text,
-      configs: (value) => isObject(value) && Object.values(value).every(text),
+      id: optional(uuid),
+      configs: recordOf(text),
       partitions: [
         { startOffset: count, endOffset: count, segments: [{ baseOffset: count, bytes: count, crc32c: text }] },
       ],
@@ -176,17 +178,6 @@ const MANIFEST_SHAPE: Shape = {
   schemaSettings: optional(listOf(isSettings)),
   highestSchemaId: optional(count),
   warnings: optional(listOf(text)),
-}
-
-function checkShape(value: unknown, shape: Shape, place: string): void {
-  if (Array.isArray(shape) && Array.isArray(value)) {
-    for (const [index, item] of value.entries()) checkShape(item, shape[0], `${place}[${index}]`)
-  } else if (isObject(shape) && isObject(value)) {
-    for (const [field, ofField] of Object.entries(shape))
-      checkShape(value[field], ofField as Shape, `${place}.${field}`)
-  } else if (typeof shape !== 'function' || !shape(value)) {
-    throw new Error(`the field ${place.slice(1)} is missing or invalid`)
-  }
 }
 
 /**

@@ -76,12 +76,13 @@ export class Dump {
    * Yields the batches of a partition, about one MiB at a time. The caller may keep and change the batches. Each call
    * verifies the segment files again, since the files may have changed after `open`.
    *
+   * @param from lets it skip the files that end before this offset
    * @throws DumpError
    */
-  async *batches(topic: DumpedTopic, partition: number): AsyncGenerator<BatchView[], void, undefined> {
+  async *batches(topic: DumpedTopic, partition: number, from = 0): AsyncGenerator<BatchView[], void, undefined> {
     const { startOffset, endOffset, segments } = topic.partitions[partition]!
     let next: number | undefined
-    for (const segment of segments) {
+    for (const segment of segments.filter((_, at) => (segments[at + 1]?.baseOffset ?? from + 1) > from)) {
       const key = segmentKey(topic.name, partition, segment.baseOffset)
       try {
         for await (const chunk of readSegment(this.#source, key, segment)) {

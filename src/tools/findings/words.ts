@@ -1,14 +1,7 @@
 import type { Refusal } from '../../../protocol/observations.ts'
+import { count, withCommas } from '../../base/words.ts'
 
-/** Formats a whole number with commas between the thousands, such as `1,200`. */
-export const withCommas = (number: number): string => String(number).replace(/\B(?=(\d{3})+$)/g, ',')
-
-/** Formats a number with its noun in the singular or plural, such as `1 member` or `1,200 members`. */
-export const count = (number: number, noun: string): string => `${withCommas(number)} ${noun}${number === 1 ? '' : 's'}`
-
-/** Formats the offsets from `start` up to, but not including, `end`. */
-export const offsetRange = (start: number, end: number): string =>
-  end - start <= 1 ? `offset ${start}` : `offsets ${start} to ${end - 1}`
+export { count, listed, offsetRange, withCommas } from '../../base/words.ts'
 
 const UNITS = [
   ['day', 86_400_000],
@@ -23,14 +16,6 @@ const UNITS = [
 export function duration(ms: number): string {
   const [unit, unitMs] = UNITS.find(([, unitMs]) => ms >= 2 * unitMs) ?? ['second', 1000]
   return count(Math.max(0, Math.floor(ms / unitMs)), unit)
-}
-
-const MAX_LISTED = 5
-
-/** Formats a list of names, and shortens a long list: `a, b, c, d, e and 3 more`. */
-export function listed(names: Iterable<string | number>): string {
-  const all = [...new Set(names)]
-  return `${all.slice(0, MAX_LISTED).join(', ')}${all.length > MAX_LISTED ? ` and ${all.length - MAX_LISTED} more` : ''}`
 }
 
 /** Turns a message into a sentence, which begins with a capital letter and has one punctuation mark at its end. */

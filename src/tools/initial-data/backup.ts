@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { resolveConfig } from '../../node/config/config.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
+import type { RestoreChoices } from '../../tiered/restore/plan.ts'
 import type { Dump } from '../dump/reader.ts'
 
 /**
@@ -16,7 +17,7 @@ export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'un
 export interface Backup {
   readonly dump?: Dump | undefined
   /** Brings the topics of tiered storage back, before the dump is loaded. */
-  readonly restore?: { readonly owner: string | undefined; readonly acceptsLoss: boolean } | undefined
+  readonly restore?: RestoreChoices | undefined
 }
 
 type ConfigSources = Parameters<typeof resolveConfig>[0]

@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
+import { ConfigError } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import { type Backup, refuseUnfinishedLoad } from './backup.ts'
 import { prepareRegistry } from './local-cluster/cluster-admin.ts'
@@ -34,13 +35,19 @@ export interface SetupWithBackup extends NodeSetup, Pick<InitialData, 'backup'> 
  */
 export async function writeInitialData(view: ClusterView, system: System, data: InitialData, logger: Logger) {
   const { topics, schemas, backup: { dump, restore } = {}, dataDir } = data
-  const isRestored = restore !== undefined
-  if (isRestored) await (await import('./restore.ts')).restoreTopics(view, system, data, logger)
-  else if (data.clientHold === undefined) suggestRestore(view, logger)
-  if (dump !== undefined)
-    await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, isRestored, logger })
+  const restoring = restore && (await import('./restore.ts')).restoreTopics.bind(null, view, system, restore, logger)
+  if (restoring === undefined && data.clientHold === undefined) suggestRestore(view, logger)
+  if (dump === undefined) await restoring?.()
+  else await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, restoring, logger })
   if (schemas !== undefined) await prepareRegistry(view, schemas)
   await writeSeeds(view, topics, system.clock.wallMs(), logger)
+}
+
+/** The brokers of a cluster run before its rehearsal begins, and would claim the store for such a topic. */
+export function refuseTieredTopics({ topics, backup }: InitialData): void {
+  const tiered = topics.find(({ configs }) => configs['remote.storage.enable']?.trim().toLowerCase() === 'true')
+  if (tiered !== undefined && backup?.restore?.rehearses)
+    throw new ConfigError(`A rehearsal cannot start with the tiered topic ${tiered.name}: create it afterwards.`)
 }
 
 /** Does not wait for the store. A node that holds its clients back may be part of a cluster that another node restores. */

@@ -173,7 +173,7 @@ class Losses {
   }
 
   async #restore({ components }: SimNode): Promise<void> {
-    await components!.broker!.tiering!.restore({ owner: undefined, acceptsLoss: false, async awaitBrokers() {} })
+    await components!.broker!.tiering!.restore({ owner: undefined, acceptsLoss: false, async prepare() {} })
   }
 
   async #setLocalRetention(resourceName: string, value: string): Promise<void> {

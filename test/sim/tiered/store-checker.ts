@@ -135,7 +135,7 @@ export class StoreChecker implements Checker {
     const stems = new Set(kept.map(({ stem }) => stem))
     return [...this.#world.bucket.objects.keys()].filter(
       (key) =>
-        !/^odradek\/(owners|log-starts)\//.test(key) &&
+        !/^odradek\/(owners|topics|log-starts)\//.test(key) &&
         !this.#foreign.has(key) &&
         !stems.has(key.replace(/\.[\w-]+$/, '')),
     )

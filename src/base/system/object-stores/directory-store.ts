@@ -163,7 +163,11 @@ export class DirectoryStore implements ObjectStore {
   /** Runs `work` in a slot. A call to the file system cannot be cancelled, so abandoned work keeps its slot. */
   #step<T>(slots: Slots, what: string, work: () => Promise<T>): Promise<T> {
     const failure = (reason: string, cause?: unknown) =>
-      new ObjectStoreError(FAILURES[reason] ?? 'unavailable', `cannot ${what}: ${reason}`, cause)
+      new ObjectStoreError(
+        this.#closed ? 'closed' : (FAILURES[reason] ?? 'unavailable'),
+        `cannot ${what}: ${reason}`,
+        cause,
+      )
     if (this.#closed) return Promise.reject(failure(STORE_CLOSED))
     return new Promise((resolve, reject) => {
       const forget = () => {

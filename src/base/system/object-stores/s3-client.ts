@@ -50,7 +50,7 @@ export class S3Client {
       try {
         return await this.#attempt(request, receive)
       } catch (cause) {
-        const code = cause instanceof ObjectStoreError ? cause.code : 'unavailable'
+        const code = cause instanceof ObjectStoreError ? cause.code : this.#closed ? 'closed' : 'unavailable'
         const delayMs = this.#location.retryDelaysMs[attempt]
         if (code !== 'unavailable' || delayMs === undefined || this.#closed) {
           const { host } = new URL(this.#location.url)

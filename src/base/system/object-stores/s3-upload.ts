@@ -144,7 +144,7 @@ export async function abortUploads(client: S3Client, target: Pick<S3Request, 'wh
       if (uploadId) await deleteIfExists(client, { ...target, query: { uploadId } })
     }
   } catch (error) {
-    if ((error as ObjectStoreError).code === 'unavailable' && !isPlainNotFound(error as Error)) throw error
+    if ((error as ObjectStoreError).isPassing && !isPlainNotFound(error as Error)) throw error
   }
 }
 

@@ -36,7 +36,7 @@ const dumpOptions = (yargs: Argv) =>
     'skip-tiered': {
       type: 'boolean',
       default: false,
-      describe: 'leave out the records of tiered topics, which start --restore takes from their store',
+      describe: 'leave out the records that tiered storage has, which start --restore takes from there',
     },
     rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
     sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },

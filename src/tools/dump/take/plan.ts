@@ -13,10 +13,10 @@ import { inParts } from '../../client/in-parts.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { currentLeaders } from '../../client/leader-watch.ts'
 import { checkAll } from '../../client/outcomes.ts'
-import { ledPartitions } from '../../client/topic-partitions.ts'
+import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { DumpError, type DumpedGroup } from '../manifest.ts'
 import { groupsOffline } from './omissions.ts'
-import { type Period, type PlannedRange, planRanges } from './ranges.ts'
+import { type Period, type PlannedRange, planRanges, uploadedEnds } from './ranges.ts'
 
 /**
  * The topic configs that `odradek dump` copies even if the topic only inherits them from the brokers. These configs are
@@ -33,7 +33,7 @@ export interface Selection extends Period {
   readonly topics: readonly string[]
   /** The groups whose committed offsets are copied. An empty list means all groups. */
   readonly groups: readonly string[]
-  /** Whether tiered topics are dumped without their records. */
+  /** Whether the records that tiered storage has are left out. */
   readonly skipsTiered?: boolean
 }
 
@@ -44,7 +44,7 @@ export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
   /** Undefined if this user may not describe the topic's configs. */
   readonly isCompacted: boolean | undefined
   readonly deleteRetentionMs: number
-  /** True if its records are left to a restore. */
+  /** True if its uploaded records are left to a restore. */
   readonly isSkipped: boolean
 }
 
@@ -72,9 +72,11 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
   const isTiered = (topic: string) =>
     configs.get(topic)?.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true')
   const skipped = new Set(selection.skipsTiered ? names.filter(isTiered) : [])
-  const ranges = (await planRanges(client, ledPartitions(topics), selection)).map((range) =>
-    skipped.has(range.topic) ? { ...range, offset: range.lastStable, end: range.lastStable } : range,
-  )
+  const uploaded = await uploadedEnds(client, ledPartitions(topics.filter(({ name }) => skipped.has(name))))
+  const ranges = (await planRanges(client, ledPartitions(topics), selection)).map((range) => ({
+    ...range,
+    offset: Math.min(Math.max(range.offset, uploaded.get(partitionKey(range)) ?? 0), range.end),
+  }))
   const byTopic = groupBy(ranges, ({ topic }) => topic)
   const withoutConfigs = names.filter((name) => !configs.get(name)?.length)
   return {
@@ -93,7 +95,10 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
     }),
     groups,
     notes: [
-      ...Array.from(skipped, (name) => `the records of topic ${name} are left out: load this dump with --restore`),
+      ...Array.from(
+        skipped,
+        (name) => `the uploaded records of topic ${name} are left out: load this dump with --restore`,
+      ),
       ...withoutConfigs.map((name) => `the configs of topic ${name} are left out: this user may not describe them`),
       ...(selection.groups.length === 0 ? groupsOffline(offsetsTopic) : []),
     ],

@@ -3,7 +3,7 @@ import { ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
 import type { Client } from '../../client/client.ts'
-import { ISOLATION, OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { ISOLATION, OFFSET_OF, offsetsAt, tryOffsetsAt } from '../../client/offsets.ts'
 import { type LedPartition, partitionKey, type TopicPartition } from '../../client/topic-partitions.ts'
 import type { PartitionRead } from './copy.ts'
 
@@ -48,6 +48,18 @@ export async function planRanges(
     const end = Math.max(offset, inLog(of(untils)))
     return { topic, partition, offset, end, logStart, lastStable, highWatermark: of(highWatermarks) }
   })
+}
+
+/** Returns the offset up to which tiered storage has each partition, by `partitionKey`. */
+export async function uploadedEnds(client: Client, partitions: readonly LedPartition[]): Promise<Map<string, number>> {
+  const { found } = await tryOffsetsAt(client, partitions, OFFSET_OF.LATEST_TIERED)
+  // Brokers before Kafka 3.9 cannot tell, but the store has at least what has left their disks.
+  const unknown = partitions.filter((partition) => !found.has(partitionKey(partition)))
+  const local = await offsetsAt(client, unknown, OFFSET_OF.EARLIEST_LOCAL)
+  return new Map([
+    ...Array.from(found, ([key, { offset }]) => [key, offset + 1] as const),
+    ...Array.from(local, ([key, { offset }]) => [key, offset] as const),
+  ])
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
+import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import { ObjectStoreError } from '../../../base/object-store.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
 import { isUrl } from '../../../tiered/store/config.ts'
@@ -141,7 +142,8 @@ class DumpRun {
     await this.#refuseReplaced(topics)
     return topics.map((topic, at) => {
       for (const note of recordsLeftOut(topic, byTopic[at]!, this.#hasUntil)) this.#warn(note)
-      return { name: topic.name, configs: topic.configs, partitions: byTopic[at]!.map((copy) => copy.finish()) }
+      const { name, topicId: id, configs } = topic
+      return { name, ...(id !== ZERO_UUID && { id }), configs, partitions: byTopic[at]!.map((copy) => copy.finish()) }
     })
   }
 

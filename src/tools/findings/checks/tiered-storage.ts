@@ -29,7 +29,7 @@ export async function tieredStorage({ client, reporting, nowMs }: Survey): Promi
 
 const ADVICE = {
   foreign:
-    'Give a copy for tests a store of its own, with a copy of the objects. Take the store over only if the other cluster is gone for good.',
+    'For tests, start an empty cluster with --restore --rehearse, which only reads the store. Take the store over only if the other cluster is gone for good.',
   restoring: 'Wait for the restore, or start its node with --restore again.',
   unusable: 'Correct the address of the store, or allow the credentials to list, get, put and delete its objects.',
 }

@@ -4,10 +4,16 @@ import { ConfigError, type TopicToCreate } from '../../../node/config/config-sou
 import type { Dump } from '../../dump/reader.ts'
 import { unfinishedLoadFile } from '../backup.ts'
 
-interface LoadNote {
+export interface LoadPlan {
+  /** The topics that the load creates and fills. */
+  readonly topics: readonly TopicToCreate[]
+  /** The dump's topics that a restore has brought back, which get only their group offsets. */
+  readonly joined?: readonly string[]
+}
+
+interface LoadNote extends LoadPlan {
   readonly dir: string
   readonly crc32c: string
-  readonly topics: readonly TopicToCreate[]
 }
 
 /**
@@ -54,21 +60,21 @@ export class LoadRecord {
   }
 
   /**
-   * Returns the topics of an interrupted earlier import, or undefined if there was none. Throws a ConfigError if that
+   * Returns the plan of an interrupted earlier import, or undefined if there was none. Throws a ConfigError if that
    * import was loading a different dump.
    */
-  unfinishedTopics(): readonly TopicToCreate[] | undefined {
+  unfinishedPlan(): LoadPlan | undefined {
     if (!this.#disk.exists(this.unfinishedFile)) return undefined
-    const { dir, crc32c, topics } = JSON.parse(this.#disk.readFile(this.unfinishedFile).toString()) as LoadNote
-    if (crc32c === this.#dump.manifest.crc32c) return topics
+    const { dir, crc32c, ...plan } = JSON.parse(this.#disk.readFile(this.unfinishedFile).toString()) as LoadNote
+    if (crc32c === this.#dump.manifest.crc32c) return plan
     throw new ConfigError(
       `An earlier start was interrupted while it loaded another dump, ${dir}: ` +
         `load that dump again, or remove ${this.unfinishedFile} to keep its topics as they are.`,
     )
   }
 
-  begin(topics: readonly TopicToCreate[]): void {
-    const note: LoadNote = { dir: this.#dump.dir, crc32c: this.#dump.manifest.crc32c, topics }
+  begin(plan: LoadPlan): void {
+    const note: LoadNote = { dir: this.#dump.dir, crc32c: this.#dump.manifest.crc32c, ...plan }
     this.#disk.replaceFile(this.unfinishedFile, JSON.stringify(note), { sync: true })
   }
 

@@ -4,6 +4,7 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
+import { count, listed } from '../../../base/words.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
 import { tieredTopics } from '../../../metadata/tiered-topics.ts'
 import { AWAIT_LOAD } from '../../../node/client-hold.ts'
@@ -13,18 +14,19 @@ import type { Client } from '../../client/client.ts'
 import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { alterOffsets } from '../../client/group-offsets.ts'
 import { isInternal } from '../../client/internal-topics.ts'
-import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { isPassingForTopic, retrying } from '../../client/retry.ts'
-import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import { deleteTopics } from '../../client/topics.ts'
-import { contentText, type DumpedGroup, type DumpedTopic } from '../../dump/manifest.ts'
+import { contentText, type DumpedTopic } from '../../dump/manifest.ts'
 import type { Dump } from '../../dump/reader.ts'
 import { applied, creationOf } from '../local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
 import { FillError, fillPartition } from '../local-cluster/fill-partition.ts'
+import type { ComingLoad } from '../restore.ts'
+import { fittingOffsets } from './group-offsets.ts'
 import { clientOf, RETRY_FOR_MS, releaseClients } from './load-client.ts'
-import { LoadRecord } from './load-record.ts'
+import { type LoadPlan, LoadRecord } from './load-record.ts'
 import { loadedBatches } from './loaded-batches.ts'
 import { withLocalLeaders } from './local-leaders.ts'
 import { hasOnlyDumpedRecords, usedPartitions } from './other-records.ts'
@@ -41,8 +43,8 @@ export interface LoadOptions {
    * synced to disk, and a marker file in the directory makes the broker skip the import when it next starts.
    */
   readonly dataDir?: string | undefined
-  /** True after `--restore`, which decides about the tiered topics. The dump then supplies only their groups. */
-  readonly isRestored?: boolean
+  /** Runs `--restore`, which takes the dump's records of the topics in the store. */
+  readonly restoring?: ((load?: ComingLoad) => Promise<void>) | undefined
   readonly logger: Logger
 }
 
@@ -51,12 +53,13 @@ export interface LoadOptions {
  * directory shows that the dump has already been imported. Throws a ConfigError if the import is not possible.
  */
 export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
-  const { system, dump, dataDir, logger } = options
+  const { system, dump, dataDir, restoring, logger } = options
   const record = dataDir === undefined ? undefined : new LoadRecord(system.disk, dataDir, dump)
-  const unfinished = record?.unfinishedTopics()
+  const unfinished = record?.unfinishedPlan()
   const load = new Load(view, options)
   try {
     if (record?.isFinished && unfinished === undefined) {
+      await restoring?.()
       logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
       if (record.lacksSchemas && (await load.importSchemas())) {
         await load.flush()
@@ -65,7 +68,17 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
       }
       return await releaseClients(view, load.client)
     }
-    if (unfinished !== undefined) {
+    let planned: LoadPlan | undefined
+    await restoring?.({
+      dump,
+      async plan({ joined, dropped }) {
+        planned = { topics: await load.planTopics([...joined, ...dropped]), joined }
+        await load.validate(planned.topics)
+      },
+      begin: () => record?.begin(planned!),
+    })
+    if (planned === undefined && unfinished !== undefined) {
+      load.limitTo(unfinished.topics)
       await load.refuseRecordsOfClients(record!.unfinishedFile)
       logger.warn(`the last load of ${dump.dir} was interrupted, and begins again`)
     }
@@ -73,13 +86,13 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
       logger.warn(
         `clients are served during this load, and must not use its topics and groups; ${AWAIT_LOAD}=true on all nodes of a new cluster makes them wait`,
       )
-    const topics = unfinished ?? (await load.planTopics())
+    const plan = planned ?? unfinished ?? { topics: await load.planTopics(await load.restoredEarlier()) }
     const hasSchemas = await load.importSchemas()
     record?.noteSchemas(hasSchemas)
-    record?.begin(topics)
-    await load.createTopics(topics)
+    record?.begin(plan)
+    await load.createTopics(plan.topics)
     await load.fillTopics()
-    await load.commitGroups()
+    await load.commitGroups(plan.joined)
     if (record !== undefined) await load.flush()
     record?.finish()
     await releaseClients(view, load.client)
@@ -101,19 +114,22 @@ class Load {
   readonly #view: ClusterView
   readonly #options: LoadOptions
   readonly client: Client
-  readonly #topics: readonly DumpedTopic[]
-  readonly #names: readonly string[]
+  #topics: readonly DumpedTopic[]
 
   constructor(view: ClusterView, options: LoadOptions) {
     this.#view = view
     this.#options = options
-    const restored = new Set(options.isRestored ? tieredTopics(view.image).map(({ name }) => name) : [])
-    // A tiered topic that the store does not list was deleted after the dump.
-    const isOfStore = ({ name, configs }: DumpedTopic) =>
-      restored.has(name) || (options.isRestored && configs['remote.storage.enable']?.toLowerCase() === 'true')
-    this.#topics = options.dump.manifest.topics.filter((topic) => !isOfStore(topic))
-    this.#names = this.#topics.map(({ name }) => name)
+    this.#topics = options.dump.manifest.topics
     this.client = clientOf(view, options.system)
+  }
+
+  limitTo(topics: readonly { readonly name: string }[]): void {
+    const names = new Set(topics.map(({ name }) => name))
+    this.#topics = this.#topics.filter(({ name }) => names.has(name))
+  }
+
+  get #names(): string[] {
+    return this.#topics.map(({ name }) => name)
   }
 
   get contentText(): string {
@@ -153,7 +169,8 @@ class Load {
    * Returns the settings with which to create the imported topics. Throws a ConfigError if one of these topics already
    * exists in the cluster and has ever had records.
    */
-  async planTopics(): Promise<TopicToCreate[]> {
+  async planTopics(leftOut: readonly string[]): Promise<TopicToCreate[]> {
+    this.limitTo(this.#topics.filter(({ name }) => !leftOut.includes(name)))
     const view = this.#view
     const { logger } = this.#options
     const [used] = await this.#usedPartitions()
@@ -170,6 +187,29 @@ class Load {
         logger,
       )
     })
+  }
+
+  async validate(topics: readonly TopicToCreate[]): Promise<void> {
+    const single = topics.map((topic) => ({ ...topic, replicationFactor: 1 }))
+    await this.#view.brokers[0]!.createTopics(single, { validateOnly: true })
+  }
+
+  /** The dump's topics that are tiered here, if this is a restored cluster. */
+  get #ofStore(): DumpedTopic[] {
+    const tiered = new Set(this.#options.restoring ? tieredTopics(this.#view.image).map(({ name }) => name) : [])
+    return this.#options.dump.manifest.topics.filter(({ name }) => tiered.has(name))
+  }
+
+  /** Returns the topics that a restore has brought back without this dump. Their offsets may be in use again. */
+  async restoredEarlier(): Promise<string[]> {
+    const { facts } = this.#options.dump
+    const withRecords = this.#ofStore.filter(({ name }) => facts.get(name)!.records > 0)
+    if (withRecords.length === 0) return this.#ofStore.map(({ name }) => name)
+    const counts = withRecords.map(({ name }) => `${name} (${count(facts.get(name)!.records, 'record')})`)
+    throw new ConfigError(
+      `this cluster was restored without it, so its records cannot be joined with those of the store: ${listed(counts)}. ` +
+        'Give --restore and --load to an empty data directory.',
+    )
   }
 
   /**
@@ -256,25 +296,15 @@ class Load {
     }
   }
 
-  /** Lowers an offset in a restored topic to the end of its partition, and drops one in a topic that is gone. */
-  async #fitting(): Promise<(committed: DumpedGroup['offsets'][number]) => DumpedGroup['offsets']> {
+  /** @param joined is not known if the restore was an earlier one, or that of an earlier release */
+  async commitGroups(joined?: readonly string[]): Promise<void> {
     const { client } = this
-    const loaded = new Set(this.#names)
-    const all = this.#options.dump.manifest.topics.map(({ name }) => name)
-    const restored = all.filter((name) => !loaded.has(name) && this.#view.findTopic(name) !== undefined)
-    const readEnds = async () => offsetsAt(client, ledPartitions(await client.topics(restored)), OFFSET_OF.LATEST)
-    const ends = restored.length === 0 ? undefined : await retrying(client, readEnds, { forMs: RETRY_FOR_MS })
-    return (committed) => {
-      const end = loaded.has(committed.topic) ? committed.offset : ends?.get(partitionKey(committed))?.offset
-      return end === undefined ? [] : [{ ...committed, offset: Math.min(committed.offset, end) }]
-    }
-  }
-
-  async commitGroups(): Promise<void> {
-    const client = this.client
-    const fitted = await this.#fitting()
-    for (const dumped of this.#options.dump.manifest.groups) {
-      const group = { ...dumped, offsets: dumped.offsets.flatMap(fitted) }
+    const { dump, restoring, logger } = this.#options
+    const isSame = ({ name, id }: DumpedTopic) => id === undefined || id === this.#view.topic(name).id
+    const topics = [...new Set([...this.#names, ...(joined ?? this.#ofStore.filter(isSame).map(({ name }) => name))])]
+    const fitted = (restoring ?? joined) && (await fittingOffsets(client, topics, logger))
+    for (const dumped of dump.manifest.groups) {
+      const group = fitted?.(dumped) ?? dumped
       if (group.offsets.length === 0) continue
       const commit = async () => alterOffsets(await client.coordinator(group.groupId), group, group.offsets)
       await retrying(client, commit, { forMs: RETRY_FOR_MS, passes: isPassingForTopic })

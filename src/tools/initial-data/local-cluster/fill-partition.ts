@@ -21,6 +21,8 @@ export interface StoredBatches {
    * DeleteRecords can move the log start into the middle of a batch, and compaction can remove the oldest batches.
    */
   readonly startOffset: number
+  /** Where the log ends before the batches are appended. The default is 0. */
+  readonly logEndOffset?: number
   /**
    * The batches to restore, in offset order. The log takes ownership of their buffers, so the caller must not reuse
    * them.
@@ -39,7 +41,7 @@ export async function fillPartition(view: ClusterView, stored: StoredBatches): P
   const { topic, partition: index, startOffset, chunks } = stored
   const { partition, broker } = await view.leaderOf(topic, index)
   const { leaderEpoch } = partition
-  let end = 0
+  let end = stored.logEndOffset ?? 0
   const ensureUndisturbed = () => {
     if (!partition.isLeader || partition.leaderEpoch !== leaderEpoch)
       throw new FillError(`${topic}-${index} lost its leader or its disk while it was being filled`)

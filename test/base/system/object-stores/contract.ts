@@ -45,5 +45,5 @@ export async function checkContract(store: ObjectStore, partBytes: number): Prom
   for (const key of [...Object.keys(sizes), 'none/never']) await store.delete(key)
   assert.deepEqual(await listed(store), [])
   store.close()
-  await assert.rejects(store.put('late', []), { code: 'unavailable' })
+  await assert.rejects(store.put('late', []), { code: 'closed' })
 }

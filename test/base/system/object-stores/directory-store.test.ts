@@ -20,7 +20,7 @@ t.test('an upload that a kill interrupts is no object, and deleting its key remo
     yield Buffer.from('half')
     killed.close()
   }
-  await t.rejects(killed.put('a/b', content()), { code: 'unavailable' })
+  await t.rejects(killed.put('a/b', content()), { code: 'closed' })
   t.same([await listed(next), readdirSync(join(root, 'a')).length], [[], 1])
   await next.delete('a/b')
   t.same(readdirSync(root), [])

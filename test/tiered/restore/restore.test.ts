@@ -1,21 +1,9 @@
 import t from 'tap'
-import { API_KEY } from '../../protocol/api/index.ts'
-import { batchOf } from '../api/harness.ts'
-import { numbered, type TieredTopic, tiered } from './harness.ts'
-
-async function loseDisk({ cluster }: TieredTopic): Promise<void> {
-  await cluster.stop(1)
-  cluster.node(1).replaceDisk()
-  await cluster.boot(1)
-}
-
-function restore({ cluster }: TieredTopic, acceptsLoss = false) {
-  const options = { owner: undefined, acceptsLoss, async awaitBrokers() {} }
-  return cluster.outcome(cluster.components(1).broker!.tiering!.restore(options))
-}
+import { numbered } from '../harness.ts'
+import { beginTransaction, endTransaction, loseDisk, restore, simulated } from './simulated.ts'
 
 t.test('a restore brings a topic back with its id, configs and offsets, and downloads no records', async (t) => {
-  const topic = await tiered(t)
+  const topic = await simulated(t)
   const { cluster, bucket } = topic
   await cluster.createTopic('gone', { configs: { 'remote.storage.enable': 'true' } })
   await topic.fill()
@@ -25,7 +13,7 @@ t.test('a restore brings a topic back with its id, configs and offsets, and down
   const { id } = cluster.topic()
   await loseDisk(topic)
   bucket.faults = (_, key) => (key.endsWith('.log') ? { failure: 'refused' } : undefined)
-  t.has(await restore(topic), { length: 1, 0: { name: 't', partitions: 1 } })
+  t.has(await restore(topic), { notes: { length: 0 }, topics: { length: 1, 0: { name: 't' } } })
   bucket.faults = () => undefined
   t.equal(await restore(topic), undefined)
   await topic.write(numbered(9, 16))
@@ -34,30 +22,27 @@ t.test('a restore brings a topic back with its id, configs and offsets, and down
 })
 
 t.test('a transaction whose marker was not uploaded is aborted', async (t) => {
-  const topic = await tiered(t, { config: { 'transaction.partition.verification.enable': 'false' } })
-  const { cluster } = topic
-  const producer = { producerId: 7, producerEpoch: 0 }
-  const header = {
-    ...producer,
-    baseSequence: 0,
-    isTransactional: true,
-    timestamp: Math.floor(cluster.world.time.wallMs()),
-  }
-  const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(numbered(0, 1), header) }] }]
-  await cluster.ask(1, API_KEY.PRODUCE, { transactionalId: 'a', acks: -1, timeoutMs: 1000, topicData }, { version: 9 })
+  const topic = await simulated(t)
+  await beginTransaction(topic, 'v0000')
   await topic.write(numbered(1, 4))
-  const marker = { producerId: 7n, producerEpoch: 0, transactionResult: true, coordinatorEpoch: 0 }
-  await cluster.ask(1, API_KEY.WRITE_TXN_MARKERS, {
-    markers: [{ ...marker, topics: [{ name: 't', partitionIndexes: [0] }] }],
-  })
+  await endTransaction(topic, true)
   await topic.offloaded()
   await loseDisk(topic)
   await restore(topic)
   t.has(await topic.poll(0), { lastStableOffset: 4, abortedTransactions: [{ firstOffset: 0 }] })
 })
 
-t.test('a store that is empty, foreign or incomplete is refused, and stays as it is', async (t) => {
-  const topic = await tiered(t)
+t.test('a transaction goes on although DeleteRecords has removed its first record', async (t) => {
+  const topic = await simulated(t)
+  await beginTransaction(topic, 'v0000')
+  await topic.write(numbered(1, 5))
+  await topic.truncate(4)
+  await topic.rounds()
+  t.equal(await topic.offset(-1), 5, 'no marker is written')
+})
+
+t.test('a store that is empty or incomplete is refused, and stays as it is', async (t) => {
+  const topic = await simulated(t, { layout: 'bucket' })
   const { objects } = topic.bucket
   await topic.fill()
   await t.rejects(restore(topic), /has used tiered storage already/)
@@ -73,15 +58,20 @@ t.test('a store that is empty, foreign or incomplete is refused, and stays as it
     for (const [key, bytes] of intact) objects.set(key, bytes)
   }
   await refuses(/memory is empty/, () => objects.clear())
-  await refuses(/lists no tiered topics/, () =>
-    objects.delete([...objects.keys()].find((key) => key.includes('owners'))!),
-  )
-  await refuses(/t-0 lacks the offsets 3 to 5 in the store/, () => objects.delete(middle!))
+  await refuses(/has no tiered topics; the store has 1 object of no topic, such as photo.png/, () => {
+    objects.clear()
+    objects.set('photo.png', Buffer.alloc(1))
+  })
+  await refuses(/t-0 lacks the offsets 3 to 5, since .* does not exist/, () => objects.delete(middle!))
   await refuses(/t-0 lacks the offsets 3 to 5, since .* is not a segment manifest/, () =>
     objects.set(middle!, Buffer.from('{}')),
   )
   await refuses(/t-0 lacks its offsets from 6 on/, () => objects.set(last!, Buffer.alloc(9)))
+  await refuses(/t-0 lacks its offsets from 3 on/, () => objects.delete(middle!) && objects.delete(last!))
+  await refuses(/does not know its open transactions/, () =>
+    objects.set(last!.replace('rsm-manifest', 'indexes'), Buffer.alloc(400)),
+  )
   objects.delete(middle!)
-  await restore(topic, true)
+  await restore(topic, { acceptsLoss: true })
   t.same(await topic.read(), [...numbered(0, 3), ...numbered(6, 9)])
 })

@@ -1,0 +1,55 @@
+// Names the offsets that a restore cannot bring back.
+import type { Offsets } from '../../../protocol/offsets.ts'
+import { offsetRange } from '../../base/words.ts'
+import { storedLog } from '../metadata/lineage.ts'
+import type { PartitionInDump } from './dumped-records.ts'
+import type { FoundPartition } from './survey.ts'
+
+export interface Losses {
+  /** The offsets below the restored end that neither the store nor the dump has. */
+  readonly lost: Offsets[]
+  /** The store has lost or damaged something. Such a loss must be accepted. */
+  readonly problems: string[]
+  /** What had never reached the store. */
+  readonly notes: string[]
+}
+
+export function lossesOf(found: FoundPartition, dumped: PartitionInDump | undefined): Losses {
+  const { catalog, flaws, flawOfEnd, end } = found
+  const name = `${catalog.partition.topic}-${catalog.partition.partition}`
+  const losses: Losses = { lost: [], problems: [], notes: [] }
+  const where = dumped ? ' in the store and the dump' : ' in the store'
+  for (const gap of found.gaps) {
+    const flaw = flaws.findLast(({ startOffset }) => startOffset <= gap.start)
+    for (const lost of outside(gap, dumped)) {
+      losses.lost.push(lost)
+      losses.problems.push(
+        `${name} lacks the ${offsetRange(lost.start, lost.end)}${flaw ? `, since ${flaw.reason}` : where}`,
+      )
+    }
+  }
+  if (dumped !== undefined && dumped.start > end) {
+    losses.lost.push({ start: end, end: dumped.start })
+    losses.notes.push(`${name} lacks the ${offsetRange(end, dumped.start)}${where}`)
+  }
+  // An upload begins only when the one before it is complete, and its manifest comes last.
+  const lastStart = storedLog(catalog)?.last.startOffset ?? -1
+  const later = flaws.filter(({ startOffset }) => startOffset > lastStart)
+  // A segment that begins below the log start and has lost objects is being deleted.
+  const unexplained = later.find(
+    ({ startOffset, hasManifest, isWhole }) =>
+      startOffset > end || (hasManifest && (isWhole || startOffset >= found.start)),
+  )
+  const lacks = `${name} lacks its offsets from ${Math.max(end, dumped?.end ?? 0)} on`
+  if (unexplained !== undefined) losses.problems.push(`${lacks}, since ${unexplained.reason}`)
+  else if (later.length > 0) losses.notes.push(`${lacks}, whose upload was not complete: ${later.at(-1)!.reason}`)
+  if (flawOfEnd !== undefined) losses.problems.push(`${name} does not know its open transactions, since ${flawOfEnd}`)
+  return losses
+}
+
+function outside(gap: Offsets, dumped: Offsets | undefined): Offsets[] {
+  if (dumped === undefined || dumped.start === dumped.end) return [gap]
+  const before = { start: gap.start, end: Math.min(gap.end, dumped.start) }
+  const after = { start: Math.max(gap.start, dumped.end), end: gap.end }
+  return [before, after].filter(({ start, end }) => start < end)
+}

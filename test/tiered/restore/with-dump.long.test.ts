@@ -1,0 +1,143 @@
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { startBroker, startCluster } from '../../../src/index.ts'
+import { runCommand } from '../../entry/cli/command.ts'
+import { QUICK_TIERING } from '../../soak/tiering.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
+import { makeDump, positionsOf } from '../../tools/dump/setup.ts'
+import { kindsOf } from '../../tools/findings/setup.ts'
+import { valuesOf } from '../../tools/instruments/setup.ts'
+import { until } from '../../until.ts'
+import { numbered } from '../harness.ts'
+import { type Broker, keysIn, objectsIn, type Start, startOn } from './site.ts'
+
+const SMALL = '--config internal.segment.bytes=250'
+const TIERED = `${SMALL} --config remote.storage.enable=true`
+
+function siteOf(t: Test) {
+  const dir = temporaryDir()
+  const path = (name: string) => join(dir, name)
+  const start = async (name: string, more: Partial<Start> = {}) => {
+    const broker = await startOn({ dataDir: path(name), store: path('store'), ...more })
+    t.teardown(broker.stop)
+    return broker
+  }
+  return { path, start }
+}
+
+async function create(broker: Broker, topic: string, flags: string, values: readonly string[]): Promise<void> {
+  await broker.command(`topics create ${topic} ${flags}`)
+  for (const value of values) await broker.produce(topic, [value])
+  await broker.settle()
+}
+
+for (const flag of ['', ' --skip-tiered']) {
+  t.test(`store and dump${flag} add up, whatever has happened to the tiering of a topic since`, async (t) => {
+    const { path, start } = siteOf(t)
+    const lost = await start('lost')
+    const sizes = { events: 2, orders: 2, clicks: 8, cold: 5, gone: 4 }
+    for (const [name, size] of Object.entries(sizes))
+      await create(lost, name, name === 'orders' ? SMALL : TIERED, numbered(0, size))
+    const summary = await lost.command(`dump -o ${path('dump')}${flag}`)
+    t.match(summary, flag ? /^9 records/ : /^21 records/)
+    await lost.command('configs alter topic orders --add-config remote.storage.enable=true')
+    await lost.command(
+      'configs alter topic cold --add-config remote.storage.enable=false --add-config remote.log.delete.on.disable=true',
+    )
+    await lost.command('topics delete gone')
+    await lost.settle()
+    await lost.stop()
+    const restored = await start('new', { restore: {}, load: path('dump') })
+    for (const name of ['events', 'orders', 'clicks'] as const)
+      t.same(valuesOf(await restored.messages(name)), numbered(0, sizes[name]), name)
+    t.same(valuesOf(await restored.messages('cold')), numbered(flag ? 3 : 0, 5))
+    t.equal(restored.topicIdOf('gone'), undefined)
+    t.match(restored.lines.slice(0, 3), [
+      flag
+        ? /tiered topic cold, so it is loaded from the dump, which has no offsets below cold-0@3/
+        : /cold, so it is loaded from the dump$/,
+      /the dump's topic gone, with \d records? and the offsets of 0 groups, is left out: it was deleted/,
+      /takes the store over from the cluster \S+, last seen at .* with its data in .*lost\./,
+    ])
+    await restored.stop()
+    t.same(valuesOf(await (await start('new', { restore: {}, load: path('dump') })).messages('clicks')), numbered(0, 8))
+  })
+}
+
+t.test(
+  'a group neither keeps its offset in a topic that was created again, nor passes a loss in silence',
+  async (t) => {
+    const { path, start } = siteOf(t)
+    const lost = await start('lost')
+    for (const name of ['again', 'behind']) await create(lost, name, TIERED, numbered(0, 4))
+    cpSync(path('store'), path('early'), { recursive: true })
+    for (const value of numbered(4, 8)) await lost.produce('behind', [value])
+    await lost.settle()
+    await lost.command('groups reset-offsets billing --topic again --topic behind --to-offset 4 --execute')
+    await lost.command(`dump -o ${path('dump')} --skip-tiered`)
+    await lost.command('topics delete again')
+    await create(lost, 'again', TIERED, numbered(0, 8))
+    await lost.stop()
+    const restored = await start('new', { restore: {}, load: path('dump') })
+    t.same(await positionsOf(restored.servers, 'billing'), ['behind-0@4'])
+    t.match(restored.lines[0], /the dump's topic again, with 1 record and the offsets of 1 group, is left out/)
+    const early = await start('other', { store: path('early'), restore: { rehearses: true }, load: path('dump') })
+    t.same(early.lines.slice(0, 2), [
+      'behind-0 lacks the offsets 3 to 5 in the store and the dump',
+      'group billing will pass over lost records that it had not read: the offsets 4 to 5 of behind-0',
+    ])
+  },
+)
+
+t.test('a dump that cannot be loaded is refused before the store is taken over, and so is a late one', async (t) => {
+  const { path, start } = siteOf(t)
+  const lost = await start('lost')
+  await create(lost, 'events', TIERED, numbered(0, 4))
+  await lost.command(`dump -o ${path('dump')}`)
+  await lost.stop()
+  const before = objectsIn(path('store'))
+  const configs = { 'remote.storage.enable': 'true', 'cleanup.policy': 'compact' }
+  const load = makeDump(path('wrong'), [{ name: 'wrong', configs, partitions: [0] }])
+  await t.rejects(start('new', { restore: {}, load }), /Cannot restore: Topic wrong could not be created/)
+  await t.rejects(start('new', { restore: {}, config: { 'log.cleanup.policy': 'compact' } }), /cannot create events/)
+  t.same(objectsIn(path('store')), before)
+  await (await start('new', { restore: {} })).stop()
+  await t.rejects(start('new', { restore: {}, load: path('dump') }), /restored without it.* events \(4 records\)/)
+})
+
+t.test('a cluster rehearses beside the running owner, and a restore names the replicas that it lacks', async (t) => {
+  const { path, start } = siteOf(t)
+  const common = { tieredStorage: path('store'), config: QUICK_TIERING, logLevel: 'error' } as const
+  const config = { 'remote.storage.enable': true, 'internal.segment.bytes': 250 }
+  const owner = await startCluster({ ...common, brokers: 2, topics: { events: { replicationFactor: 2, config } } })
+  t.teardown(() => owner.stop())
+  for (const value of numbered(0, 8)) await owner.produce('events', [value])
+  await until(async () => {
+    await owner.clock.advance(1)
+    return keysIn(path('store')).filter((key) => key.endsWith('manifest')).length === 2
+  })
+  await runCommand(['dump', '-o', path('dump'), '--skip-tiered', '-b', owner.bootstrapServers])
+  const restore = { rehearse: true }
+  await t.rejects(startBroker({ ...common, restore: { rehearse: 'yes' as never } }), /rehearse must be true or false/)
+  await t.rejects(
+    startCluster({ ...common, restore, topics: { mine: { config } } }),
+    /cannot start with the tiered topic mine/,
+  )
+  const trial = await startCluster({ ...common, brokers: 2, restore, load: path('dump') })
+  t.teardown(() => trial.stop())
+  await trial.produce('events', ['mine'])
+  t.same(
+    [valuesOf(await trial.messages('events')), await kindsOf(trial)],
+    [[...numbered(0, 8), 'mine'], await kindsOf(owner)],
+  )
+  await runCommand(['topics', 'delete', 'events', '-b', trial.bootstrapServers])
+  await trial.clock.advance(1)
+  await Promise.all([trial.stop(), owner.stop()])
+  const restored = await start('new', { restore: {} })
+  t.same(valuesOf(await restored.messages('events')), numbered(0, 6))
+  t.match(
+    restored.lines.at(-2),
+    /topic events has 1 replica instead of 2; .*odradek topics alter events --replication-factor 2/,
+  )
+})
