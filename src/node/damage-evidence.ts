@@ -29,6 +29,8 @@ export function damageOf(
   }: Pick<NodeComponents, 'scrubber' | 'disks' | 'logs' | 'quorum' | 'broker' | 'controller'>,
 ): DamageEvidence {
   const damaged = [...logs.all()].filter(({ damage }) => damage.found + damage.repaired + damage.reported.length > 0)
+  // A finding shows only the first few of a partition.
+  const setAside = logs.environment.setAside.list().filter(({ isLoss }) => isLoss)
   return {
     nodeId,
     health: healthOf({ disks, broker }),
@@ -45,7 +47,7 @@ export function damageOf(
     isRepairing: [...logs.all()].some(({ damage }) => damage.hasRepairJob && !damage.obstacle),
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],
-    setAside: [...logs.strays.reported, ...logs.environment.setAside.list().filter(({ isLoss }) => isLoss)],
+    setAside: [...logs.strays.reported, ...setAside.sort((one, other) => other.createdMs - one.createdMs)],
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,
     recoverCommand: quorum.recoverCommand,

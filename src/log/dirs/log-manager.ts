@@ -299,7 +299,8 @@ export class LogManager {
       logs.set(key, log)
       return
     }
-    const canBeResolved = !log.isFuture && log.topicId !== ZERO_UUID && other.topicId !== ZERO_UUID
+    const haveIds = log.topicId !== ZERO_UUID && other.topicId !== ZERO_UUID
+    const canBeResolved = !log.isFuture && (haveIds || this.acceptsLoss)
     if (!canBeResolved || this.#duplicates.has(key)) {
       log.abandon()
       throw twoLogs(other, log)
@@ -560,7 +561,7 @@ export class LogManager {
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
     this.checkpoints.areHeld = false
-    for (const logs of [this.#logs, this.#futures]) {
+    for (const logs of [this.#logs, this.#futures, this.#duplicates]) {
       for (const [name, log] of logs) {
         if (log.failure !== undefined || isPlacedHere(log)) continue
         logs.delete(name)

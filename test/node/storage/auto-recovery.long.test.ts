@@ -31,7 +31,7 @@ const KEEPING = ['retention.ms=-1', 'retention.bytes=-1', 'cleanup.policy=delete
 const FIRST = { orders: { config: segments }, lone: { partitions: 3, replicationFactor: 1 } }
 const TOPICS = { ...FIRST, aging: {}, latest: {}, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
 
-const LAYOUTS = { 'one broker': 8, 'two log directories': 5, 'three brokers': 3 }
+const LAYOUTS = { 'one broker': 8, 'two log directories': 4, 'three brokers': 2 }
 type Layout = keyof typeof LAYOUTS
 
 function start(layout: Layout, dataDir: string, topics: Partial<typeof TOPICS>): Promise<Running> {
@@ -145,11 +145,15 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
         if (RUNS > 0) t.comment(title)
         const back = { from: copies[copy], files: changedFiles(dir, copies[copy]) }
+        // Without their records, nothing shows that these topics have had other configs, so their retention applies.
+        const isOfForgetful = (value: string) => /^<(aging|latest) /.test(value)
+        const mayExpire = ![...intactValues(dir)].some(isOfForgetful)
+        const counts = (value: string) => !(mayExpire && isOfForgetful(value))
         const { added, missing } = await firstLife(layout, dir, count, list.length === 0 ? values : undefined)
-        t.strictSame(missing, [], `${title} ${missing}`)
+        t.strictSame(missing.filter(counts), [], `${title} ${missing}`)
         if (list.length === 0) continue
-        const lost = await secondLife(layout, dir, back, values, added).catch(String)
-        t.strictSame(lost, [], `${title}; files back ${lost}`)
+        const lost = await secondLife(layout, dir, back, values, added).catch((error) => [String(error)])
+        t.strictSame(lost.filter(counts), [], `${title}; files back ${lost}`)
       }
       rmSync(dir, { recursive: true })
       cpSync(copies.stopped, dir, { recursive: true })

@@ -203,3 +203,27 @@ t.test('a segment that comes back does not destroy the records that have taken i
   )
   t.strictSame([...read, ...named].sort(), valuesOf('orders', 0, 3))
 })
+
+t.test(
+  'a log directory that was left out of one start is served again, or named where it has been written',
+  async (t) => {
+    const [a, b] = [join(home, 'left-a'), join(home, 'left-b')]
+    const both = { config: { 'log.dirs': `${a},${b}` }, topics: { orders: 4 } }
+    await write(both, valuesOf('orders', 0, 4), 4)
+    const [written, untouched] = [0, 1, 2, 3].filter((partition) => existsSync(join(b, `orders-${partition}`)))
+    {
+      await using middle = await start({ dataDir: a })
+      await middle.produce('orders', [{ value: '<orders 4>', partition: written! }])
+    }
+    await using broker = await start(both)
+    const read = await served(broker, 'orders')
+    t.strictSame(
+      read,
+      valuesOf('orders', 0, 5).filter((_, at) => at !== written),
+    )
+    t.ok(read.includes(`<orders ${untouched}>`))
+    t.match(await broker.findings(), [
+      { kind: 'records-set-aside', partition: written, evidence: [/left-b.*-stray has/] },
+    ])
+  },
+)
