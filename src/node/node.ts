@@ -7,7 +7,6 @@ import type { System } from '../base/ports.ts'
 import type { Dispatch } from '../base/request.ts'
 import type { Timer } from '../base/time.ts'
 import { freshFeatureRecords } from '../controller/features.ts'
-import { ensureNoneMissing } from '../log/dirs/log-dirs.ts'
 import { LogManager } from '../log/dirs/log-manager.ts'
 import type { Volumes } from '../log/space/volumes.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
@@ -38,8 +37,8 @@ import { type NodeSasl, nodeSasl, saslServer, warnOfKeySets } from './sasl.ts'
 import { noteVersion } from './sent-versions.ts'
 import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/auto-recovery.ts'
 import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
-import { refuseStaticVoters } from './storage/other-quorum.ts'
 import { markProduction, RECOVER_KEY, withholdsRecovery, withoutRecovery } from './storage/production-mark.ts'
+import { refuseUnusableDirs } from './storage/start-checks.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
@@ -210,7 +209,7 @@ export class Node {
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
-    this.#refuseWrongDirs()
+    refuseUnusableDirs(this.#system, this.#setup)
     renameWrongFiles(this.#system, this.#setup, this.#logger)
     const volumes = volumesOf(this.#system, this.#setup, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {
@@ -227,17 +226,6 @@ export class Node {
       for (const { path, isOnline } of this.#logs.dirs) if (isOnline) markProduction(this.#system.disk, path)
     await Promise.all(bound)
     this.#registry = await this.#openRegistry()
-  }
-
-  #refuseWrongDirs(): void {
-    const { disk } = this.#system
-    const { config, nodesInProcess, storageArguments } = this.#setup
-    if (nodesInProcess !== undefined) return
-    if (!this.hasOtherNodes && config.values['controller.quorum.voters'].length === 0)
-      refuseStaticVoters(disk, metadataDirOf(this.#setup))
-    // A node that has others may get its metadata from them, and go on without a disk that it cannot open.
-    if (topologyOf(config.values) !== 'has-others' && (this.profile === 'development' || config.values[RECOVER_KEY]))
-      ensureNoneMissing(disk, allDirsOf(this.#setup), storageArguments)
   }
 
   async #openAdmin(): Promise<void> {

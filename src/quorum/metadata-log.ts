@@ -30,6 +30,9 @@ const MAX_BATCH_BYTES = 8 * 1024 * 1024
 /** Returns the directory of the metadata log, below metadata.log.dir. */
 export const metadataLogDir = (dir: string): string => fileIn(dir, `${METADATA_TOPIC}-0`)
 
+export const recoverCommandOf = (dir: string, storageArguments = `--data-dir ${shellWord(dir)}`): string =>
+  `odradek storage recover ${storageArguments}`
+
 interface MetadataLogOptions extends Omit<RepairOptions, 'recoverCommand'> {
   /** The arguments with which `odradek storage` finds the node. */
   readonly storageArguments?: string | undefined
@@ -71,7 +74,7 @@ export class MetadataLog implements LogView {
     this.progress = new ProgressStore(environment, metadataLogDir(dir))
     environment.setAside.lacksMetadata = () => this.progress.abstention !== undefined
     this.damage = new DamageReport(environment.logger)
-    this.recoverCommand = `odradek storage recover ${options.storageArguments ?? `--data-dir ${shellWord(dir)}`}`
+    this.recoverCommand = recoverCommandOf(dir, options.storageArguments)
     repairAtStart(metadataLogDir(dir), { ...options, recoverCommand: this.recoverCommand }, this)
     this.log = openLog(environment, metadataLogDir(dir), config)
     this.#activeEnd = this.endOffset

@@ -18,8 +18,8 @@ import {
   refuseSingleNode,
   refuseTooManyEmpty,
 } from '../../node/storage/data-dirs.ts'
-import { refuseOwnVoters } from '../../node/storage/other-quorum.ts'
 import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
+import { refuseOwnVoters } from '../../node/storage/start-checks.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'

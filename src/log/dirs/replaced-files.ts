@@ -46,7 +46,8 @@ export class ReplacedFiles {
       return all.filter((_, at) => at % turns === turn % turns)
     }
     const isIdle = (log: Log) => log.writtenEndOffset === this.#checkedTo.get(log)
-    return [...share(logs.filter((log) => !isIdle(log))), ...share(logs.filter(isIdle))]
+    const idle = logs.filter((log) => isIdle(log) && log.segments.at(-1)!.sizeBytes > 0)
+    return [...share(logs.filter((log) => !isIdle(log))), ...share(idle)]
   }
 
   #check(log: Log): DiskError | undefined {

@@ -127,6 +127,13 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
 /** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
 const holdsLog = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
 
+/** Returns whether a start would find the log of a partition in a log directory. */
+export const holdsPartitions = (disk: Disk, logDir: string): boolean =>
+  disk
+    .list(logDir)
+    .filter(({ name, isDirectory }) => isDirectory && !FOREIGN_DIRS.has(name) && parseDirName(name)?.kind === 'log')
+    .some(({ name }) => holdsLog(disk, fileIn(logDir, name)))
+
 const isFileOfLog = (name: string): boolean =>
   offsetOfFile(name) !== undefined ||
   name === PARTITION_METADATA_FILE ||

@@ -65,12 +65,11 @@ interface Records {
  * @throws QuorumError if a forgetful controller has no space to set records aside
  */
 export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): void {
-  const { environment, isController, hasOtherControllers, hasPartitions } = options
+  const { environment, isController, hasPartitions } = options
   const { standing } = progress.current
   const examined = examine(dir, options, progress)
   const { survey, diagnosis, isBlank, loss } = examined
-  const hasPeers = hasOtherControllers || (survey.voters?.length ?? 0) > 1
-  if (isController && (!hasPeers || standing.kind === 'recovered')) ensureNothingLost(dir, examined, progress, options)
+  ensureNothingLost(dir, examined, progress, options)
 
   report(damage, survey, { ...diagnosis, loss })
   if (progress.found === 'damaged') {
@@ -82,7 +81,7 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
   if (loss && isController) {
     const formerEnd = standing.kind === 'whole' ? diagnosis.formerEnd : undefined
     progress.setStanding({ kind: 'forgetful', formerEnd }, damageText(loss))
-  } else if (isBlank && hasPeers) progress.assume({ standing: { kind: 'new' } })
+  } else if (isBlank && hasPeers(survey, options)) progress.assume({ standing: { kind: 'new' } })
   else if (standing.kind === 'new') progress.assume({ standing: WHOLE })
   adjustProgress(progress, diagnosis, hasPartitions === true)
   // The standing decides, because at the next start the same damage looks like a torn write.
@@ -105,12 +104,18 @@ function adjustProgress(progress: ProgressStore, { kept: [run], end }: Diagnosis
   progress.assume({ committed: { epoch, endOffset, timestamp } })
 }
 
-function ensureNothingLost(
+const hasPeers = ({ voters }: Survey, { hasOtherControllers }: RepairOptions): boolean =>
+  hasOtherControllers || (voters?.length ?? 0) > 1
+
+/** @throws QuorumError if records are lost that no other node can have */
+export function ensureNothingLost(
   dir: string,
   { loss, survey }: Examined,
   { abstention, current }: ProgressStore,
-  { recoverCommand }: RepairOptions,
+  options: RepairOptions,
 ): void {
+  const { isController, recoverCommand } = options
+  if (!isController || (hasPeers(survey, options) && current.standing.kind !== 'recovered')) return
   if (loss !== undefined && current.standing.kind === 'recovered')
     throw new QuorumError(
       `odradek storage recover did not finish, or its result is damaged (${loss.file}): run "${recoverCommand}"`,

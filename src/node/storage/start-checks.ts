@@ -1,0 +1,79 @@
+// These checks refuse a start before it has written anything.
+import { join } from 'node:path'
+import { type Disk, unlessFailed } from '../../base/disk.ts'
+import { silentLogger } from '../../base/logger.ts'
+import type { System } from '../../base/ports.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { LOCK_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
+import { ensureNoneMissing, LogDirError } from '../../log/dirs/log-dirs.ts'
+import { holdsPartitions } from '../../log/dirs/stored-logs.ts'
+import { createLogEnvironment } from '../../log/environment.ts'
+import { ProgressStore } from '../../quorum/damage/progress-store.ts'
+import { ensureNothingLost, examine } from '../../quorum/damage/start-repair.ts'
+import { metadataLogDir, recoverCommandOf } from '../../quorum/metadata-log.ts'
+import { QuorumStateStore } from '../../quorum/quorum-state-store.ts'
+import type { NodeSetup } from '../config/options.ts'
+import { PROFILE_KEY } from '../config/profiles.ts'
+import { topologyOf } from '../config/topology.ts'
+import { allDirsOf, metadataDirOf, storedVoters } from './data-dirs.ts'
+import { RECOVER_KEY } from './production-mark.ts'
+
+const MOVE_DATA = 'move its records with "odradek dump" and "odradek start --load"'
+
+/** A node that has others is not checked: it may get its metadata from them. */
+export function refuseUnusableDirs(system: System, setup: NodeSetup): void {
+  const { values } = setup.config
+  const topology = topologyOf(values)
+  if (setup.nodesInProcess !== undefined || topology === 'has-others') return
+  if (topology === 'alone' && values['controller.quorum.voters'].length === 0)
+    refuseStaticVoters(system.disk, metadataDirOf(setup))
+  // Production checks this later, and goes on without a disk that it cannot open.
+  if (values[PROFILE_KEY] === 'development' || values[RECOVER_KEY])
+    ensureNoneMissing(system.disk, allDirsOf(setup), setup.storageArguments)
+  if (!values[RECOVER_KEY]) refuseLostMetadata(system, setup)
+}
+
+function refuseLostMetadata(system: System, setup: NodeSetup): void {
+  const { disk } = system
+  const dir = metadataDirOf(setup)
+  if (storedIdentity(disk, dir) === undefined) return
+  const options = {
+    environment: createLogEnvironment(system, silentLogger),
+    isController: true,
+    hasOtherControllers: false,
+    hasPartitions: setup.dataDirs.some((logDir) => unlessFailed(false, () => holdsPartitions(disk, logDir))),
+    recoverCommand: recoverCommandOf(dir, setup.storageArguments),
+  }
+  const logDir = metadataLogDir(dir)
+  try {
+    unlessFailed(undefined, () => {
+      const progress = new ProgressStore(options.environment, logDir)
+      ensureNothingLost(logDir, examine(logDir, options, progress), progress, options)
+    })
+  } catch (error) {
+    // The files of a node that runs may only seem damaged.
+    const lock = join(dir, LOCK_FILE)
+    if (disk.stat(lock)?.size) disk.lock(lock).release()
+    throw error
+  }
+}
+
+/** Refuses the directory of a single broker among the nodes of a cluster in one process. */
+export function refuseOwnVoters(disk: Disk, dirs: readonly string[]): void {
+  for (const dir of dirs) {
+    const voters = storedVoters(disk, dir)
+    if (voters.length > 0 && voters.length < dirs.length)
+      throw new LogDirError(
+        `${dir} has a quorum of its own, so it cannot be a node of --brokers: start it with -d ${shellWord(dir)}, and ${MOVE_DATA}.`,
+      )
+  }
+}
+
+/** Refuses a directory whose voters were configured, for a node that has no quorum configuration. */
+function refuseStaticVoters(disk: Disk, dir: string): void {
+  const voters = new QuorumStateStore(disk, metadataLogDir(dir)).staticVoters()
+  if (voters.length > 0 && storedVoters(disk, dir).length === 0)
+    throw new LogDirError(
+      `${dir} belongs to a cluster with the voters ${voters.join(', ')}, so it cannot be a single broker: start that cluster with its --brokers or controller.quorum.voters, and ${MOVE_DATA}.`,
+    )
+}
