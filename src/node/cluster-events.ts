@@ -1,10 +1,13 @@
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { Timer } from '../base/time.ts'
+import { isElrEnabled } from '../controller/topic-configs.ts'
 import type { MetadataDelta } from '../metadata/delta.ts'
-import { type MetadataImage, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
+import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import type { TopicDelta } from '../metadata/topics-delta.ts'
 import { QUORUM_LOST_MS } from '../quorum/leader-contact.ts'
+import { countedPartitions } from './counted-partitions.ts'
+import { LeaderChanges, mayLoseRecords } from './leader-changes.ts'
 
 /**
  * Cluster changes are collected for this long and then logged together. A change that is undone in the meantime is not
@@ -12,8 +15,6 @@ import { QUORUM_LOST_MS } from '../quorum/leader-contact.ts'
  */
 const GATHER_MS = 1000
 export const QUORUM_REMEDY = 'a majority of the controllers must run and reach each other'
-/** A log line names at most this many partitions, and only counts the others. */
-const MAX_NAMED = 3
 
 export interface ClusterEventsOptions {
   readonly nodeId: number
@@ -24,6 +25,8 @@ export interface ClusterEventsOptions {
    * partitions.
    */
   isActive(): boolean
+  /** Returns the offset at which this node's leadership of a partition has begun, if it leads it. */
+  epochStartOf(topic: string, index: number): number | undefined
 }
 
 /** The partitions that one log line reports, each written as `topic-index`. */
@@ -37,7 +40,7 @@ const writtenEpochs = new WeakMap<Logger, number>()
 
 /**
  * Logs one line for each cluster event that matters to an operator: a new active controller, brokers that leave or
- * return, replicas that leave or join an ISR, and partitions without a leader. Changes that are a normal part of
+ * return, replicas that leave or join an ISR, and changes of their leaders. Changes that are a normal part of
  * starting up are not logged.
  */
 export class ClusterEvents {
@@ -51,8 +54,9 @@ export class ClusterEvents {
   /** For each broker id, the partitions in which that broker has dropped out of the ISR. */
   readonly #leftIsr = new Map<number, Partitions>()
   readonly #joinedIsr = new Map<number, Partitions>()
-  #lostLeader: Partitions = new Set()
-  #foundLeader: Partitions = new Set()
+  readonly #leaders = new LeaderChanges()
+  /** The partitions that this node has come to lead by an unclean election. */
+  readonly #ownUnclean: [topic: string, index: number][] = []
   /** Whether the broker of this node has been unfenced since the process started. */
   #hasStarted = false
   #isClosed = false
@@ -103,12 +107,10 @@ export class ClusterEvents {
     if (this.#isClosed) return
     const isFirst = this.#image === undefined
     this.#image = image
-    if (isFirst || this.#isOwnStart(delta, image) || !this.#options.isActive()) {
-      for (const { id, fenced } of image.cluster.brokers.values()) this.#live.set(id, !fenced)
-      return
-    }
-    for (const topic of delta.topics.changed.values()) this.#compare(topic)
-    if (delta.cluster.brokers.size > 0) this.#gather()
+    const reportsAll = !isFirst && !this.#isOwnStart(delta, image) && this.#options.isActive()
+    for (const topic of delta.topics.changed.values()) this.#compare(topic, reportsAll)
+    if (!reportsAll) for (const { id, fenced } of image.cluster.brokers.values()) this.#live.set(id, !fenced)
+    else if (delta.cluster.brokers.size > 0) this.#gather()
   }
 
   /**
@@ -129,25 +131,32 @@ export class ClusterEvents {
     this.#gathering?.cancel()
   }
 
-  #compare({ name, before, partitions }: TopicDelta): void {
+  #compare({ name, before, partitions }: TopicDelta, reportsAll: boolean): void {
+    const hasElr = isElrEnabled(this.#image!)
     for (const partition of partitions.values()) {
       const old = before.partitions.get(partition.index)
-      if (old !== undefined) this.#comparePartition(`${name}-${partition.index}`, old, partition)
+      if (old === undefined) continue
+      const isUnclean = mayLoseRecords(old, partition, hasElr)
+      if (isUnclean && partition.leader === this.#options.nodeId) {
+        this.#ownUnclean.push([name, partition.index])
+        this.#gather()
+      }
+      if (reportsAll) this.#comparePartition(`${name}-${partition.index}`, old, partition, isUnclean)
     }
   }
 
-  #comparePartition(name: string, old: PartitionImage, { isr, replicas, leader }: PartitionImage): void {
+  #comparePartition(name: string, old: PartitionImage, now: PartitionImage, isUnclean: boolean): void {
+    const { isr, replicas, leader } = now
     if (old.isr !== isr) {
       // Report the brokers that dropped out of the ISR. Skip those that a reassignment removed from the partition,
       // since that is not a failure.
       for (const id of old.isr)
         if (!isr.includes(id) && replicas.includes(id)) this.#note(id, name, this.#leftIsr, this.#joinedIsr)
-      for (const id of isr) if (!old.isr.includes(id)) this.#note(id, name, this.#joinedIsr, this.#leftIsr)
+      for (const id of isUnclean ? [] : isr)
+        if (!old.isr.includes(id)) this.#note(id, name, this.#joinedIsr, this.#leftIsr)
     }
-    if (old.leader === leader || (old.leader !== NO_LEADER && leader !== NO_LEADER)) return
-    const [to, from] =
-      leader === NO_LEADER ? [this.#lostLeader, this.#foundLeader] : [this.#foundLeader, this.#lostLeader]
-    if (!from.delete(name)) to.add(name)
+    if (old.leader === leader) return
+    this.#leaders.note(name, old, now, isUnclean)
     this.#gather()
   }
 
@@ -172,13 +181,23 @@ export class ClusterEvents {
       if (partitions.size > 0) logger.warn(`broker ${id} has left the ISR of ${countedPartitions(partitions)}`)
     for (const [id, partitions] of this.#joinedIsr)
       if (partitions.size > 0) logger.info(`broker ${id} is back in the ISR of ${countedPartitions(partitions)}`)
-    if (this.#lostLeader.size > 0)
-      logger.error(`no leader, and no reads or writes: ${countedPartitions(this.#lostLeader)}`)
-    if (this.#foundLeader.size > 0) logger.info(`a leader again: ${countedPartitions(this.#foundLeader)}`)
     this.#leftIsr.clear()
     this.#joinedIsr.clear()
-    this.#lostLeader = new Set()
-    this.#foundLeader = new Set()
+    this.#leaders.write(logger)
+    this.#writeOwnUnclean()
+  }
+
+  /** Only the new leader knows where its log ends. */
+  #writeOwnUnclean(): void {
+    const { logger, nodeId, epochStartOf } = this.#options
+    const starts = this.#ownUnclean.splice(0).flatMap(([topic, index]) => {
+      const offset = epochStartOf(topic, index)
+      return offset === undefined ? [] : `${topic}-${index} at offset ${offset}`
+    })
+    if (starts.length > 0)
+      logger.warn(
+        `after an unclean election, broker ${nodeId} continues ${countedPartitions(starts)}; what other replicas have from there on is lost`,
+      )
   }
 
   /**
@@ -198,11 +217,4 @@ export class ClusterEvents {
       this.#options.logger.info(`broker ${id} is unregistered`)
     }
   }
-}
-
-/** Returns text such as `3 partitions (a-0, a-1, b-0)`. */
-export function countedPartitions(partitions: Partitions): string {
-  const names = [...partitions].slice(0, MAX_NAMED).join(', ')
-  const others = partitions.size > MAX_NAMED ? `, and ${partitions.size - MAX_NAMED} more` : ''
-  return `${partitions.size} ${partitions.size === 1 ? 'partition' : 'partitions'} (${names}${others})`
 }

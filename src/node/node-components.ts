@@ -59,6 +59,10 @@ export function createComponents(resources: NodeResources): NodeComponents {
     system,
     logger: resources.logger,
     isActive: () => controller?.role.isActive ?? false,
+    epochStartOf(topic, index) {
+      const partition = broker?.replicas.partition(topic, index)
+      return partition?.isLeader ? partition.epochStartOffset : undefined
+    },
   })
   quorum.onLeaderChange((leader) => measurements.leaderChanged(leader))
   quorum.contact.onChange((leader) => events.leaderChanged(leader))

@@ -35,6 +35,7 @@ function world(image: MetadataImage, { isActive = true } = {}) {
     system: { clock: time, timers: time },
     logger,
     isActive: () => isActive,
+    epochStartOf: () => 7,
   })
   const commit = (...records: MetadataRecord[]) => {
     const delta = new MetadataDelta(image)
@@ -51,7 +52,7 @@ function world(image: MetadataImage, { isActive = true } = {}) {
   return { time, events, commit, written, lines }
 }
 
-const change = (partitionId: number, to: { isr?: number[]; leader?: number }) =>
+const change = (partitionId: number, to: { isr?: number[]; leader?: number; leaderRecoveryState?: number }) =>
   record('PartitionChangeRecord', 0, { topicId: TOPIC_ID, partitionId, ...to })
 const fence = (brokerId: number, fenced: -1 | 1) =>
   record('BrokerRegistrationChangeRecord', 0, { brokerId, brokerEpoch: BigInt(brokerId), fenced })
@@ -75,7 +76,7 @@ t.test(
     commit(change(0, { leader: -1 }))
     t.strictSame(written(), ['error no leader, and no reads or writes: 1 partition (t-0)'])
     commit(change(0, { leader: 2 }))
-    t.strictSame(written(), ['info a leader again: 1 partition (t-0)'])
+    t.strictSame(written(), ['info broker 2 is the new leader of 1 partition (t-0)'])
   },
 )
 
@@ -84,10 +85,38 @@ t.test(
   async (t) => {
     const { commit, written } = world(cluster(1))
     commit(change(0, { leader: -1, isr: [1, 2] }))
-    commit(change(0, { leader: 2, isr: [1, 2, 3] }))
+    commit(change(0, { leader: 1, isr: [1, 2, 3] }))
     t.strictSame(written(), [])
   },
 )
+
+t.test('each new leader is named, also if no time has passed without one', async (t) => {
+  const { commit, written } = world(cluster(3))
+  commit(change(0, { leader: 2 }), change(1, { leader: 3 }), change(2, { leader: -1 }))
+  commit(change(2, { leader: 2 }))
+  t.strictSame(written(), [
+    'info broker 2 is the new leader of 2 partitions (t-0, t-2)',
+    'info broker 3 is the new leader of 1 partition (t-1)',
+  ])
+})
+
+t.test('the controller logs whose records an unclean election loses, and the new leader from where on', async (t) => {
+  for (const isActive of [true, false]) {
+    const { commit, written } = world(cluster(1), { isActive })
+    commit(change(0, { leader: 3, isr: [3] }))
+    commit(change(0, { leader: -1 }))
+    written()
+    commit(change(0, { leader: 1, isr: [1], leaderRecoveryState: 1 }))
+    const ofController = [
+      'warn broker 3 has left the ISR of 1 partition (t-0)',
+      'warn unclean election: broker 1 is the new leader of 1 partition (t-0), but was not in the ISR; records that only broker 3 has are lost, even if they were acknowledged',
+    ]
+    t.strictSame(written(), [
+      ...(isActive ? ofController : []),
+      'warn after an unclean election, broker 1 continues 1 partition (t-0 at offset 7); what other replicas have from there on is lost',
+    ])
+  }
+})
 
 t.test('a log message reports that a broker was unfenced or unregistered', async (t) => {
   const { commit, written } = world(cluster(1))
@@ -116,7 +145,7 @@ t.test(
     t.strictSame(written(), [
       'info broker 1 is back',
       'info broker 1 is back in the ISR of 1 partition (t-0)',
-      'info a leader again: 1 partition (t-0)',
+      'info broker 1 is the new leader of 1 partition (t-0)',
     ])
   },
 )

@@ -1,6 +1,7 @@
 import { effectiveMinIsr } from '../../controller/topic-configs.ts'
 import { type MetadataImage, NO_LEADER } from '../../metadata/image.ts'
-import { countedPartitions, QUORUM_REMEDY } from '../cluster-events.ts'
+import { QUORUM_REMEDY } from '../cluster-events.ts'
+import { countedPartitions } from '../counted-partitions.ts'
 import { healthOf, problemsOf } from '../health/evidence.ts'
 import type { NodeComponents } from '../node-components.ts'
 import type { AdminOptions } from './admin-server.ts'
