@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { setImmediate as afterPoll, setTimeout as sleep } from 'node:timers/promises'
 import { isInOwnGroup, send } from './process-tree.ts'
 
-export const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
+const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
 export const RELAYED_SIGNALS: readonly NodeJS.Signals[] =
   process.platform === 'win32' ? STOP_SIGNALS : [...STOP_SIGNALS, 'SIGUSR1', 'SIGUSR2', 'SIGALRM']
 
