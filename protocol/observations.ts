@@ -495,6 +495,18 @@ export interface OffsetTrend {
    * null `offset` means that the partition or the committed offset disappeared from this broker.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
+  /** The changes of the broker's replica, if the partition has several. Only a question about one topic gets them. */
+  readonly replica?: readonly (readonly [sample: number, state: ReplicaState])[] | undefined
+}
+
+/** A replica's log end, and the roles in its partition as its broker knows them. */
+export interface ReplicaState {
+  readonly logEnd: number
+  readonly partitionEpoch: number
+  readonly leader: number
+  readonly isr: readonly number[]
+  /** The replicas whose brokers are fenced. */
+  readonly down: readonly number[]
 }
 
 /** The high watermarks and committed offsets of the past five minutes, which the broker samples every five seconds. */

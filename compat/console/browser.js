@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
 
@@ -7,6 +8,7 @@ const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networki
 
 export const DESKTOP = { width: 1280, height: 800 }
 export const PHONE = { width: 375, height: 740 }
+const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 
 /** Opens a browser tab that records every script error, and every request to a server other than the console. */
 export async function openTab(options = {}) {
@@ -46,6 +48,18 @@ export async function openTab(options = {}) {
       return violations
         .filter(({ impact }) => impact === 'serious' || impact === 'critical')
         .map(({ id, nodes }) => `${id}: ${nodes[0].html.slice(0, 200)} ${nodes[0].failureSummary}`)
+    },
+    /** Checks the open page in both themes and on a phone. If SCREENSHOTS names a folder, saves each look there. */
+    async checkLooks(name) {
+      for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
+        await page.emulateMedia({ colorScheme })
+        await page.setViewportSize(viewport)
+        await page.evaluate(() => scrollTo(0, 0))
+        const { SCREENSHOTS } = process.env
+        if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-${look}.png`), fullPage: true })
+        assert.deepEqual(await this.violations(), [])
+        assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${look} is too wide`)
+      }
     },
     close: () => browser.close(),
   }

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import kafkajs from 'kafkajs'
 import { scenario } from '../lib/runner.js'
-import { DESKTOP, PHONE } from './browser.js'
+import { DESKTOP } from './browser.js'
 import { startProgram } from './program.js'
 
-const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 const SEND_MS = 50
 
 /**
@@ -28,9 +26,7 @@ async function produceCarelessly(bootstrap, signal) {
   await producer.disconnect()
 }
 
-/**
- * Declares the test of the console's "Chaos" page. If SCREENSHOTS names a folder, the test saves a screenshot there.
- */
+/** Declares the test of the console's "Chaos" page. */
 export function chaos(tab) {
   const { page, rows, sees } = tab
   const check = async (cluster) => {
@@ -54,15 +50,7 @@ export function chaos(tab) {
     await chart.getByText('Changes of leader and ISR').click()
     const leaders = await rows(`Changes of orders-${partition}`).locator('td:nth-child(2)').allTextContents()
     assert(new Set(leaders.filter((leader) => leader !== 'none')).size > 1, `the leaders are ${leaders}`)
-    for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
-      await page.emulateMedia({ colorScheme })
-      await page.setViewportSize(viewport)
-      await page.evaluate(() => scrollTo(0, 0))
-      const { SCREENSHOTS } = process.env
-      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `chaos-${look}.png`), fullPage: true })
-      assert.deepEqual(await tab.violations(), [])
-      assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${look} is too wide`)
-    }
+    await tab.checkLooks('chaos')
     tab.assertNoFaults()
   }
   scenario(

@@ -37,6 +37,8 @@ export function outage({ tab, url }) {
   scenario(
     'outage: a node is killed, then a second; every page says so, nothing is green, and all recovers',
     async ({ note }) => {
+      const topic = { name: 'frozen', partitions: 3, replicationFactor: 3, configs: { 'min.insync.replicas': 2 } }
+      assert((await fetch(`${url}/api/topics`, { method: 'POST', body: JSON.stringify(topic) })).ok)
       await tab.open(url, '')
       await sees('All 3 brokers are up.', stateLine)
       await eventually('the lag is known', async () =>
@@ -67,6 +69,10 @@ export function outage({ tab, url }) {
       await shows(/^[1-9]/, fact('Offline partitions'))
       assert.deepEqual(await rows('Metadata quorum').allTextContents(), ['1Down', '2Down', '3Up'])
       assert.deepEqual(await tab.violations(), [])
+      await tab.open(url, 'topic', { name: 'frozen', tab: 'partitions' })
+      await sees('2 cannot leave the ISR. So writes with acks=all time out. They may be stored')
+      await sees('2 (down)', rows('Partitions'))
+      assert.equal(await page.getByText('NOT_ENOUGH_REPLICAS').count(), 0)
       await tab.open(url, 'transactions')
       await sees('The transactions of broker 2 are missing')
       assert.equal(await page.getByText('No transaction is open.').count(), 0)

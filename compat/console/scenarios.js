@@ -8,6 +8,7 @@ import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
 import { recordScenarios } from './records.js'
+import { replication } from './replication.js'
 import { register, Shop } from './shop.js'
 
 const MARKUP = `<img src=x onerror="throw 1"><marquee>&amp;/../?#%</marquee>`
@@ -234,6 +235,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   tab.assertNoFaults()
 })
 
+replication(tab)
 chaos(tab)
 outage({ tab, ...cluster })
 

@@ -222,6 +222,7 @@ export class Observer {
     return this.#trends.answer(
       ({ topic, groupId }) =>
         topic === (wanted || topic) && may.topic(topic) && (groupId === undefined || may.group(groupId)),
+      wanted !== '',
     )
   }
 

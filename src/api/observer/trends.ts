@@ -1,5 +1,13 @@
-import { type OffsetTrend, TREND_STEP_MS, TREND_STEPS, type Trends } from '../../../protocol/observations.ts'
+import {
+  type OffsetTrend,
+  type ReplicaState,
+  TREND_STEP_MS,
+  TREND_STEPS,
+  type Trends,
+} from '../../../protocol/observations.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Partition } from '../../replica/partition.ts'
 
 /**
  * The maximum number of offsets (high watermarks plus committed offsets) that are sampled. Above this limit, the broker
@@ -7,8 +15,18 @@ import type { Clock, Timer, Timers } from '../../base/time.ts'
  */
 const MAX_OFFSETS = 2000
 
-type Owner = Omit<OffsetTrend, 'changes'>
-export type CurrentOffset = Owner & { readonly offset: number }
+type Owner = Omit<OffsetTrend, 'changes' | 'replica'>
+export type CurrentOffset = Owner & { readonly offset: number; readonly replica?: ReplicaState | undefined }
+
+/** A time series stores only changes, as pairs of sample number and value. */
+type Changes<Value> = [number, Value][]
+
+export function currentOffsetOf(partition: Partition, { cluster }: MetadataImage): CurrentOffset {
+  const { topic, index, highWatermark, replicas, partitionEpoch, leader, isr, log } = partition
+  const down = replicas.filter((id) => cluster.brokers.get(id)?.fenced !== false)
+  const replica = replicas.length > 1 ? { logEnd: log.logEndOffset, partitionEpoch, leader, isr, down } : undefined
+  return { topic, partition: index, offset: highWatermark, replica }
+}
 
 export interface TrendOptions {
   /**
@@ -31,7 +49,7 @@ export interface TrendOptions {
  */
 export class OffsetTrends {
   readonly #options: TrendOptions
-  readonly #trends = new Map<string, Owner & { readonly changes: [number, number | null][] }>()
+  readonly #trends = new Map<string, Owner & { changes: Changes<number | null>; replica: Changes<ReplicaState> }>()
   #samples: Trends['samples'] = null
   #timer: Timer
 
@@ -40,8 +58,9 @@ export class OffsetTrends {
     this.#timer = this.#schedule()
   }
 
-  answer(isWanted: (owner: Owner) => boolean): Trends {
-    return { samples: this.#samples, offsets: [...this.#trends.values()].filter(isWanted) }
+  answer(isWanted: (owner: Owner) => boolean, withReplicas = false): Trends {
+    const wanted = [...this.#trends.values()].filter(isWanted)
+    return { samples: this.#samples, offsets: withReplicas ? wanted : wanted.map(({ replica: _, ...rest }) => rest) }
   }
 
   clear(): void {
@@ -75,11 +94,12 @@ export class OffsetTrends {
     }
     const first = Math.max(this.#samples?.first ?? sample, sample - TREND_STEPS + 1)
     this.#samples = { first, last: sample }
-    const offsets = new Map<string, number>()
-    for (const { groupId, topic, partition, offset } of current) {
+    const offsets = new Map<string, CurrentOffset>()
+    for (const one of current) {
+      const { groupId, topic, partition } = one
       const key = groupId === undefined ? `${topic} ${partition}` : `${topic} ${partition} ${groupId}`
-      offsets.set(key, offset)
-      if (!this.#trends.has(key)) this.#trends.set(key, { groupId, topic, partition, changes: [] })
+      offsets.set(key, one)
+      if (!this.#trends.has(key)) this.#trends.set(key, { groupId, topic, partition, changes: [], replica: [] })
     }
     this.#note(offsets, this.#samples)
   }
@@ -88,16 +108,20 @@ export class OffsetTrends {
    * Adds a sample of the current high watermarks and committed offsets to their time series. Samples are numbered
    * consecutively, and this one is number `last`. Samples before number `first` are too old to keep.
    */
-  #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
-    for (const [key, { changes }] of this.#trends) {
-      const offset = offsets.get(key) ?? null
-      // A time series stores only changes, as pairs of sample number and offset.
-      if (changes.at(-1)?.[1] !== offset) changes.push([last, offset])
-      // Drop the changes from before the start of the chart, except the newest one, which gives the chart its starting
-      // value.
-      while (changes.length > 1 && changes[1]![0] <= first) changes.shift()
+  #note(offsets: ReadonlyMap<string, CurrentOffset>, samples: { first: number; last: number }): void {
+    for (const [key, { changes, replica }] of this.#trends) {
+      const { offset = null, replica: state } = offsets.get(key) ?? {}
+      add(changes, offset, samples)
+      if (state !== undefined) add(replica, state, samples)
       if (changes.length === 1 && offset === null) this.#trends.delete(key)
     }
     if (this.#trends.size > 2 * MAX_OFFSETS) this.clear()
   }
+}
+
+function add<Value>(changes: Changes<Value>, value: Value, { first, last }: { first: number; last: number }): void {
+  if (JSON.stringify(changes.at(-1)?.[1]) !== JSON.stringify(value)) changes.push([last, value])
+  // Drop the changes from before the start of the chart, except the newest one, which gives the chart its starting
+  // value.
+  while (changes.length > 1 && changes[1]![0] <= first) changes.shift()
 }

@@ -5,7 +5,7 @@ import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
 import { FetchWaits } from '../../api/fetch-waits.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import { Observer } from '../../api/observer/observer.ts'
-import type { CurrentOffset } from '../../api/observer/trends.ts'
+import { type CurrentOffset, currentOffsetOf } from '../../api/observer/trends.ts'
 import type { Services } from '../../api/services.ts'
 import type { Offset } from '../../base/brand.ts'
 import { limitScale } from '../../base/budgets/heap-shares.ts'
@@ -507,8 +507,8 @@ export class BrokerPart {
   }
 
   *#currentOffsets(): Iterable<CurrentOffset> {
-    for (const { topic, index, highWatermark } of this.replicas.partitions())
-      yield { topic, partition: index, offset: highWatermark }
+    const { image } = this.#resources.quorum.loader
+    for (const partition of this.replicas.partitions()) yield currentOffsetOf(partition, image)
     yield* this.groups.allOffsets()
   }
 

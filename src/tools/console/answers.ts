@@ -26,6 +26,7 @@ export const About = object({
   usesTls: boolean,
   saslMechanism: orNull(text),
   faults: doc(list(text), 'The injected faults. A user who may not use the controls gets no details.'),
+  stalled: doc(list(integer), 'The brokers that the controls keep from fetching as followers.'),
   clockAheadMs: doc(integer, "How far the controls have set the brokers' clock forward."),
 })
 export type About = TypeOf<typeof About>
@@ -71,6 +72,18 @@ export const Past = list(
   }),
 )
 export type Past = TypeOf<typeof Past>
+
+export const PastReplicas = list(
+  object({
+    agoMs: integer,
+    leader: count,
+    isr: list(integer),
+    down: doc(list(integer), 'The replicas whose brokers were fenced.'),
+    logEnds: doc(list(object({ nodeId: integer, offset: integer })), 'Of the brokers that have run ever since.'),
+    highWatermark: count,
+  }),
+)
+export type PastReplicas = TypeOf<typeof PastReplicas>
 
 const Health = oneOf('offline', 'under-min-isr', 'under-replicated', 'healthy')
 export type Health = TypeOf<typeof Health>
@@ -161,6 +174,7 @@ export const Topic = object({
       partition: integer,
       health: Health,
       leader: count,
+      deadInIsr: doc(list(integer), 'Brokers that do not answer, and that no controller has removed from the ISR yet.'),
       logStart: count,
       highWatermark: count,
       remoteBytes,

@@ -1,7 +1,8 @@
 import { type OffsetTrend, TREND_STEP_MS, type Trends } from '../../../protocol/observations.ts'
+import { groupBy } from '../../base/group-by.ts'
 import type { CommittedOffset } from '../client/group-offsets.ts'
-import { partitionKey } from '../client/topic-partitions.ts'
-import type { Past } from './answers.ts'
+import { NO_LEADER, partitionKey } from '../client/topic-partitions.ts'
+import type { Past, PastReplicas } from './answers.ts'
 
 export interface PastScope {
   /** The topics whose high watermarks are added up to give the number of records written. */
@@ -44,9 +45,44 @@ export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScop
 function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
   const offsets = new Map<string, CommittedOffset>()
   for (const { groupId, topic, partition, changes } of trends) {
-    const offset = changes.findLast(([changed]) => changed <= sample)?.[1] ?? -1
+    const offset = valueAt(changes, sample) ?? -1
     const key = partitionKey({ topic, partition }) + (groupId === undefined ? '' : ` ${groupId}`)
     if (offset > (offsets.get(key)?.offset ?? -1)) offsets.set(key, { topic, partition, offset })
   }
   return offsets
+}
+
+const valueAt = <Value>(changes: readonly (readonly [number, Value])[], sample: number): Value | undefined =>
+  changes.findLast(([changed]) => changed <= sample)?.[1]
+
+/**
+ * Combines what the brokers have sampled of their replicas of one partition. Leader and ISR are those that the broker
+ * with the newest metadata saw.
+ */
+export function pastReplicasOf(brokers: ReadonlyMap<number, Trends>, partition: number, nowMs: number): PastReplicas {
+  const seen = [...brokers].flatMap(([nodeId, { samples, offsets }]) => {
+    const trend = offsets.find((one) => one.groupId === undefined && one.partition === partition)
+    if (samples === null || trend?.replica === undefined) return []
+    return Array.from({ length: samples.last - samples.first + 1 }, (_, at) => samples.first + at).flatMap((sample) => {
+      const [state, highWatermark] = [valueAt(trend.replica!, sample), valueAt(trend.changes, sample)]
+      return state === undefined || highWatermark == null ? [] : { ...state, nodeId, sample, highWatermark }
+    })
+  })
+  seen.sort((one, other) => one.sample - other.sample || other.partitionEpoch - one.partitionEpoch)
+  return Array.from(
+    groupBy(seen, ({ sample }) => sample),
+    ([sample, replicas]) => {
+      const { leader, isr, down } = replicas[0]!
+      // A follower's high watermark lags a little. It stands in for that of a leader that has died since.
+      const known = replicas.filter(({ nodeId }) => isr.includes(nodeId)).map(({ highWatermark }) => highWatermark)
+      return {
+        agoMs: Math.round(nowMs - sample * TREND_STEP_MS),
+        leader: leader === NO_LEADER ? null : leader,
+        isr,
+        down,
+        logEnds: replicas.map(({ nodeId, logEnd }) => ({ nodeId, offset: logEnd })),
+        highWatermark: leader === NO_LEADER || known.length === 0 ? null : Math.max(...known),
+      }
+    },
+  )
 }

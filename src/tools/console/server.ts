@@ -107,6 +107,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
     usesTls: target.security.tls !== undefined,
     saslMechanism: target.mechanisms[0] ?? target.security.login?.mechanism ?? null,
     faults: controlled?.controls.faults.list().map(({ description }) => (hasControls ? description : 'hidden')) ?? [],
+    stalled: controlled?.members?.().flatMap(({ id, isStalled }) => (isStalled ? id : [])) ?? [],
     clockAheadMs: controlled
       ? Math.max(0, Math.round(controlled.controls.clock.now.getTime() - target.system.clock.wallMs()))
       : 0,

@@ -2,8 +2,9 @@ import t from 'tap'
 import { TREND_STEP_MS, TREND_STEPS } from '../../../protocol/observations.ts'
 import { type CurrentOffset, OffsetTrends } from '../../../src/api/observer/trends.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
+import { extendedHistory } from '../../../src/tools/console/page/parts/replica-history.ts'
 import { axisTop, knownRuns, perSecond } from '../../../src/tools/console/page/parts/samples.ts'
-import { pastOf } from '../../../src/tools/console/past.ts'
+import { pastOf, pastReplicasOf } from '../../../src/tools/console/past.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 
@@ -88,6 +89,42 @@ t.test(
     t.same(past(), [])
   },
 )
+
+t.test("a partition's past has the roles that the newest metadata gave, and outlasts its leader", async (t) => {
+  const { brokers, sample } = samplers(3)
+  const first = { partitionEpoch: 0, leader: 1, isr: [1, 2, 3], down: [] }
+  const second = { partitionEpoch: 1, leader: 2, isr: [2, 3], down: [1] }
+  const replica = (roles: typeof second | typeof first, logEnd: number, offset: number) => [
+    { ...ORDERS, offset, replica: { ...roles, logEnd } },
+  ]
+  sample(replica(first, 5, 3), replica(first, 5, 3), replica(first, 3, 2))
+  sample([], replica(first, 5, 3), replica(second, 3, 3))
+  const pastWith = (...ids: number[]) =>
+    pastReplicasOf(new Map(ids.map((id) => [id, brokers[id - 1]!.answer(() => true, true)])), 0, 0).map(
+      ({ leader, isr, down, logEnds, highWatermark }) =>
+        `${leader} [${isr}] [${down}] ${highWatermark} ${logEnds.map(({ nodeId, offset }) => `${nodeId}:${offset}`).sort()}`,
+    )
+  t.same(pastWith(1, 2, 3), ['1 [1,2,3] [] 3 1:5,2:5,3:3', '2 [2,3] [1] 3 2:5,3:3'])
+  t.same(pastWith(2, 3), ['1 [1,2,3] [] 3 2:5,3:3', '2 [2,3] [1] 3 2:5,3:3'])
+  t.equal(brokers[1]!.answer(() => true).offsets[0]!.replica, undefined, 'the sums of the plots do not need them')
+})
+
+t.test("the brokers' samples fill the gaps of a page's own, and old ones or those before a long gap go", async (t) => {
+  const at = (seconds: number) => ({
+    atMs: 1000 * seconds,
+    leader: 1,
+    isr: [],
+    down: [],
+    logEnds: [],
+    highWatermark: 0,
+  })
+  const extended = (own: number[], newest: number, ofBrokers: number[]) =>
+    extendedHistory(own.map(at), at(newest), ofBrokers.map(at)).map(({ atMs }) => atMs / 1000)
+  t.same(extended([11], 21, [0, 5, 10, 15, 20]), [0, 5, 11, 15, 21])
+  t.same(extended([11, 21], 21, []), [11, 21])
+  t.same(extended([0, 2, 100], 102, []), [100, 102])
+  t.same(extended([0, 40, 80, 120, 160, 200, 240, 280], 310, [])[0], 40)
+})
 
 t.test('a chart has a gap where its value was unknown, and computes no rate across the gap', async (t) => {
   const totals = [0, 50, null, 9000, 9100].map((value, at) => ({ atMs: 5000 * at, value }))

@@ -2,19 +2,21 @@
 // for the plots.
 
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import { type DamageEvidence, unrepairedIn } from '../../../../protocol/observations.ts'
-import { optional } from '../../../http/fields.ts'
+import { type DamageEvidence, type Trends, unrepairedIn } from '../../../../protocol/observations.ts'
+import { optional, required } from '../../../http/fields.ts'
 import { clusterInfo } from '../../client/cluster-info.ts'
 import { damageReports } from '../../client/damage.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { observationsOf } from '../../client/observations.ts'
 import { sickNodes } from '../../findings/checks/sick-nodes.ts'
 import { clusterState } from '../../findings/cluster-state.ts'
+import { known } from '../../findings/nodes.ts'
 import { Unchecked } from '../../findings/report.ts'
 import { TimeLimit } from '../../findings/time-limit.ts'
-import { Past, State } from '../answers.ts'
+import { Past, PastReplicas, State } from '../answers.ts'
 import { endpoint } from '../endpoint.ts'
-import { pastOf } from '../past.ts'
+import { pastOf, pastReplicasOf } from '../past.ts'
+import { topicOf } from './topics.ts'
 
 const WITHIN_MS = 2000
 
@@ -72,6 +74,24 @@ export const STATE = [
       const asked = Promise.all(brokers.map(({ id }) => observationsOf(client, id, 'trends', topic)))
       const trends = await asked.catch((error) => (error instanceof ExpectedError ? [] : Promise.reject(error)))
       return pastOf(trends, { topics: new Set(names), groupId: group }, client.system.clock.wallMs())
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/topics/{topic}/past',
+    doc: 'Returns leader, ISR and offsets of a replicated partition in the last five minutes, as running brokers recall them.',
+    fields: { partition: required('integer', 'Number of the partition.') },
+    returns: PastReplicas,
+    run: async ({ client, topic }, { partition }) => {
+      const { partitions } = await topicOf({ client, topic })
+      const limit = new TimeLimit(client.system, WITHIN_MS)
+      const trends = new Map<number, Trends>()
+      const ask = async (id: number) => {
+        const answer = known(await limit.attempt(() => observationsOf(client, id, 'trends', topic)))
+        if (answer !== undefined) trends.set(id, answer)
+      }
+      await Promise.all(partitions.find((one) => one.partitionIndex === partition)?.replicaNodes.map(ask) ?? [])
+      return pastReplicasOf(trends, partition, client.system.clock.wallMs())
     },
   }),
 ]

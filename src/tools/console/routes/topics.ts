@@ -55,7 +55,8 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
 }
 
 async function details(call: Call): Promise<Topic> {
-  const topic = (await withoutDeadBrokers(call.client, [await topicOf(call)]))[0]!
+  const reported = await topicOf(call)
+  const topic = (await withoutDeadBrokers(call.client, [reported]))[0]!
   const { name } = topic
   const { partitions: led, starts, ends } = await rangesOf(call, [topic])
   // Log end offsets are read after the high watermarks, so that a log end never appears to be below its high watermark.
@@ -65,13 +66,14 @@ async function details(call: Call): Promise<Topic> {
     storedParts(call.client),
   ])
   const { healthOf, minIsrOf } = await judgeHealth(call, [topic])
-  const partitions = topic.partitions.map((each) => {
+  const partitions = topic.partitions.map((each, at) => {
     const { partitionIndex: partition, leaderId, replicaNodes, isrNodes } = each
     const key = partitionKey({ topic: name, partition })
     return {
       partition,
       health: healthOf(name, each),
       leader: leaderId === NO_LEADER ? null : leaderId,
+      deadInIsr: reported.partitions[at]!.isrNodes.filter((id) => !isrNodes.includes(id)),
       logStart: starts.get(key) ?? null,
       highWatermark: ends.get(key) ?? null,
       remoteBytes: remote.get(leaderId)?.get(key)?.bytes ?? null,

@@ -69,9 +69,13 @@ function Run({ run }: { run: ChaosTimeline }) {
         <Unchecked unchecked={notes} />
       </Section>
       <Section title="Partitions">
-        {partitions.length === 0 ? <Empty>The application has not used a partition yet.</Empty> : <TimelineLegend />}
+        {partitions.length === 0 ? (
+          <Empty>The application has not used a partition yet.</Empty>
+        ) : (
+          <TimelineLegend ofChaos />
+        )}
         {partitions.map((one) => (
-          <PartitionChart key={`${one.topic} ${one.partition}`} run={run} timeline={one} />
+          <PartitionChart key={`${one.topic} ${one.partition}`} period={run} timeline={one} />
         ))}
         {omittedPartitions > 0 && (
           <p class="muted">The time line leaves out {counted(omittedPartitions, 'partition')}.</p>

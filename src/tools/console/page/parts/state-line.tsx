@@ -115,10 +115,11 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   return remarks
 }
 
-function remarksOfControls({ faults, clockAheadMs, hasControls }: About): Remark[] {
+function remarksOfControls({ faults, stalled, clockAheadMs, hasControls }: About): Remark[] {
   const isNamed = faults.length === 1 && hasControls
   const texts = [
     faults.length > 0 && (isNamed ? `A fault is on: ${faults[0]}.` : `${counted(faults.length, 'fault')} switched on.`),
+    ...stalled.map((id) => `Broker ${id} is stalled.`),
     clockAheadMs > NOTICEABLE_MS && `The broker's clock was advanced by ${duration(clockAheadMs)}.`,
   ]
   return texts.flatMap((text) => (text ? { tone: 'warn', text, page: 'controls' } : []))
