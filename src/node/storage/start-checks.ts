@@ -20,8 +20,19 @@ import { RECOVER_KEY } from './production-mark.ts'
 
 const MOVE_DATA = 'move its records with "odradek dump" and "odradek start --load"'
 
-/** A node that has others is not checked: it may get its metadata from them. */
 export function refuseUnusableDirs(system: System, setup: NodeSetup): void {
+  try {
+    checkDirs(system, setup)
+  } catch (error) {
+    // A lock that is held explains more, and the files of a node that runs may only seem damaged.
+    for (const lock of allDirsOf(setup).map((dir) => join(dir, LOCK_FILE)))
+      if (unlessFailed(0, () => system.disk.stat(lock)?.size)) system.disk.lock(lock).release()
+    throw error
+  }
+}
+
+/** A node that has others is not checked: it may get its metadata from them. */
+function checkDirs(system: System, setup: NodeSetup): void {
   const { values } = setup.config
   const topology = topologyOf(values)
   if (setup.nodesInProcess !== undefined || topology === 'has-others') return
@@ -45,17 +56,10 @@ function refuseLostMetadata(system: System, setup: NodeSetup): void {
     recoverCommand: recoverCommandOf(dir, setup.storageArguments),
   }
   const logDir = metadataLogDir(dir)
-  try {
-    unlessFailed(undefined, () => {
-      const progress = new ProgressStore(options.environment, logDir)
-      ensureNothingLost(logDir, examine(logDir, options, progress), progress, options)
-    })
-  } catch (error) {
-    // The files of a node that runs may only seem damaged.
-    const lock = join(dir, LOCK_FILE)
-    if (disk.stat(lock)?.size) disk.lock(lock).release()
-    throw error
-  }
+  unlessFailed(undefined, () => {
+    const progress = new ProgressStore(options.environment, logDir)
+    ensureNothingLost(logDir, examine(logDir, options, progress), progress, options)
+  })
 }
 
 /** Refuses the directory of a single broker among the nodes of a cluster in one process. */
