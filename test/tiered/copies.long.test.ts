@@ -124,6 +124,9 @@ t.test('startCluster, --brokers and --processes restore a topic, and an empty br
   await t.rejects(startBroker({ restore: true }), /needs --tiered-storage/)
   const cluster = await startCluster({ ...common, brokers: 2, restore: true })
   t.same(await read(cluster).finally(() => cluster.stop()), ['a', 'b'])
+  t.match(await runCommand(['start', '--port', '0', '--restore', '--rehearse=yes']), {
+    stderr: /--rehearse takes no value/,
+  })
   const flagsOf = (config: object) => Object.entries(config).flatMap((pair) => ['-c', pair.join('=')])
   const store = ['--tiered-storage', path('store'), ...flagsOf(QUICK_TIERING)]
   const controller = `127.0.0.1:${await freePortRow(1)}`

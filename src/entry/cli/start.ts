@@ -216,6 +216,8 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     ...given(args.logLevel, 'logLevel'),
     ...given(args.logFormat, 'logFormat'),
   }
+  // The parser reads --rehearse=yes as false, which would take the store over.
+  if (args.rehearse === false) throw new ConfigError('--rehearse takes no value: leave it out for a real restore.')
   const restore =
     args.restore === undefined
       ? undefined

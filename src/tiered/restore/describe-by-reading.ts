@@ -29,6 +29,8 @@ export async function describeByReading(ports: TieringPorts, listed: ListedSegme
   const segment = { ...name, ...unknown, brokerId, endOffset, sizeBytes: sizes.get(LOG) ?? 0 }
   const problem = problemOfListed(store, segment, listed)
   if (problem !== undefined) throw damaged(segment, problem)
+  const { topic, partition, startOffset } = name
+  ports.logger.info('reading a segment that has no manifest', { topic, partition, startOffset })
   const epochs = await epochsOf(ports, segment)
   // The batches must confirm the stored epochs, which have no checksum.
   const { end, maxTimestampMs, hasAbort } = await scan(ports, { ...segment, leaderEpochs: epochs })

@@ -13,7 +13,7 @@ import { damaged } from '../verified-batches.ts'
 import { describeByReading } from './describe-by-reading.ts'
 
 /** A segment that cannot be used. */
-export interface Flaw {
+interface Flaw {
   readonly startOffset: number
   readonly reason: string
   readonly hasManifest: boolean

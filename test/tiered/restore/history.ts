@@ -10,12 +10,12 @@ export const NAMES = ['a', 'b']
 const PRODUCERS = [7000, 7001]
 const SETTINGS = '--config internal.segment.bytes=250 --config retention.ms=-1'
 
-export interface Transaction {
+interface Transaction {
   end?: { readonly offset: number; readonly isCommit: boolean }
 }
 
 /** What is at an offset. A marker has no value. */
-export interface Entry {
+interface Entry {
   readonly value?: string
   readonly transaction?: Transaction
 }

@@ -142,6 +142,33 @@ t.test('the topics of a cluster without a claim are restored only by name', asyn
   t.same(await topic.read(), numbered(0, 9))
 })
 
+t.test('a cluster without any claim leaves out the topics that another one claims', async (t) => {
+  const topic = await simulated(t)
+  await topic.fill()
+  await loseDisk(topic)
+  const { objects } = topic.bucket
+  for (const [key, bytes] of [...objects])
+    objects.set(key.replace(/^t-0-[\w-]{22}/, `mine-0-${'B'.repeat(21)}A`), bytes)
+  const { topics, notes } = (await restore(topic, { owner: 'unclaimed' }))!
+  t.same(
+    topics.map(({ name }) => name),
+    ['mine'],
+  )
+  t.match(notes.join('\n'), /the objects of t \(\S+\) are left out: they are of another cluster/)
+})
+
+t.test('a dump commits a transaction that begins the log, although neither has its marker', async (t) => {
+  const topic = await simulated(t)
+  await beginTransaction(topic, 'v0000')
+  await topic.write(numbered(1, 4))
+  await endTransaction(topic, true)
+  await topic.offloaded()
+  const dump = dumpOf(topic, (await batchesIn(topic)).slice(0, 2), topic.cluster.topic().id)
+  await loseDisk(topic)
+  await restore(topic, { dump })
+  t.has(await topic.poll(0), { lastStableOffset: 4, abortedTransactions: { length: 0 } })
+})
+
 t.test('a topic that the cluster rejects ends the restore at once, and the store stays as it is', async (t) => {
   const topic = await simulated(t)
   const { objects } = topic.bucket
