@@ -11,6 +11,7 @@
 //   idle     closes a connection that is idle for 5 s, and sends a heartbeat every 10 s
 //   watches  refreshes its metadata every 2 s
 //   once     joins no group. It prints `ID waits`, makes one call that waits up to 10 s, and prints `ID done`
+import { spawnSync } from 'node:child_process'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
@@ -49,6 +50,8 @@ export const CLIENTS = {
   'franz-go/share': client(GO, 'share', BASIC),
   sarama: client(GO, 'classic', [...GROUP, 'once']),
   'kafka-go': client(GO, 'classic', [...GROUP, 'once']),
+  // Its Reader commits at intervals, and its single call is Client.Fetch in place of Conn.ReadMessage.
+  'kafka-go/other': client(GO, 'classic', ['plain', 'once']),
 }
 
 /** A process that runs members. */
@@ -57,8 +60,7 @@ export class Host {
   #members = []
 
   constructor(command, scratch) {
-    // A process group of its own, so that a kill also reaches the programs that it has started.
-    this.#program = new Program({ command: ['setsid', ...command], cwd: scratch })
+    this.#program = new Program({ command, cwd: scratch })
     let rest = ''
     this.#program.child.stdout.on('data', (text) => {
       const lines = (rest + text).split('\n')
@@ -85,7 +87,9 @@ export class Host {
   }
 
   async kill() {
-    if (this.#program.exit === undefined) process.kill(-this.#program.child.pid, 'SIGKILL')
-    await this.#program.exited
+    if (this.#program.exit !== undefined) return
+    // kcat and odradek are its children.
+    spawnSync('pkill', ['-KILL', '-P', this.#program.child.pid])
+    await this.#program.kill()
   }
 }

@@ -9,7 +9,7 @@ import { produceBatch } from '../../dist/src/tools/client/produce.js'
 import { addPartitions, createTopics, deleteTopics } from '../../dist/src/tools/client/topics.js'
 import { CLIENTS } from './clients.js'
 
-const POLL_MS = 250
+const POLL_MS = 500
 const LIMIT_MS = Number(process.env.LIMIT_SECONDS ?? 120) * 1000
 
 /** The members of one client in one scenario, with their topic. Group and topic have the same name. */
@@ -34,6 +34,7 @@ export class Group {
     const { admin } = this.#world
     checkAll(await createTopics(admin, [{ name: this.#name, partitions }]))
     this.#ends = Array(partitions).fill(0)
+    await this.until('its topic is known', async () => (await admin.topics([this.#name])).length > 0)
     if (this.protocol !== 'share') return
     const configs = [{ name: 'share.auto.offset.reset', value: 'earliest' }]
     checkAll(await alterConfigs(admin, [{ resourceType: RESOURCE.GROUP, resourceName: this.#name, configs }]))
@@ -85,12 +86,11 @@ export class Group {
     })
   }
 
-  /** Waits until `count` members share all partitions. */
-  untilShared(count) {
-    return this.until(`${count} members share the partitions`, async () => {
+  /** Waits until the members have these numbers of partitions, in ascending order. */
+  untilOwned(...counts) {
+    return this.until(`the members own ${counts.join(' and ')} partitions`, async () => {
       await this.noteOwners()
-      const owned = this.#owners.reduce((sum, one) => sum + one, 0)
-      return this.#owners.length === count && !this.#owners.includes(0) && owned === this.#ends.length
+      return this.#owners.join() === counts.join()
     })
   }
 

@@ -62,7 +62,8 @@ async function odradek({ bootstrap, name, say }) {
 function relay(child, say) {
   createInterface(child.stdout).on('line', (line) => say('read', line))
   createInterface(child.stderr).on('line', (line) => line.startsWith('% ERROR') && say('error', line))
-  child.on('exit', (code) => say('error', `exited with ${code}`))
+  child.on('exit', (code) => code !== null && say('error', `exited with ${code}`))
+  process.on('exit', () => child.kill('SIGKILL'))
 }
 
 for await (const line of createInterface(process.stdin)) {
@@ -76,4 +77,4 @@ for await (const line of createInterface(process.stdin)) {
   const run = { kafkajs, platformatic, kcat, odradek }[library]
   run({ protocol, bootstrap, name, mode, say, handle }).catch((error) => say('error', error.type ?? error.message))
 }
-process.kill(0, 'SIGKILL')
+process.exit()

@@ -14,7 +14,7 @@ const BUGS = ['shortcuts-for-all-clients', 'closed-connection-passes-for-death',
 const CASES = [
   ['every answer is', 'confluent/consumer'],
   ['each commit takes', 'confluent/consumer'],
-  ['one call waits', 'kafka-go', 'platformatic', 'sarama', 'franz-go'],
+  ['one call waits', 'kafka-go', 'kafka-go/other', 'platformatic', 'sarama', 'franz-go'],
   ['a new connection takes', 'kafka-go'],
   ['a member closes its idle', 'java'],
   ['an added partition leaves', 'aiokafka', 'kafka-go', 'java'],

@@ -12,15 +12,21 @@ const ALONE = { ...CLEAN, owners: [2] }
 /** The libraries that rebalance for an added partition at once in development, and much later on Apache Kafka. */
 const FIND_PARTITIONS = ['kafkajs', 'kcat', 'confluent', 'sarama']
 
+async function untilShared(group) {
+  await group.untilOwned(1, 1)
+  // Platformatic's Fetch from before the rebalance waits for 5 s, and delivers records of a partition that has moved.
+  if (group.client.startsWith('platformatic')) await sleep(6000)
+}
+
 /** One member reads, a second joins while `meanwhile` runs, and both read. */
 async function secondMember(group, mode, meanwhile = (join) => join()) {
   await group.createTopic(2)
   group.start(mode)
   await group.pass()
   await meanwhile(() => group.start(mode))
-  await group.untilShared(2)
+  await untilShared(group)
   await group.pass()
-  await group.untilShared(2)
+  await group.untilOwned(1, 1)
 }
 
 export const SCENARIOS = [
@@ -33,7 +39,7 @@ export const SCENARIOS = [
       await first.host.kill()
       group.start()
       await group.pass()
-      await group.untilShared(1)
+      await group.untilOwned(2)
     },
     expected: ALONE,
   },
@@ -45,10 +51,10 @@ export const SCENARIOS = [
       await group.createTopic(2)
       group.start()
       group.start()
-      await group.untilShared(2)
+      await untilShared(group)
       for (let round = 0; round < 8; round++) await group.write()
       await group.pass()
-      await group.untilShared(2)
+      await group.untilOwned(1, 1)
     },
     expected: SHARED,
   },
@@ -59,6 +65,23 @@ export const SCENARIOS = [
     expected: SHARED,
   },
   {
+    name: 'a member without partitions closes all its connections while a third joins',
+    mode: 'idle',
+    // librdkafka misses heartbeats here, and loses its partitions in production too.
+    clients: ({ client }) => client !== 'confluent',
+    async play(group) {
+      await group.createTopic(1)
+      group.start('idle')
+      group.start('idle')
+      await group.untilOwned(0, 1)
+      await sleep(6000)
+      group.start('idle')
+      await group.untilOwned(0, 0, 1)
+      await group.pass()
+    },
+    expected: { ...CLEAN, owners: [0, 0, 1] },
+  },
+  {
     name: 'a handler takes 5 s while a second member joins',
     mode: 'slow',
     async play(group) {
@@ -67,10 +90,10 @@ export const SCENARIOS = [
       await group.write()
       await group.until('the handler has begun', () => first.said('read').length > 0)
       group.start('slow')
-      await group.untilShared(2)
+      await group.untilOwned(1, 1)
       await group.write()
       await group.untilRead()
-      await group.untilShared(2)
+      await group.untilOwned(1, 1)
     },
     // Whether a record is committed before its partition moves depends on the time of a heartbeat.
     expected: { unread: [], isAnyExpelled: false, owners: [1, 1] },
@@ -96,7 +119,7 @@ export const SCENARIOS = [
         await group.write()
       }
       await group.pass()
-      await group.untilShared(2)
+      await group.untilOwned(1, 1)
     },
     expected: SHARED,
   },
@@ -105,6 +128,25 @@ export const SCENARIOS = [
     connectMs: 400,
     play: (group) => secondMember(group, 'plain'),
     expected: SHARED,
+  },
+  {
+    name: 'records flow, and a new connection takes 400 ms while a second member joins',
+    clients: ({ client }) => client.startsWith('kafka-go'),
+    connectMs: 400,
+    async play(group) {
+      await group.createTopic(2)
+      group.start()
+      await group.pass()
+      group.start()
+      await group.until('both members have a partition', async () => {
+        await group.write()
+        await group.noteOwners()
+        return group.outcome.owners.join() === '1,1'
+      })
+      await group.untilRead()
+    },
+    // A commit that meets the rebalance may fail, and its record is then read again.
+    expected: { unread: [], isAnyExpelled: false, owners: [1, 1] },
   },
   {
     name: 'a second member joins',
@@ -120,7 +162,7 @@ export const SCENARIOS = [
       group.start('commits')
       for (let round = 0; round < 3; round++) await group.pass()
       await sleep(3000)
-      await group.untilShared(1)
+      await group.untilOwned(2)
     },
     expected: ALONE,
   },
@@ -137,7 +179,7 @@ export const SCENARIOS = [
       await group.write()
       await group.write()
       await group.until('it reads on', () => !group.outcome.unread.some((value) => value >= 'record-4'))
-      await group.untilShared(1)
+      await group.untilOwned(2)
     },
     // The client may take its position in the old topic to the new one, and a fetch between the two may fail.
     expected: { isAnyExpelled: false, owners: [2] },
@@ -168,7 +210,7 @@ export const SCENARIOS = [
       await group.pass()
       await group.addPartition()
       await group.pass()
-      await group.untilShared(1)
+      await group.untilOwned(2)
     },
     expected: ALONE,
   },

@@ -16,11 +16,14 @@ export interface Closing {
 export interface Link {
   fetches: boolean
   lastApiKey: number
-  lastRequestMs: number
-  /** The time between the last two requests. */
+  /** The time of the last request, or of the answer for which a member has waited. */
+  lastActiveMs: number
+  /** The silence before the last request. */
   lastGapMs: number
-  /** Whether the last response had an error, such as REBALANCE_IN_PROGRESS. */
-  wasRefused: boolean
+  /** The number of heartbeats since the last JoinGroup. */
+  heartbeats: number
+  /** Whether the last answer about its membership was an error, such as REBALANCE_IN_PROGRESS. */
+  mustRejoin: boolean
   endMs: number
 }
 
@@ -35,17 +38,31 @@ interface Circumstances {
 const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs', 'Platformatic']
 /** Between kafka-go's heartbeat interval of 3 s and its timeout of 5 s. */
 const KAFKA_GO_TIMEOUT_MS = 4500
+/** No connection counts as idle sooner. librdkafka closes one up to 2 s before its limit. */
+const MIN_IDLE_MS = 2500
 
 export function isEndOfProcess(link: Link, library: Library | undefined, circumstances: Circumstances): boolean {
   const { closing, hasOthers, isReading } = circumstances
   if (NEVER_CLOSE.includes(library)) return true
-  if (link.wasRefused || (library === 'kafka-go' && mayHaveEndedGeneration(link))) return false
-  if (!hasOthers) return true
-  // The others may belong to another process. Then this one has taken more connections with it. Those that are idle
-  // prove little, since a library closes them together.
-  return isReading && !link.fetches ? closing.fetchers > 0 : closing.connections > 1
+  if (library === 'kafka-go') return !mayHaveEndedGeneration(link)
+  if (library === undefined && link.mustRejoin) return false
+  // The others close one connection at a time, except for those that are idle. A process takes all of its own with it,
+  // but what stays open may be of another process.
+  if (link.fetches) return !hasOthers || closing.connections > 1
+  if (isReading && closing.fetchers > 0) return true
+  return !mayHaveIdled(link) && (!hasOthers || (!isReading && closing.connections > 1))
 }
 
-/** kafka-go closes all its connections after a timeout, and when its Metadata request finds new partitions. */
-const mayHaveEndedGeneration = ({ lastApiKey, lastGapMs, lastRequestMs, endMs }: Link): boolean =>
-  lastApiKey === API_KEY.METADATA || Math.max(lastGapMs, endMs - lastRequestMs) >= KAFKA_GO_TIMEOUT_MS
+const silenceMs = ({ lastActiveMs, endMs }: Link): number => endMs - lastActiveMs
+
+/** A connection that has lasted from one heartbeat to the next is never idle for long enough. */
+const mayHaveIdled = (link: Link): boolean => link.heartbeats < 2 && silenceMs(link) > MIN_IDLE_MS
+
+/**
+ * kafka-go closes all its connections when it must rejoin, when its Metadata request finds new partitions, and after a
+ * timeout. A broker that stood still reads the request that timed out just before the end of the connection.
+ */
+const mayHaveEndedGeneration = (link: Link): boolean =>
+  link.mustRejoin ||
+  link.lastApiKey === API_KEY.METADATA ||
+  Math.max(silenceMs(link), link.lastGapMs) >= KAFKA_GO_TIMEOUT_MS

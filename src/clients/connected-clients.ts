@@ -7,6 +7,13 @@ import { LibraryClues } from './library.ts'
 
 /** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
 const TOGETHER_MS = 250
+const HEARTBEATS: readonly number[] = [
+  API_KEY.HEARTBEAT,
+  API_KEY.CONSUMER_GROUP_HEARTBEAT,
+  API_KEY.SHARE_GROUP_HEARTBEAT,
+  API_KEY.STREAMS_GROUP_HEARTBEAT,
+]
+const OF_CLASSIC_MEMBERS: readonly number[] = [API_KEY.JOIN_GROUP, API_KEY.SYNC_GROUP, API_KEY.HEARTBEAT]
 
 /** The connections from one host with one client id. They may belong to several processes. */
 interface Client {
@@ -46,10 +53,12 @@ export class ConnectedClients {
     const { apiKey } = header
     const { client, clues } = tracked
     const nowMs = this.#clock.monotonicMs()
-    tracked.lastGapMs = nowMs - tracked.lastRequestMs
-    tracked.lastRequestMs = nowMs
+    tracked.lastGapMs = nowMs - tracked.lastActiveMs
+    tracked.lastActiveMs = nowMs
     tracked.lastApiKey = apiKey
     if (apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH) tracked.fetches = true
+    if (apiKey === API_KEY.JOIN_GROUP) tracked.heartbeats = 0
+    if (HEARTBEATS.includes(apiKey)) tracked.heartbeats++
     if (apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
     const before = clues.library
     clues.note(header, request, (library) => (client.libraries.get(library) ?? 0) > 0)
@@ -59,10 +68,12 @@ export class ConnectedClients {
     count(client, clues.library, 1)
   }
 
-  answered(connection: ClientConnection, response: unknown): void {
-    const tracked = this.#tracked.get(connection)
-    const errorCode = (response as { errorCode?: number } | null)?.errorCode
-    if (tracked !== undefined) tracked.wasRefused = Boolean(errorCode) && errorCode !== ErrorCode.MEMBER_ID_REQUIRED
+  answered(connection: ClientConnection, { apiKey }: RequestHeader, response: unknown): void {
+    const tracked = OF_CLASSIC_MEMBERS.includes(apiKey) ? this.#tracked.get(connection) : undefined
+    if (tracked === undefined || !connection.isOpen) return
+    tracked.lastActiveMs = this.#clock.monotonicMs()
+    const { errorCode } = response as { errorCode?: number }
+    tracked.mustRejoin = Boolean(errorCode) && errorCode !== ErrorCode.MEMBER_ID_REQUIRED
   }
 
   /**
@@ -101,9 +112,10 @@ export class ConnectedClients {
       number: ++this.#count,
       fetches: false,
       lastApiKey: -1,
-      lastRequestMs: this.#clock.monotonicMs(),
+      lastActiveMs: this.#clock.monotonicMs(),
       lastGapMs: 0,
-      wasRefused: false,
+      heartbeats: 0,
+      mustRejoin: false,
       endMs: 0,
       closing: undefined,
     }

@@ -38,6 +38,17 @@ interface Signature {
   readonly versions: Readonly<Record<number, readonly number[]>>
   /** Whether the library sends ApiVersions only on its first connection. */
   readonly asksOnce?: true
+  /** What its Fetch has in place of a session. */
+  readonly sessionId?: number
+}
+
+const FLEXIBLE: Signature['versions'] = {
+  [METADATA]: [9, 10, 11, 12, 13],
+  [FETCH]: [12, 13, 14, 15, 16, 17, 18],
+  [JOIN_GROUP]: [6, 7, 8, 9],
+  [SYNC_GROUP]: [4, 5],
+  [HEARTBEAT]: [4],
+  [CONSUMER_GROUP_HEARTBEAT]: [0, 1],
 }
 
 /** The libraries that open connections without naming themselves. */
@@ -54,18 +65,9 @@ const SIGNATURES: readonly Signature[] = [
     },
     asksOnce: true,
   },
-  {
-    library: 'Platformatic',
-    versions: {
-      [METADATA]: [9, 10, 11, 12, 13],
-      [FETCH]: [12, 13, 14, 15, 16, 17, 18],
-      [JOIN_GROUP]: [6, 7, 8, 9],
-      [SYNC_GROUP]: [4, 5],
-      [HEARTBEAT]: [4],
-      [CONSUMER_GROUP_HEARTBEAT]: [0, 1],
-    },
-    asksOnce: true,
-  },
+  { library: 'Platformatic', versions: FLEXIBLE, asksOnce: true },
+  // From 1.21 on it names itself on every connection.
+  { library: 'franz-go', versions: FLEXIBLE, asksOnce: true },
   {
     library: 'aiokafka',
     versions: {
@@ -76,6 +78,8 @@ const SIGNATURES: readonly Signature[] = [
       [SYNC_GROUP]: [3],
       [HEARTBEAT]: [1],
     },
+    // kafka-go's Client sends the same version, with -1.
+    sessionId: 0,
   },
   {
     library: 'kafka-go',
@@ -105,17 +109,21 @@ export class LibraryClues {
       this.#fitting = []
     }
     if (this.#fitting.length === 0 || !TELLING.includes(apiKey)) return
-    this.#fitting = this.#fitting.filter(({ versions }) => versions[apiKey]?.includes(apiVersion))
+    const fetch = apiKey === FETCH ? (request as FetchRequest) : undefined
+    this.#fitting = this.#fitting.filter(
+      ({ versions, sessionId = fetch?.sessionId }) =>
+        versions[apiKey]?.includes(apiVersion) && (fetch === undefined || fetch.sessionId === sessionId),
+    )
     if (apiKey === API_VERSIONS) {
       this.#hasAskedForVersions = true
       this.library = undefined
       return
     }
+    // The version of a Fetch shows little: many libraries have stopped at the same one.
     const isShown = ({ library, asksOnce }: Signature): boolean =>
-      this.#hasAskedForVersions ||
       library === this.library ||
-      (asksOnce === true && isUsedByClient(library)) ||
-      (library === 'kafkajs' && apiKey === FETCH && isFetchOfKafkajs(request as FetchRequest))
+      ((asksOnce || this.#hasAskedForVersions) && isUsedByClient(library)) ||
+      (fetch === undefined ? this.#hasAskedForVersions : library === 'kafkajs' && isFetchOfKafkajs(fetch))
     const shown = this.#fitting.filter(isShown)
     this.library = shown.length === 1 ? shown[0]!.library : undefined
   }

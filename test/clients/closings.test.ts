@@ -32,6 +32,40 @@ t.test('a client that closes its idle connections lives while it has the one tha
   t.ok(group.hasGone())
 })
 
+t.test(
+  'a quiet connection may have been idle, unless one that fetches its partitions has closed with it',
+  async (t) => {
+    for (const isReading of [false, true]) {
+      const clients = new Clients()
+      const group = clients.open('apache-kafka-java HEARTBEAT/4')
+      const other = clients.open('apache-kafka-java FETCH/18')
+      clients.nowMs += 5000
+      group.close()
+      other.close()
+      t.equal(group.hasGone(isReading), isReading)
+    }
+  },
+)
+
+t.test('a connection that has lasted from one heartbeat to the next was not closed for being idle', async (t) => {
+  const clients = new Clients()
+  const group = clients.open('librdkafka HEARTBEAT/3')
+  clients.nowMs += 10_000
+  group.send('HEARTBEAT/3')
+  clients.nowMs += 20_000
+  group.close()
+  t.ok(group.hasGone(false))
+})
+
+t.test('a consumer that is killed during a rebalance has gone, unless its library is unknown', async (t) => {
+  for (const name of ['librdkafka', 'home-made']) {
+    const member = new Clients().open(name)
+    member.send('HEARTBEAT/3', {}, ErrorCode.REBALANCE_IN_PROGRESS)
+    member.close()
+    t.equal(member.hasGone(), name === 'librdkafka')
+  }
+})
+
 t.test('a member without partitions has gone if any other connection has closed with its own', async (t) => {
   const clients = new Clients()
   java(clients)
@@ -71,6 +105,7 @@ t.test('kafkajs has gone with its connection, whatever stays open', async (t) =>
 t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
   const hasGoneAfter = (act: (member: ReturnType<Clients['open']>, clients: Clients) => unknown) => {
     const clients = new Clients()
+    clients.open(KAFKA_GO)
     const member = clients.open(KAFKA_GO)
     act(member, clients)
     member.close()
@@ -78,6 +113,9 @@ t.test('kafka-go has gone unless it has a reason to begin a new generation', asy
   }
   t.ok(hasGoneAfter((_, clients) => Object.assign(clients, { nowMs: 3000 })))
   t.notOk(hasGoneAfter(({ send }) => send('HEARTBEAT/0', {}, ErrorCode.REBALANCE_IN_PROGRESS)))
+  t.notOk(
+    hasGoneAfter(({ send }) => send('HEARTBEAT/0', {}, ErrorCode.REBALANCE_IN_PROGRESS) && send('OFFSET_COMMIT/2')),
+  )
   t.notOk(hasGoneAfter(({ send }) => send('METADATA/6')))
   t.notOk(
     hasGoneAfter((_, clients) => Object.assign(clients, { nowMs: 5000 })),

@@ -4,7 +4,7 @@ import type { ClientConnection } from '../../src/base/request.ts'
 import type { Clock } from '../../src/base/time.ts'
 import { ConnectedClients } from '../../src/clients/connected-clients.ts'
 
-const FETCH = { replicaId: -1, sessionEpoch: 0, topics: [] }
+const FETCH = { replicaId: -1, sessionId: 0, sessionEpoch: 0, topics: [] }
 
 /** Plays connections to ConnectedClients. */
 export class Clients {
@@ -25,7 +25,7 @@ export class Clients {
         const apiKey = version === undefined ? API_KEY.API_VERSIONS : API_KEY[name as keyof typeof API_KEY]
         const header = { apiKey, apiVersion: Number(version ?? 3), correlationId: 0, clientId }
         this.clients.requested(connection, header, { clientSoftwareName: name, ...body })
-        this.clients.answered(connection, { errorCode })
+        this.clients.answered(connection, header, { errorCode })
       }
       return connection.library
     }

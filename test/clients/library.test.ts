@@ -14,7 +14,7 @@ t.test('a connection shows its library by a name, or by the versions of its requ
     ['API_VERSIONS/0 JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/1', 'aiokafka'],
     ['API_VERSIONS/0 METADATA/5 FETCH/11', 'aiokafka'],
     ['API_VERSIONS/0 JOIN_GROUP/2 METADATA/6 SYNC_GROUP/0 HEARTBEAT/0', 'kafka-go'],
-    ['LIST_OFFSETS/1 API_VERSIONS/0 FETCH/10', 'kafka-go'],
+    ['LIST_OFFSETS/1 API_VERSIONS/0 METADATA/6 FETCH/10', 'kafka-go'],
     ['API_VERSIONS/0 METADATA/8', 'kafka-go'],
   ])
     t.equal(new Clients().open(requests!).library, library, requests!)
@@ -30,6 +30,7 @@ t.test('a doubtful connection has no library, whatever its client id', async (t)
     'METADATA/6 JOIN_GROUP/5',
     'JOIN_GROUP/9',
     'FETCH/11',
+    'API_VERSIONS/0 FETCH/11',
   ])
     t.equal(new Clients().open(requests, { clientId: 'kafkajs' }).library, undefined, requests)
 })
@@ -42,12 +43,21 @@ t.test('a connection without ApiVersions has the library of its client, if its v
   t.equal(fetcher.library, 'kafkajs')
   t.equal(clients.open('JOIN_GROUP/9').library, 'Platformatic')
   t.equal(clients.open('FETCH/4').library, undefined)
+  clients.open('kgo')
+  t.equal(clients.open('JOIN_GROUP/9').library, undefined, 'two libraries fit')
   t.equal(clients.open('FETCH/11', { clientId: 'other' }).library, undefined)
   t.equal(clients.open('FETCH/11', { host: '127.0.0.2' }).library, undefined)
   kafkajs.close()
   t.equal(fetcher.send('FETCH/11'), 'kafkajs')
   fetcher.close()
   t.equal(clients.open('FETCH/11').library, undefined)
+})
+
+t.test("kafka-go's single Fetch does not pass for that of aiokafka, even with the same client id", async (t) => {
+  const clients = new Clients()
+  clients.open('API_VERSIONS/0 METADATA/5')
+  t.equal(clients.open('API_VERSIONS/0').send('FETCH/11', { sessionId: 0 }), 'aiokafka')
+  t.equal(clients.open('API_VERSIONS/0').send('FETCH/11', { sessionId: -1 }), undefined)
 })
 
 t.test('kafkajs is known by its Fetch when it reconnects without ApiVersions', async (t) => {

@@ -1,19 +1,24 @@
 package main
 
 import (
+	"errors"
 	"time"
 
 	"github.com/segmentio/kafka-go"
 )
 
 func readWithKafkaGo(m member) error {
-	reader := kafka.NewReader(kafka.ReaderConfig{
+	config := kafka.ReaderConfig{
 		Brokers:                []string{m.bootstrap},
 		GroupID:                m.name,
 		Topic:                  m.name,
 		WatchPartitionChanges:  m.mode == "watches",
 		PartitionWatchInterval: watchInterval,
-	})
+	}
+	if m.protocol == "other" {
+		config.CommitInterval = 5 * time.Second
+	}
+	reader := kafka.NewReader(config)
 	next := reader.FetchMessage
 	if m.commitsItself() {
 		next = reader.ReadMessage
@@ -26,11 +31,33 @@ func readWithKafkaGo(m member) error {
 		if err == nil && m.mode == "commits" {
 			err = reader.CommitMessages(ctx, message)
 		}
-		m.report(err)
+		// The Reader passes this on if two members happen to join at the same moment.
+		if !errors.Is(err, kafka.RebalanceInProgress) {
+			m.report(err)
+		}
 	}
 }
 
+func fetchWithClient(m member) error {
+	client := kafka.Client{Addr: kafka.TCP(m.bootstrap)}
+	m.say("waits", "")
+	response, err := client.Fetch(ctx, &kafka.FetchRequest{Topic: m.name, MinBytes: 1, MaxBytes: 1e6, MaxWait: onceWait})
+	if err != nil {
+		return err
+	}
+	record, err := response.Records.ReadRecord()
+	if err != nil {
+		return err
+	}
+	value, err := kafka.ReadAll(record.Value)
+	m.handle(value)
+	return err
+}
+
 func fetchWithKafkaGo(m member) error {
+	if m.protocol == "other" {
+		return fetchWithClient(m)
+	}
 	conn, err := kafka.DialLeader(ctx, "tcp", m.bootstrap, m.name, 0)
 	if err != nil {
 		return err

@@ -130,10 +130,10 @@ export class Dispatcher {
     this.#clients?.requested(connection, header, request)
     const response = await this.#respond({ handler, request, incoming, context })
     if (response instanceof CloseConnection) return this.#close(incoming, response.message)
-    this.#clients?.answered(connection, response)
     this.#observer?.answered(incoming, request, response)
     if (context.usage?.throttleMs) this.#observer?.throttled(incoming, context.usage.throttleMs)
     if (response === null) return { kind: 'none' }
+    this.#clients?.answered(connection, header, response)
     this.onResponse?.(apiKey, response)
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
       return this.#unsupportedApiVersions(correlationId, versions)
