@@ -11,6 +11,8 @@ const LAYOUT_FILE = 'layout'
 export function storedLayout(dir: string, ids: readonly number[]): ClusterLayout {
   const [, brokers, controllers] = /^--brokers (\d+) --controllers (\d+)$/m.exec(readLayoutFile(dir)) ?? []
   if (brokers !== undefined) return { brokers: Number(brokers), controllers: Number(controllers) }
+  // The ids of --processes go up in steps of 1000, and may reach those of controllers.
+  if (ids.some((id) => id >= 1000 && !isOwnController(id))) return { brokers: Math.max(...ids), controllers: 0 }
   return {
     brokers: Math.max(1, ...ids.filter((id) => !isOwnController(id))),
     controllers: Math.max(0, ...ids.filter(isOwnController).map((id) => id - FIRST_CONTROLLER_ID + 1)),
