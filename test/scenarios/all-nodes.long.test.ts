@@ -66,3 +66,24 @@ t.test('odradek.unclean.recovery.max.wait.ms ends the wait for an absent replica
   await c.allInSync()
   t.same(await c.read(c.partition().leader), ['a', 'b'])
 })
+
+t.test("after a crash of all nodes, a partition that the active controller's node leads recovers too", async (t) => {
+  const c = await scenario(t)
+  // Each broker is the only one that has the last record of one partition, and so is elected for that partition.
+  await c.createTopic('many', { replicas: IDS.map((id) => [id, ...IDS.filter((other) => other !== id)]) })
+  await c.allInSync()
+  for (const id of IDS) c.cut(id, IDS)
+  for (const id of IDS) await c.outcome(c.produce(id, ['last'], { topic: 'many', index: id - 1, acks: 1 }))
+  for (const id of IDS) c.node(id).kill('written')
+  c.heal()
+  for (const id of IDS) c.node(id).boot()
+  await c.waitForController()
+  await c.allInSync()
+  t.ok(
+    c.partitionChanges.some(({ leader, leaderRecoveryState }) => leader === c.active.id && leaderRecoveryState === 1),
+  )
+  t.strictSame(
+    [...c.topic('many').partitions.values()].map(({ leaderRecoveryState }) => leaderRecoveryState),
+    [0, 0, 0],
+  )
+})

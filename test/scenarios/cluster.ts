@@ -12,6 +12,7 @@ import { batchOf, valuesOf } from '../api/harness.ts'
 import { ImageChecker } from '../sim/checkers/image-checker.ts'
 import { PartitionChecker } from '../sim/checkers/partition-checker.ts'
 import { QuorumChecker } from '../sim/checkers/quorum-checker.ts'
+import { RecoveryChecker } from '../sim/checkers/recovery-checker.ts'
 import { firstVoters } from '../sim/cluster.ts'
 import type { ClusterClient } from '../sim/cluster-client.ts'
 import { findUnhealthy } from '../sim/progress.ts'
@@ -92,7 +93,12 @@ export class ScenarioCluster {
     if (dynamic)
       for (const id of this.voters) this.node(id).format({ kind: 'listed', voters: firstVoters(this.voters) })
     if (isChecked)
-      this.world.checkers.push(new QuorumChecker(this.world), new PartitionChecker(this.world), new ImageChecker())
+      this.world.checkers.push(
+        new QuorumChecker(this.world),
+        new PartitionChecker(this.world),
+        new ImageChecker(),
+        new RecoveryChecker(this.world),
+      )
     this.workload = new Workload(this.world, [])
     this.client = this.workload.client('client')
     if (spec.login) this.client.authenticate(spec.login)
