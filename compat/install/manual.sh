@@ -5,11 +5,10 @@ block() { awk -v start="\`\`\`$2" 'inside && /^```/ { exit } inside; $0 == start
 # follow PAGE: runs the install commands of a page.
 follow() { bash -ec "$(block "$1" sh | sed "s|CLONE|$clone|g")"; }
 
-# examples PAGE: runs its examples in the current project. npm installs from the cache that an earlier install has filled.
-examples() {
-  CLONE=$clone npm_config_offline=true timeout 600 unshare --map-root-user --net \
-    sh -c 'ip link set lo up && exec "$@"' - "$repository/compat/install/examples.sh" "$1" "$PWD"
-}
+# offline COMMAND...: runs a command where the default ports are free. npm installs from the cache that an earlier install has filled.
+offline() { npm_config_offline=true timeout 600 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
+# examples PAGE: runs its examples in the current project.
+examples() { CLONE=$clone offline "$repository/compat/install/examples.sh" "$1" "$PWD"; }
 
 # elsewhere NAME COMMAND: runs a command in a checkout of a project that no longer exists, as a colleague or CI does.
 elsewhere() {
@@ -22,6 +21,7 @@ set_up_by_the_manual() {
     npm pkg set scripts.worker='while sleep 0.1; do echo order; done | odradek produce orders -b $KAFKA_BOOTSTRAP_SERVERS'
     npm pkg set scripts.test='echo order | odradek produce tested && odradek consume tested --exit | grep order'
     for page in README.md docs/{getting-started,schema-registry}.md; do check "the shell examples of $page" examples "$page"; done
+    check 'the experiments of docs/replication.md' offline node "$repository/compat/install/transcript.js" node_modules/odradek/docs/replication.md
   else
     skip 'the shell examples' 'needs the right to create a network namespace, and ip'
     check 'Node: set up as README says' bash -ec "$(grep third_party "$clone/README.md" | sed "s|CLONE|$clone|")"
