@@ -15,7 +15,7 @@ const java = (protocol) => (servers) => [...JAVA, 'Member', servers, protocol]
 const COMMANDS = {
   'classic java': java('classic'),
   java: java('consumer'),
-  librdkafka: (servers) => [path('target/python/bin/python'), path('member.py'), servers],
+  librdkafka: (servers) => [path('../python/target/bin/python'), path('member.py'), servers],
   'franz-go': (servers) => [path('target/member'), servers],
   platformatic: (servers) => [process.execPath, path('../platformatic/group-member.js'), servers],
 }

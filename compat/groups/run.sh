@@ -15,10 +15,5 @@ javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java Worker.java
 javac -cp 'target/streams-jars/*' -d target/classes Counter.java
 go build -o target/member .
 go build -o target/worker ./worker
-if [ ! -e target/python/.complete ] || [ ../python/requirements.txt -nt target/python/.complete ]; then
-  python3 -m venv --clear target/python
-  target/python/bin/pip install --quiet --disable-pip-version-check --only-binary :all: \
-    "$(grep '^confluent-kafka==' ../python/requirements.txt)"
-  touch target/python/.complete
-fi
+(cd ../python && source ../lib/venv.sh)
 node scenarios.js "$@"
