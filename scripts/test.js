@@ -18,7 +18,7 @@ const NAMES_SEED = /from '(?:fast-check|.*\/property-seed\.ts)'/
 /** A long test gets a process of its own if it or a helper starts programs, ... */
 const STARTS_PROGRAMS = new RegExp(`child_process|${NAMES_BUNDLE.source}`)
 /** ... or if it runs a cluster in real time, measures the heap, or changes its process. */
-const NEEDS_WHOLE_PROCESS = /startCluster|node:v8|\bgc\b|process\.(?:on\(|env\.\w+ =)/
+const NEEDS_WHOLE_PROCESS = /startCluster|library\/cluster\.ts|node:v8|\bgc\b|process\.(?:on\(|env\.\w+ =)/
 /** A hook of tap's root test runs for all tests of its process. */
 const HAS_ROOT_HOOK = /^t\.(?:before|after)Each\(/m
 /** A broker that another file has left running would lose the right to its directory. */
