@@ -5,34 +5,18 @@ import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 import { GuardedNode } from './authorization.ts'
 import { extremeRequest, KNOWN } from './extreme-requests.ts'
 import { SOFTWARE } from './harness.ts'
+import { servedApis } from './served-apis.ts'
 
 const LISTENERS = ['broker', 'controller'] as const
-
-/**
- * Matches the APIs that this broker serves from v0 on. Apache Kafka 4 has dropped their oldest versions (KIP-896), but
- * this broker keeps them for old clients.
- */
-const FROM_V0 = new RegExp(
-  '^(Fetch|ListOffsets|Offset(Commit|Fetch|ForLeaderEpoch)|(Create|Delete)Topics|WriteTxnMarkers|\\w+Acls|' +
-    'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',
-)
 
 t.test(
   'ApiVersions lists the API versions that Apache Kafka 4.4 supports, and also the old API versions that Kafka 4.0 removed',
   async (t) => {
     const node = await GuardedNode.start(t)
-    const apis = kafkaFacts<{ listener: string; key: number; name: string; min: number; max: number }>('offered-apis')
     const levels = kafkaFacts<{ name: string; min: number; max: number; default: number }>('features')
     for (const listener of LISTENERS) {
       const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
-      const expected = apis
-        .filter((api) => api.listener === listener)
-        .map(({ key, name, min, max }) => {
-          // A controller listener does not serve the old versions of Fetch. On that listener Fetch reads the metadata
-          // log, and no old client reads the metadata log.
-          const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
-          return `${key} ${name} ${isOlder ? 0 : min}-${max}`
-        })
+      const expected = servedApis(listener).map(({ key, name, min, max }) => `${key} ${name} ${min}-${max}`)
       const listed = answer.apiKeys.map(
         ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
       )
