@@ -4,6 +4,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { PROPERTY_SEED } from '../dist/test/property-seed.js'
 
+const CLEAN_UP_MS = 10_000
+
 fc.configureGlobal({ seed: PROPERTY_SEED })
 
 for (const file of JSON.parse(process.env.TEST_FILES)) {
@@ -21,6 +23,8 @@ for (const file of JSON.parse(process.env.TEST_FILES)) {
   console.log(
     `# end of file after ${Math.round((user + system) / 1000)} ms: pass: ${pass}, fail: ${fail}, skip: ${skip}`,
   )
-  // A failed test may have left the process in any state, so the other files get a new one.
-  if (fail > 0) break
+  if (fail === 0) continue
+  // A failed test may have left anything open, so the other files get a new process.
+  setTimeout(() => process.exit(1), CLEAN_UP_MS).unref()
+  break
 }
