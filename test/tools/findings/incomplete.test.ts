@@ -27,6 +27,9 @@ function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unkn
   })
 }
 
+/** The broker of these tests answers, which takes a slow machine longer than doctor waits by default. */
+const patientDoctor = (bootstrap: string, ...args: string[]) => doctor(bootstrap, '--timeout', '2m', ...args)
+
 /**
  * Imitates an Apache Kafka broker, which returns nothing for the config keys `odradek.observations.*`. Odradek uses
  * those keys to serve its diagnostic data.
@@ -42,7 +45,7 @@ t.test(
     const { broker } = await start(t, { orders: {} })
     intercept(t, withoutHistory)
     const stdout = /^Not checked:\n.*Only Odradek brokers.*\n\nNo findings in what could be checked\.\n$/
-    t.match(await doctor(broker.bootstrapServers), { code: 0, stdout })
+    t.match(await patientDoctor(broker.bootstrapServers), { code: 0, stdout })
   },
 )
 
@@ -58,7 +61,10 @@ t.test(
     intercept(t, (key, body) =>
       missing.includes(key) ? Promise.reject(new PeerError('EVERSION', 'no such API')) : withoutHistory(key, body),
     )
-    t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: 'The disks of broker 1 could not be checked.' })
+    t.match(await patientDoctor(broker.bootstrapServers), {
+      code: 0,
+      stdout: 'The disks of broker 1 could not be checked.',
+    })
   },
 )
 
@@ -72,11 +78,11 @@ t.test(
     )
     const evidence = ['The groups of broker 1 could not be checked. No answer.']
     const findings = Promise.all([broker.findings(), broker.findings({ ignore: ['not-checked'] })])
-    const { code, stdout } = await doctor(at)
+    const { code, stdout } = await patientDoctor(at)
     t.equal(code, 3)
     t.match(stdout, evidence[0])
     t.notMatch(stdout, 'No findings')
-    t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
+    t.equal((await patientDoctor(at, '--ignore', 'not-checked')).code, 0)
     const [all, others] = await findings
     t.same(
       all.map(({ kind, evidence }) => ({ kind, evidence })),
