@@ -43,7 +43,10 @@ export interface ClusterSetup extends ClusterLayout {
   readonly schemas?: readonly StartSchema[] | undefined
   readonly backup?: InitialData['backup']
   /** Settings for all nodes. */
-  readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
+  readonly options: Pick<
+    StartOptions,
+    'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers' | 'isProfileImplied'
+  >
   readonly logLevel: LogLevel
   /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
   readonly maxTailBytes?: number | undefined

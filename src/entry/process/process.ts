@@ -198,7 +198,13 @@ export async function prepareCluster(
     schemas: options.schemas,
     backup: options.backup,
     maxTailBytes,
-    options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
+    options: {
+      flags,
+      scramUsers,
+      environment,
+      isProfileImplied: options.isProfileImplied,
+      file: { 'odradek.rebalance.enable': 'true', ...file },
+    },
     ...(host === undefined ? {} : { host }),
   }
   const fail = (error: Error) => halt('the cluster', error, logger)

@@ -6,9 +6,9 @@ import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { randomUuid } from '../../base/random.ts'
 import type { LogEnvironment } from '../environment.ts'
-import { parseDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
+import { holdsLogs } from './holds-logs.ts'
 import { LogDir, META_FILE, storedIdentity } from './log-dir.ts'
 import { CHECKPOINTS } from './stored-dir.ts'
 
@@ -96,9 +96,6 @@ function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
     failed(dir, error)
   })
 }
-
-const holdsLogs = (disk: Disk, dir: string): boolean =>
-  disk.list(dir).some(({ name, isDirectory }) => isDirectory && parseDirName(name) !== undefined)
 
 /**
  * Throws if one of a node's directories is empty while another has been used, which usually means that a disk is not

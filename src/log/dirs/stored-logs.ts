@@ -1,11 +1,11 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
 import type { LogEnvironment } from '../environment.ts'
-import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, partitionDirName, SIDE_FILES } from '../file-names.ts'
+import { parseDirName, partitionDirName } from '../file-names.ts'
 import type { LogFacts } from '../load/log-facts.ts'
 import { Log, type LogOptions } from '../log.ts'
+import { isLogFolder } from './holds-logs.ts'
 import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
 import { CHECKPOINTS, type StoredDir } from './stored-dir.ts'
@@ -110,7 +110,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
     }
     if (parsed.kind === 'delete') onDeleted(full)
     if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
-    if (parsed.kind === 'log' && !offsets.recoveryPoints.has(name) && !holdsLog(environment.disk, full)) continue
+    if (parsed.kind === 'log' && !offsets.recoveryPoints.has(name) && !isLogFolder(environment.disk, full)) continue
     const { topic, partition } = parsed
     found.push({
       ...optionsOf(full),
@@ -123,22 +123,6 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
   findMissing(dir, offsets, found, options)
   return found
 }
-
-/** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
-const holdsLog = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
-
-/** Returns whether a start would find the log of a partition in a log directory. */
-export const holdsPartitions = (disk: Disk, logDir: string): boolean =>
-  disk
-    .list(logDir)
-    .filter(({ name, isDirectory }) => isDirectory && !FOREIGN_DIRS.has(name) && parseDirName(name)?.kind === 'log')
-    .some(({ name }) => holdsLog(disk, fileIn(logDir, name)))
-
-const isFileOfLog = (name: string): boolean =>
-  offsetOfFile(name) !== undefined ||
-  name === PARTITION_METADATA_FILE ||
-  isFirstSegmentMark(name) ||
-  Object.values(SIDE_FILES).some((kind) => kind.name === name)
 
 /** Reads the checkpoint files of a log directory. `factsOf` returns what they say about a `topic-partition`. */
 export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { clean: boolean; hadTiering: boolean }) {

@@ -76,9 +76,7 @@ export class StrayLogs {
 
   /** Chooses the directories that a finding names: those whose records no client has asked to delete. */
   report(isMissed: (stray: Stray) => boolean): void {
-    const deleted = this.deletedTopicIds
-    if (deleted === undefined) return
-    const missed = this.find().filter((stray) => !deleted.has(stray.topicId) && isMissed(stray))
+    const missed = this.find().filter((stray) => !this.deletedTopicIds?.has(stray.topicId) && isMissed(stray))
     this.#reported = missed.map((stray) => ({ ...stray, start: stray.bases[0]!, end: this.endOf(stray).offset }))
   }
 

@@ -412,9 +412,11 @@ export class BrokerPart {
     return this.#resources.quorum.loader.image.topics.byId.get(topicId)?.partitions.get(partition)
   }
 
-  /** A replica that has moved away is served elsewhere, and a tiered store describes its segments itself. */
+  /** A tiered store describes its segments itself. An unknown topic counts only if deleted ones can be told from it. */
   #isMissed(stray: Stray): boolean {
-    return stray.topic !== REMOTE_METADATA_TOPIC && (this.#partitionOf(stray)?.replicas.includes(this.nodeId) ?? true)
+    if (stray.topic === REMOTE_METADATA_TOPIC) return false
+    if (this.#partitionOf(stray) === undefined) return this.#resources.logs.strays.deletedTopicIds !== undefined
+    return this.#topicToRestore(stray) !== undefined
   }
 
   /** In production, a replica that has others copies them: its stray log may be outdated since a reassignment. */

@@ -132,6 +132,8 @@ export interface ResolvedConfig {
    * broker configs.
    */
   readonly given: ReadonlyMap<string, string>
+  /** True if the profile among `given` is not the user's choice. */
+  readonly isProfileImplied?: boolean | undefined
   /**
    * The unparsed settings for individual listeners, which have the prefix `listener.name.`. They may contain secrets.
    */
@@ -160,6 +162,7 @@ export function resolveConfig(sources: {
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
+  isProfileImplied?: boolean | undefined
 }): ResolvedConfig {
   const { flags = {}, environment = {}, file = {} } = sources
   const settings = new Map<string, string>()
@@ -197,6 +200,7 @@ export function resolveConfig(sources: {
     values,
     given: given.set(FORMER_NODE_ID, String(values['node.id'])),
     ofListeners: new Map([...settings].filter(([key]) => key.startsWith('listener.name.'))),
+    isProfileImplied: sources.isProfileImplied,
     ofStore,
     ofRemoteMetadata,
     provided,

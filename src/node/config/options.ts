@@ -32,6 +32,8 @@ export interface StartOptions {
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
+  /** True if the Docker image has put its default profile into `file`. */
+  isProfileImplied?: boolean | undefined
   /** The path from which `file` was read. */
   configFile?: string
   /** A test's own validator for the tokens of OAUTHBEARER. It replaces the configured validator. */
@@ -112,7 +114,7 @@ export function setUp(options: StartOptions): NodeSetup {
     flags.listeners = listenerFlag(options)
   }
 
-  const sources = { flags, environment, file: options.file ?? {} }
+  const sources = { flags, environment, file: options.file ?? {}, isProfileImplied: options.isProfileImplied }
   const asked = resolveConfig(sources)
   const temporary = !asked.given.has('log.dirs') && !asked.given.has('log.dir')
   if (temporary) flags['log.dirs'] = makeTemporaryDirectory()

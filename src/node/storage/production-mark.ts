@@ -13,8 +13,9 @@ const MARK_FILE = 'ran-in-production'
 const MARK_TEXT = 'While this file exists, a start recovers this directory by itself only with --profile development.\n'
 
 /** Returns true if only a default would let a start recover these directories, and one of them has run in production. */
-export function withholdsRecovery(disk: Disk, { values, given }: ResolvedConfig, dirs: readonly string[]): boolean {
-  if (!values[RECOVER_KEY] || given.has(RECOVER_KEY) || given.has(PROFILE_KEY)) return false
+export function withholdsRecovery(disk: Disk, config: ResolvedConfig, dirs: readonly string[]): boolean {
+  const { values, given, isProfileImplied } = config
+  if (!values[RECOVER_KEY] || given.has(RECOVER_KEY) || (given.has(PROFILE_KEY) && !isProfileImplied)) return false
   return dirs.some((dir) => ranInProduction(disk, dir, values['odradek.disk.reserve.file.enable']))
 }
 
@@ -34,7 +35,7 @@ export function withoutRecovery(setup: NodeSetup): NodeSetup {
  * Apache Kafka and earlier releases leave no mark. Their checkpoints have no checksum, or else they have kept a reserve
  * file, which development does not unless it is asked to.
  */
-export function ranInProduction(disk: Disk, dir: string, keepsReserve = false): boolean {
+function ranInProduction(disk: Disk, dir: string, keepsReserve: boolean): boolean {
   if (disk.exists(join(dir, MARK_FILE)) || (!keepsReserve && disk.exists(join(dir, RESERVE_FILE)))) return true
   const stored = new StoredDir(disk, dir, silentLogger)
   unlessFailed(undefined, () => stored.readCheckpoint('recoveryPoint'))

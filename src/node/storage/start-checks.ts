@@ -4,14 +4,15 @@ import { type Disk, unlessFailed } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { holdsLogs } from '../../log/dirs/holds-logs.ts'
 import { LOCK_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
 import { ensureNoneMissing, LogDirError } from '../../log/dirs/log-dirs.ts'
-import { holdsPartitions } from '../../log/dirs/stored-logs.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
 import { ProgressStore } from '../../quorum/damage/progress-store.ts'
 import { ensureNothingLost, examine } from '../../quorum/damage/start-repair.ts'
 import { metadataLogDir, recoverCommandOf } from '../../quorum/metadata-log.ts'
 import { QuorumStateStore } from '../../quorum/quorum-state-store.ts'
+import { METADATA_TOPIC } from '../../raft/partition.ts'
 import type { NodeSetup } from '../config/options.ts'
 import { PROFILE_KEY } from '../config/profiles.ts'
 import { topologyOf } from '../config/topology.ts'
@@ -38,9 +39,10 @@ function checkDirs(system: System, setup: NodeSetup): void {
   if (setup.nodesInProcess !== undefined || topology === 'has-others') return
   if (topology === 'alone' && values['controller.quorum.voters'].length === 0)
     refuseStaticVoters(system.disk, metadataDirOf(setup))
-  // Production checks this later, and goes on without a disk that it cannot open.
-  if (values[PROFILE_KEY] === 'development' || values[RECOVER_KEY])
-    ensureNoneMissing(system.disk, allDirsOf(setup), setup.storageArguments)
+  // Production goes on without a log directory that it cannot create, and checks the others again when it has tried.
+  const isStrict = values[PROFILE_KEY] === 'development' || values[RECOVER_KEY]
+  const dirs = allDirsOf(setup).filter((dir) => isStrict || dir === metadataDirOf(setup) || system.disk.exists(dir))
+  ensureNoneMissing(system.disk, dirs, setup.storageArguments)
   if (!values[RECOVER_KEY]) refuseLostMetadata(system, setup)
 }
 
@@ -48,11 +50,13 @@ function refuseLostMetadata(system: System, setup: NodeSetup): void {
   const { disk } = system
   const dir = metadataDirOf(setup)
   if (storedIdentity(disk, dir) === undefined) return
+  const holdsPartitions = (logDir: string) =>
+    unlessFailed(false, () => holdsLogs(disk, logDir, ({ kind, topic }) => kind === 'log' && topic !== METADATA_TOPIC))
   const options = {
     environment: createLogEnvironment(system, silentLogger),
     isController: true,
     hasOtherControllers: false,
-    hasPartitions: setup.dataDirs.some((logDir) => unlessFailed(false, () => holdsPartitions(disk, logDir))),
+    hasPartitions: setup.dataDirs.some(holdsPartitions),
     recoverCommand: recoverCommandOf(dir, setup.storageArguments),
   }
   const logDir = metadataLogDir(dir)

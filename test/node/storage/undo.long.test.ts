@@ -16,6 +16,7 @@ import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
+import { run } from '../broker-process.ts'
 import { contentOf, intactValues } from './mishaps.ts'
 
 const home = temporaryDir()
@@ -48,10 +49,12 @@ for (const [late, key] of [
     const options = { config, topics: { orders: 4 } }
     await write(options, valuesOf('orders', 0, 8), 4)
     renameSync(join(root, late), `${root}-disk`)
+    mkdirSync(join(root, late, 'backup-2025'), { recursive: true })
     const before = contentOf(root)
-    for (const profile of [undefined, 'development'] as const)
+    for (const profile of [undefined, 'development', 'production'] as const)
       await t.rejects(start({ ...options, ...(profile && { profile }) }), /is empty, while .* mount its disk/)
     t.strictSame(contentOf(root), before)
+    rmSync(join(root, late), { recursive: true })
     renameSync(`${root}-disk`, join(root, late))
     await using broker = await start(options)
     t.strictSame([await served(broker, 'orders'), await broker.findings()], [valuesOf('orders', 0, 8), []])
@@ -124,7 +127,7 @@ t.test('a finding names a stray directory whose offsets have other records, unti
   renameSync(join(dataDir, 'orders-0'), `${dataDir}-away`)
   await write({ dataDir }, ['<orders 3>'])
   renameSync(`${dataDir}-away`, stray)
-  await using broker = await start({ dataDir })
+  await using broker = await start({ dataDir, profile: 'production' })
   const named = async () => (await broker.findings()).filter(({ kind }) => kind === 'records-set-aside')
   t.strictSame(await served(broker, 'orders'), ['<orders 3>'])
   t.match(await named(), [{ evidence: [`${stray} has offsets 0 to 2 (stray).`] }])
@@ -230,3 +233,15 @@ t.test(
     ])
   },
 )
+
+t.test('the default profile of the Docker image does not recover what has run in production', async (t) => {
+  const [single, cluster] = [join(home, 'image-single'), join(home, 'image-cluster')]
+  await write({ dataDir: single, profile: 'production', topics: { orders: 1 } }, ['<orders 0>'])
+  await (await startCluster({ dataDir: cluster, profile: 'production' })).stop()
+  for (const dir of [join(single, METADATA), join(cluster, 'node-2'), join(cluster, 'node-3')])
+    rmSync(dir, { recursive: true })
+  const inImage = (...args: string[]) =>
+    run(['start', '--host', '127.0.0.1', '--port', '0', ...args], { env: { ODRADEK_CONTAINER_DATA: home } })
+  t.match(await inImage('-d', single), { code: 1, stderr: /No other controller has a copy/ })
+  t.match(await inImage('-d', cluster, '--brokers', '3'), { code: 1, stderr: /has the metadata of only 1 of 3/ })
+})

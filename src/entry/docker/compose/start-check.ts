@@ -18,7 +18,6 @@ const NEW_CONTAINER: Container = {
     isWritable: () => true,
     list: () => [],
     storedVoters: () => [],
-    ranInProduction: () => false,
     read() {
       throw new Error('there is no such file')
     },

@@ -9,7 +9,6 @@ import { DEFAULT_PORT, type StartOptions, setUp } from '../../../node/config/opt
 import { PROFILE_KEY } from '../../../node/config/profiles.ts'
 import { topologyOf } from '../../../node/config/topology.ts'
 import { metadataDirOf } from '../../../node/storage/data-dirs.ts'
-import { RECOVER_KEY } from '../../../node/storage/production-mark.ts'
 import { imageCredentials } from './credentials.ts'
 import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
@@ -115,9 +114,7 @@ function withProfile<T extends StartOptions>(options: T, files: ContainerFiles):
   // The first node of a dynamic quorum may name only itself.
   const isMember = values['controller.quorum.auto.join.enable'] || hasOthers(options, values, files)
   if (isMember || given.has(PROFILE_KEY)) return options
-  // The node would take this default for the user's choice.
-  const isWithheld = (values['log.dirs'] ?? [values['log.dir']]).some((dir) => files.ranInProduction(String(dir)))
-  return withFallbacks(options, { [PROFILE_KEY]: 'development', ...(isWithheld && { [RECOVER_KEY]: 'false' }) })
+  return { ...withFallbacks(options, { [PROFILE_KEY]: 'development' }), isProfileImplied: true }
 }
 
 /**

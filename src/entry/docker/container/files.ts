@@ -2,7 +2,6 @@ import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'no
 import { createSystemDisk } from '../../../base/system/disk.ts'
 import { readReferredFile } from '../../../node/config/config-files.ts'
 import { storedVoters } from '../../../node/storage/data-dirs.ts'
-import { ranInProduction } from '../../../node/storage/production-mark.ts'
 
 /** A read-only view of a Docker container's file system. The broker uses it to choose default settings. */
 export interface ContainerFiles {
@@ -22,7 +21,6 @@ export interface ContainerFiles {
   read(path: string): string
   /** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
   storedVoters(dir: string): readonly number[]
-  ranInProduction(dir: string): boolean
 }
 
 const MOUNTS = '/proc/self/mounts'
@@ -42,7 +40,6 @@ export const containerFiles: ContainerFiles = {
   },
   isWritable: (path) => accessError(path, constants.W_OK) === undefined,
   storedVoters: (dir) => storedVoters(createSystemDisk(), dir),
-  ranInProduction: (dir) => ranInProduction(createSystemDisk(), dir),
 }
 
 function accessError(path: string, mode: number): string | undefined {

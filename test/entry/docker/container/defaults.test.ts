@@ -14,7 +14,6 @@ interface Situation {
   isWritable?: boolean
   isHidden?: boolean
   storedVoters?: number[]
-  ranInProduction?: boolean
   isStartedByScript?: boolean
   options?: StartOptions
 }
@@ -35,7 +34,6 @@ function started(environment: Record<string, string>, situation: Situation = {})
       isWritable: () => isWritable,
       isHidden: () => situation.isHidden ?? false,
       storedVoters: () => situation.storedVoters ?? [],
-      ranInProduction: () => situation.ranInProduction ?? false,
       list: (dir) =>
         Object.keys(files).flatMap((path) =>
           path.startsWith(`${dir}/`) ? path.slice(dir.length + 1).split('/', 1) : [],
@@ -294,13 +292,4 @@ t.test('a container is in development if it is a broker and the sole voter', asy
   t.equal(profileOf(servers('other:9093')), 'production')
   t.equal(profileOf({ ...sole, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka:9093,2@b:9093,3@c:9093' }), 'production')
   t.equal(profileOf({ ...sole, KAFKA_ODRADEK_PROFILE: 'production' }), 'production')
-})
-
-t.test('the default profile of the image does not recover a volume that has run in production', async (t) => {
-  const recovers = (variables: Record<string, string>, ranInProduction: boolean) =>
-    started(variables, { ranInProduction }).values['odradek.auto.recover.enable']
-  t.strictSame(
-    [recovers({}, false), recovers({}, true), recovers({ KAFKA_ODRADEK_PROFILE: 'development' }, true)],
-    [true, false, true],
-  )
 })

@@ -1,0 +1,25 @@
+import type { Disk } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
+import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, SIDE_FILES } from '../file-names.ts'
+
+const isFileOfLog = (name: string): boolean =>
+  offsetOfFile(name) !== undefined ||
+  name === PARTITION_METADATA_FILE ||
+  isFirstSegmentMark(name) ||
+  Object.values(SIDE_FILES).some((kind) => kind.name === name)
+
+/** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
+export const isLogFolder = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
+
+/** Returns whether a log directory has a log of any kind, or else one that `counts` accepts. */
+export function holdsLogs(
+  disk: Disk,
+  logDir: string,
+  counts: (log: NonNullable<ReturnType<typeof parseDirName>>) => boolean = () => true,
+): boolean {
+  return disk.list(logDir).some(({ name, isDirectory }) => {
+    const log = isDirectory ? parseDirName(name) : undefined
+    return log !== undefined && counts(log) && isLogFolder(disk, fileIn(logDir, name))
+  })
+}
