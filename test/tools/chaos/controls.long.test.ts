@@ -38,11 +38,11 @@ t.test('the methods that control a chaos run refuse invalid calls', async (t) =>
   await t.rejects(cluster.verdict(), /expect ordres:invoices was not checked: there is no topic ordres/)
 })
 
-t.test('a chaos run needs a cluster of at least three nodes', async (t) => {
+t.test('a chaos run needs a cluster of at least three brokers', async (t) => {
   const { broker } = await start(t, {}, { controls: 0 })
   const response = await fetch(`${broker.controlsUrl}/chaos`, { method: 'POST' })
   t.match(await response.json(), { error: /chaos needs a cluster in one process/ })
   const cluster = await startCluster({ brokers: 2 })
   t.teardown(() => cluster.stop())
-  await t.rejects(cluster.chaos(), /chaos needs at least 3 nodes/)
+  await t.rejects(cluster.chaos(), /chaos needs at least 3 brokers/)
 })
