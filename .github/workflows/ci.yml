@@ -56,7 +56,9 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
-      # These long tests depend on the operating system: file locks, sendfile, loopback addresses and real sockets.
+      # These long tests depend on the operating system: file locks, sendfile, loopback addresses, sockets, native codecs.
       - run: >-
           node scripts/test.js test/base/system/lock.long.test.ts test/node/sendfile.long.test.ts
           test/node/loopback.long.test.ts test/entry/library/start-cluster.long.test.ts test/entry/cli/dump.long.test.ts
+          test/entry/library/leftovers.long.test.ts test/tiered/local-files.long.test.ts
+          test/protocol/compression/scratch.long.test.ts
