@@ -43,12 +43,13 @@ export function markedTree(pid: number, hasExited: () => boolean, mark: string):
   if (process.platform === 'win32') return windowsTree(pid, hasExited)
   const living = (): LivingProcess[] => {
     const all = livingProcesses()
-    const ownGroup = groupOf(process.pid, all)
+    // A child such as `timeout` makes a group of its own.
+    const groups = [groupOf(process.pid, all), pid]
     const isRoot = (one: LivingProcess) =>
-      (one.pid === pid && !hasExited()) || (one.group === ownGroup && environmentOf(one.pid).includes(mark))
+      (one.pid === pid && !hasExited()) || (groups.includes(one.group) && environmentOf(one.pid).includes(mark))
     const members = new Set(all.filter(isRoot))
     for (const member of members)
-      for (const one of all) if (one.parent === member.pid && one.group === ownGroup) members.add(one)
+      for (const one of all) if (one.parent === member.pid && groups.includes(one.group)) members.add(one)
     return [...members]
   }
   return {

@@ -13,11 +13,6 @@ import { variablesOf, whyNotStarted } from './user-command.ts'
 
 /** The time that processes which outlive the command get between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000
-/**
- * After a stop signal, how long those processes may go on with their shutdown before they get SIGTERM. They have got a
- * signal to the group. One to the command alone they have got only if it has passed it on.
- */
-const SHUTDOWN_MS = { group: 10_000, relay: 2000 } as const
 
 class RunError extends ExpectedError {}
 
@@ -45,7 +40,7 @@ export async function runWithBroker(flags: readonly string[], words: readonly st
   }
   for (const signal of RELAYED_SIGNALS) process.on(signal, () => onSignal(signal))
   // The signal that has ended npm may have reached the command already.
-  onNpmExit(() => relay.stoppedThrough === undefined && onSignal('SIGTERM'))
+  onNpmExit(() => setTimeout(() => onSignal('SIGTERM'), relay.shutdownLeftMs).unref())
   try {
     const [ready] = await Promise.all([broker.ready, relay.open()])
     if (interruptedBy !== undefined || ready === undefined) return interruptedBy ?? 1
@@ -56,12 +51,10 @@ export async function runWithBroker(flags: readonly string[], words: readonly st
     onSignal = (signal) => relay.pass(signal)
     await Promise.race([command.ended, broker.ended])
     await relay.close()
-    if (relay.stoppedThrough !== undefined) {
-      const impatience = new AbortController()
-      onSignal = () => impatience.abort()
-      await waitForTree(command.tree, SHUTDOWN_MS[relay.stoppedThrough], impatience.signal)
-    }
-    const isStopped = relay.stoppedThrough === undefined && !command.hasExited()
+    const impatience = new AbortController()
+    onSignal = () => impatience.abort()
+    await waitForTree(command.tree, relay.shutdownLeftMs, impatience.signal)
+    const isStopped = command.isRunning()
     await endTree(command.tree, GRACE_MS)
     if (isStopped) throw new RunError('The broker has ended before the command, so the command was stopped.')
     broker.stop()
@@ -93,7 +86,7 @@ interface Command {
   readonly tree: ProcessTree
   /** Rejects if the command cannot be started. */
   readonly ended: Promise<Ending>
-  hasExited(): boolean
+  isRunning(): boolean
 }
 
 /** Starts the command in the process group of this process, where it may use the terminal. */
@@ -105,13 +98,16 @@ function startCommand(
   const mark = randomUUID()
   const child = spawn(program, words, { env: { ...process.env, ...variables, ODRADEK_RUN: mark }, stdio: 'inherit' })
   relay.attach(child.pid)
+  child.once('exit', () => relay.attach(undefined))
   const hasExited = () => child.pid === undefined || child.exitCode !== null || child.signalCode !== null
+  const tree = markedTree(child.pid ?? -1, hasExited, `ODRADEK_RUN=${mark}`)
   return {
-    tree: markedTree(child.pid ?? -1, hasExited, `ODRADEK_RUN=${mark}`),
+    tree,
     ended: new Promise((resolve, reject) => {
       child.once('exit', (code, signal) => resolve(code ?? signal!))
       child.once('error', (cause) => reject(new RunError(whyNotStarted(program, cause), { cause })))
     }),
-    hasExited,
+    // The event 'exit' comes a little after the process has ended.
+    isRunning: () => tree.living().some(({ pid }) => pid === child.pid),
   }
 }

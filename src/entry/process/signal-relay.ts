@@ -14,6 +14,11 @@ export const RELAYED_SIGNALS: readonly NodeJS.Signals[] =
 
 /** Signals of one kind count as one within this time: `timeout`, npm and systemd address processes one by one. */
 const SAME_SIGNAL_MS = 50
+/**
+ * How long after a stop signal the processes of the command may be in their shutdown. All of them have got a signal to
+ * the group. One to the command alone they have got only if it has passed it on.
+ */
+const SHUTDOWN_MS = { ofGroup: 10_000, ofCommand: 2000 } as const
 
 /**
  * Prints the name of each signal, and answers each line with an empty one, after the names that are due. A line has the
@@ -33,18 +38,23 @@ interface Arrival {
 }
 
 export class SignalRelay {
-  /** How the command was told to stop, if it was. What it has started has got a signal to the group too. */
-  stoppedThrough: 'group' | 'relay' | undefined
   readonly #arrivals = new Map<NodeJS.Signals, Arrival>()
   readonly #awaitedAnswers: (() => void)[] = []
   #witness: ChildProcess | undefined
   #pid: number | undefined
+  #shutdownEndsMs = 0
+
+  /** The time for which a further signal could still interrupt a shutdown that an earlier one has begun. */
+  get shutdownLeftMs(): number {
+    return Math.max(0, this.#shutdownEndsMs - performance.now())
+  }
 
   /** Starts the witness. On a system without a shell, every signal is passed on. */
   async open(): Promise<void> {
     if (process.platform === 'win32') return
     const names = RELAYED_SIGNALS.map((signal) => signal.slice('SIG'.length))
-    const witness = spawn('/bin/sh', ['-c', WITNESS, 'odradek-run', ...names], {
+    // Its command line lacks our name, since a kill by that name would otherwise look like a signal to the group.
+    const witness = spawn('/bin/sh', ['-c', WITNESS, 'sh', ...names], {
       env: {},
       stdio: ['pipe', 'pipe', 'ignore'],
     })
@@ -60,6 +70,7 @@ export class SignalRelay {
     await this.#askWitness()
   }
 
+  /** @param commandPid undefined once the command has exited */
   attach(commandPid: number | undefined): void {
     this.#pid = commandPid
     void this.#askWitness()
@@ -70,11 +81,12 @@ export class SignalRelay {
     if (process.platform !== 'win32') this.#note(signal, 'self')
   }
 
-  /** Ends the witness. Afterwards `stoppedThrough` covers all signals that came before. */
+  /** Ends the witness. The signals that came before are still passed on, and count for `shutdownLeftMs`. */
   async close(): Promise<void> {
-    this.#pid = undefined
     await this.#askWitness()
     await Promise.all([...this.#arrivals.values()].map(({ settled }) => settled))
+    this.#pid = undefined
+    await this.#askWitness()
     this.#witness?.stdin?.end()
   }
 
@@ -90,8 +102,8 @@ export class SignalRelay {
     this.#arrivals.delete(signal)
     if (!at.has('self')) return
     const isToGroup = at.has('witness')
-    if (STOP_SIGNALS.includes(signal) && this.stoppedThrough !== 'group')
-      this.stoppedThrough = isToGroup ? 'group' : 'relay'
+    const endsMs = performance.now() + (isToGroup ? SHUTDOWN_MS.ofGroup : SHUTDOWN_MS.ofCommand)
+    if (STOP_SIGNALS.includes(signal)) this.#shutdownEndsMs = Math.max(this.#shutdownEndsMs, endsMs)
     // A command such as `timeout` moves to a group of its own.
     const pid = this.#pid
     if (pid !== undefined && !(isToGroup && isInOwnGroup(pid))) send(pid, signal)

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -112,6 +113,31 @@ t.test('a command ignores SIGHUP under nohup, and dies by SIGPIPE', { skip: with
   const result = await run([...RUN, ...command], { prefix: ['sh', '-c', 'exec nohup "$@" 0>/dev/null', 'sh'] })
   t.match(result, { signal: 'SIGPIPE', stdout: 'alive\n' })
 })
+
+t.test('a process is ended too if the command has made its own process group', { skip: withoutProc }, async (t) => {
+  const { stdout } = await run([...RUN, '--', 'timeout', '600', 'sh', '-c', 'sleep 600 & echo $!'])
+  t.ok(await until(() => !isAlive(Number(stdout))))
+})
+
+t.test(
+  "the broker's end is reported after a signal that the command has survived",
+  { skip: withoutProc },
+  async (t) => {
+    const script = `process.on('SIGHUP', () => console.log('reloaded')); setInterval(() => {}, 1000); console.log('up')`
+    const program = new Program({ args: [...RUN, ...node(script)] })
+    await program.waitFor('the start', ({ stdout }) => stdout.includes('up'))
+    program.signal('SIGHUP')
+    await program.waitFor('the reload', ({ stdout }) => stdout.includes('reloaded'))
+    const listed = execFileSync('ps', ['-ww', '-o', 'pid=,args=', '--ppid', String(program.child.pid)], {
+      encoding: 'utf8',
+    })
+    const named = listed.split('\n').filter((line) => line.replace(process.execPath, '').includes('odradek'))
+    t.match(named, { length: 1 }, 'a kill by name reaches only run and the broker')
+    process.kill(Number.parseInt(named[0]!, 10), 'SIGTERM')
+    t.equal((await program.exited).code, 1)
+    t.match(program.stderr, /The broker has ended before the command/)
+  },
+)
 
 t.test('the broker ends even if odradek run is killed', async (t) => {
   const program = new Program({ args: [...RUN, ...node(`${PRINT_PORT}; process.stdin.resume()`)] })
