@@ -54,7 +54,7 @@ t.test('commands for a single broker', async (t) => {
     fine(t, await odradek(['topics', 'create', '007']), 'Created topic 007.\n')
     fine(t, await odradek(['topics', 'delete', '007']), /^$/)
     refused(t, await odradek(['topics', 'dance']), /dance/)
-    refused(t, await odradek(['topics']), /topics list, describe, offsets, create, alter, truncate or delete/)
+    refused(t, await odradek(['topics']), /topics list, describe, offsets, replicas, create, alter, truncate or delete/)
   })
 
   t.test('the commands meant for clusters either work with a single broker or explain why they cannot', async (t) => {

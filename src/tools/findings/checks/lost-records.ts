@@ -33,7 +33,8 @@ export function lostRecords(survey: Survey): Finding[] {
       summary: `Partition ${topic}-${partition} ${isCertain ? 'lost' : 'may have lost up to'} ${records}.`,
       evidence: lost.slice(0, MAX_EVIDENCE).map((one) => describe(one, survey.nowMs, acksOneClient)),
       advice: isUnclean
-        ? 'Set unclean.leader.election.enable=false and min.insync.replicas=2 on a topic with three replicas, and produce with acks=all.'
+        ? 'An unclean election, also one that an operator asks for, loses records whatever the settings: start a broker of the former ISR instead. ' +
+          'To make one rare, set unclean.leader.election.enable=false and min.insync.replicas=2 on a topic with three replicas, and produce with acks=all.'
         : `In the producer, set ${settingFor(survey, clientId, 'acks=all', 'acks: -1')}.`,
       topic,
       partition,
