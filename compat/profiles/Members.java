@@ -89,10 +89,12 @@ public record Members(String id, String library, String protocol, String bootstr
     }
 
     void consume(Properties config) {
+        // An automatic commit is sent every 5 s even without new records, so that no connection would be idle.
+        boolean commits = mode.equals("commits") || mode.equals("idle");
         config.put("group.id", name);
         config.put("group.protocol", protocol);
         config.put("auto.offset.reset", "earliest");
-        config.put("enable.auto.commit", !mode.equals("commits") && !mode.equals("holds"));
+        config.put("enable.auto.commit", !commits && !mode.equals("holds"));
         if (mode.equals("watches")) config.put("metadata.max.age.ms", 2000);
         if (mode.equals("idle")) config.putAll(Map.of("connections.max.idle.ms", 5000, "heartbeat.interval.ms", 10_000));
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
@@ -108,7 +110,7 @@ public record Members(String id, String library, String protocol, String bootstr
         while (true) {
             var records = consumer.poll(POLL);
             records.forEach(record -> handle(record.value()));
-            if (mode.equals("commits") && !records.isEmpty()) consumer.commitSync();
+            if (commits && !records.isEmpty()) consumer.commitSync();
         }
     }
 }

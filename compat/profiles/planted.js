@@ -30,8 +30,10 @@ for (const bug of BUGS.map((wanted) => KNOWN_BUGS.find(({ name }) => name === wa
 execFileSync(process.execPath, ['scripts/build.js', '--no-types'], { cwd: copy.root })
 PROGRAMS.odradek.start = (file) => [process.execPath, join(copy.root, 'bin/odradek.js'), 'start', '--config', file]
 
+const wanted = process.argv.slice(2)
+const cases = CASES.filter(([start]) => wanted.length === 0 || wanted.some((part) => start.includes(part)))
 const found = await Promise.all(
-  CASES.map(async ([start, ...clients]) => {
+  cases.map(async ([start, ...clients]) => {
     const scenario = SCENARIOS.find(({ name }) => name.startsWith(start))
     const { results } = await play(scenario, { target: 'development', clients })
     return results.map(({ client, differences }) => {

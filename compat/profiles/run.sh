@@ -2,7 +2,8 @@
 # Each client library goes through the same scenarios in development and in production, and must get the outcome that
 # it gets from Apache Kafka.
 #   run.sh [--on development|production|apache]... [--client NAME]... [--jobs N] [PART OF A SCENARIO'S NAME]...
-#   run.sh --planted    gives each shortcut to all clients in a copy of the broker, and fails unless the scenarios show it
+#   run.sh --planted [PART OF A NAME]...
+# --planted gives each shortcut to all clients in a copy of the broker, and fails unless the scenarios show that.
 # Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
 set -euo pipefail
 cd "$(dirname "$0")"
