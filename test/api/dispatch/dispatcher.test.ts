@@ -29,6 +29,7 @@ function broken(failure: Error) {
     faults: undefined,
     quotas: undefined,
     observer: undefined,
+    clients: undefined,
   }
   const services = new Proxy(known, { get: (_, name: string) => (name in known ? known[name] : room) })
   const api = new Dispatcher(services as unknown as Services, 'broker')
