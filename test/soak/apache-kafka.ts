@@ -5,7 +5,10 @@ import { expect } from './content.ts'
 import { type NodeProgram, ODRADEK } from './nodes.ts'
 
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
-/** A test runs a JVM for a short time, in which the optimizing compiler and a parallel collector only cost CPU time. */
+/**
+ * A test runs a JVM for a short time, in which the optimizing compiler and a parallel collector only cost CPU time.
+ * @public compat/apache uses it too.
+ */
 export const SHORT_LIVED_JVM = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 /**
