@@ -82,6 +82,7 @@ export class TieredReplica {
   readonly #dueSinceMs = new WeakMap<object, number>()
   #rounds = 0
   #notedStart = 0
+  #noting: Promise<unknown> = Promise.resolve()
   #unlisted: string | undefined
 
   constructor(context: TieringContext, partition: Partition, limits: Limits) {
@@ -167,8 +168,14 @@ export class TieredReplica {
     await this.runRound()
   }
 
-  /** Notes the log start offset in the store. */
-  async noteStart(): Promise<void> {
+  /** Notes the log start offset in the store. Two uploads to one key of a directory would spoil each other. */
+  noteStart(): Promise<void> {
+    const noting = this.#noting.then(() => this.#writeStart())
+    this.#noting = Promise.allSettled([noting])
+    return noting
+  }
+
+  async #writeStart(): Promise<void> {
     const { store, ownership } = this.#context
     const { log } = this.#partition
     const { logStartOffset } = log

@@ -95,6 +95,10 @@ export class Tiering implements RemoteLogs {
     return restore(this.#context, options)
   }
 
+  get isRehearsal(): boolean {
+    return isRehearsal(this.#context.cluster.image())
+  }
+
   /** Returns a hint for a cluster that has never tiered a topic, if the store has the topics of another. */
   async restoreHint(): Promise<string | undefined> {
     const { metadata, store } = this.#context
@@ -204,7 +208,7 @@ export class Tiering implements RemoteLogs {
   }
 
   async #clearDeletedTopics(): Promise<void> {
-    if (!isRehearsal(this.#context.cluster.image())) await this.#clearing.run(() => this.#deletedTopics.runRound())
+    if (!this.isRehearsal) await this.#clearing.run(() => this.#deletedTopics.runRound())
   }
 
   #replicaOf(partition: Partition): TieredReplica {
@@ -261,9 +265,8 @@ export class Tiering implements RemoteLogs {
 
   read(log: Log, options: ReadOptions): Promise<FetchSlice> {
     return this.#reader.read(log, options).catch(async (error: unknown) => {
-      const { cluster, replicas } = this.#context
-      const partition = replicas.partition(log.topic, log.partition)
-      if (!isFailure(error) || !isLoss(error.cause) || !isRehearsal(cluster.image()) || !partition) throw error
+      const partition = this.#context.replicas.partition(log.topic, log.partition)
+      if (!isFailure(error) || !isLoss(error.cause) || !this.isRehearsal || !partition) throw error
       // The owner may have deleted these records since the last round.
       await this.#replicaOf(partition).followOwner()
       ensureRetained(log, options.offset)

@@ -28,6 +28,8 @@ const COUNTER_DIGITS = 12
 const MAX_CLAIM_BYTES = 16 * 1024 * 1024
 const MAX_JSON_VALUES = 1_000_000
 const MAX_PARTITIONS = 200_000
+/** How many of the topics that have left it a claim lists. */
+export const MAX_GONE = 500
 /** A running cluster may be late with its claim by this many renewals. */
 export const PATIENCE = 2.5
 

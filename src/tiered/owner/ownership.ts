@@ -15,6 +15,7 @@ import {
   checksumOf,
   deleteClaim,
   listClaims,
+  MAX_GONE,
   nameAfter,
   type Owner,
   otherOwners,
@@ -29,7 +30,6 @@ import { CLAIM_NOTE, clusterIdsOf, isRehearsal, notedClaims, notesIn, RESTORING_
 const MIN_RENEWAL_MS = 1000
 /** A note stays without its claim if its broker dies between the two, or has used another store. */
 const MAX_NOTES = 32
-const MAX_GONE = 500
 const REHEARSES = 'this cluster is a rehearsal, which never changes the store'
 const TAKE_OVER = `if this cluster replaces that one, run "${clusterCommands().takeOverStore()}"`
 

@@ -16,6 +16,8 @@ import type { FoundPartition } from './survey.ts'
 
 export interface OpenTransaction extends ProducerEntry {
   readonly isCommit: boolean
+  /** True if it is aborted only because its marker is lost. */
+  readonly isInDoubt: boolean
 }
 
 /** Offsets that the store lacks: a gap, or the tail behind its end. */
@@ -43,11 +45,16 @@ export async function planAdditions(
   return additions
 }
 
+/** Returns the transactions that are open at the end of the stored segment with this offset. */
+async function openAtEndOf(context: TieringContext, { catalog, epochs }: FoundPartition, offset: number) {
+  const segment = pieceAt(catalog, epochs, offset)?.segment
+  const snapshot = await unlessLost(segment && loadSnapshot(context, segment))
+  return (snapshot ? decodeProducerSnapshot(snapshot) : []).filter((one) => one.currentTxnFirstOffset >= 0)
+}
+
 async function examine(context: TieringContext, found: FoundPartition, range: Offsets, dumped?: PartitionInDump) {
   const { start, end } = range
-  const before = start > found.start ? pieceAt(found.catalog, found.epochs, start - 1)?.segment : undefined
-  const snapshot = await unlessLost(before && loadSnapshot(context, before))
-  const entries = (snapshot ? decodeProducerSnapshot(snapshot) : []).filter((one) => one.currentTxnFirstOffset >= 0)
+  const entries = start > found.start ? await openAtEndOf(context, found, start - 1) : []
   // In a dump that begins later, the producer's first batch could be of its next transaction.
   const undecided = new Map((dumped && dumped.start <= start ? entries : []).map((one) => [one.producerId, one]))
   const committed = new Set<number>()
@@ -61,7 +68,20 @@ async function examine(context: TieringContext, found: FoundPartition, range: Of
     undecided.delete(producerId)
     if (!batch.isControl || [...readRecords(batch)].some((one) => parseMarker(one)?.isCommit)) committed.add(producerId)
   }
-  const open = entries.map((entry) => ({ ...entry, isCommit: committed.has(entry.producerId) }))
+  const spanning = new Map(
+    (entries.length > 0 ? await openAtEndOf(context, found, end) : []).map((one) => [
+      one.producerId,
+      one.currentTxnFirstOffset,
+    ]),
+  )
+  const open = entries.map((entry) => {
+    const { producerId, currentTxnFirstOffset: first } = entry
+    // The later segments decide about a transaction that outlasts a gap, whatever marker the gap has.
+    const isCommit = committed.has(producerId) || spanning.get(producerId) === first
+    const isSeen = dumped && dumped.start <= start && !undecided.has(producerId)
+    const isOmitted = dumped && dumped.start <= first && first < dumped.end
+    return { ...entry, isCommit, isInDoubt: !isCommit && !isSeen && !isOmitted }
+  })
   return { start, end, dumped, records, open: open.sort((one, other) => Number(one.isCommit) - Number(other.isCommit)) }
 }
 

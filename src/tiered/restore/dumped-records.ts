@@ -6,6 +6,7 @@ export interface TopicInDump {
   readonly id?: string | undefined
   readonly configs: Readonly<Record<string, string>>
   readonly partitions: readonly { readonly startOffset: number; readonly endOffset: number }[]
+  readonly followsUploads?: boolean | undefined
   readonly records: number
   /** How many groups have offsets in it. */
   readonly groups: number
@@ -23,6 +24,8 @@ export interface DumpedRecords {
 export interface PartitionInDump {
   readonly start: number
   readonly end: number
+  /** True if it has left out the earlier records because the store had them. */
+  readonly followsUploads: boolean
   /** Yields the batches that end at `from` or later. */
   batches(from: number): AsyncIterable<BatchView>
 }
@@ -33,6 +36,7 @@ export function partitionIn(dump: DumpedRecords, topic: TopicInDump, index: numb
     range && {
       start: range.startOffset,
       end: range.endOffset,
+      followsUploads: topic.followsUploads === true,
       async *batches(from) {
         if (from >= range.endOffset) return
         for await (const chunk of dump.batches(topic.name, index, from))

@@ -1,3 +1,4 @@
+import { offsetRange } from '../../base/words.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { piecesFrom } from '../metadata/lineage.ts'
@@ -8,7 +9,10 @@ import { problemOfListed } from '../store/segment-store.ts'
  * Moves the log start of a rehearsal's leader to the first record that the owner of the store still has. The rehearsal's
  * own records stay, since the owner has others at their offsets.
  */
-export async function followOwner({ store, metadata, replicas }: TieringContext, partition: Partition): Promise<void> {
+export async function followOwner(
+  { store, metadata, replicas, logger }: TieringContext,
+  partition: Partition,
+): Promise<void> {
   const { log } = partition
   const mayMove = () => partition.isLeader && !partition.awaitsStore && !log.isClosed
   if (!mayMove() || log.logStartOffset === log.localLogStartOffset) return
@@ -19,5 +23,12 @@ export async function followOwner({ store, metadata, replicas }: TieringContext,
     ({ segment }) => problemOfListed(store, segment, listed.get(segment.segmentId)) === undefined,
   )
   const start = Math.min(first?.start ?? Number.POSITIVE_INFINITY, log.localLogStartOffset)
-  if (mayMove() && log.advanceLogStart(start)) replicas.changed(partition)
+  const from = Math.max(noted, log.logStartOffset)
+  if (!mayMove() || !log.advanceLogStart(start)) return
+  replicas.changed(partition)
+  if (start > from)
+    logger.warn(
+      `the ${offsetRange(from, start)} have left the store: its owner has deleted the topic, or their objects are lost`,
+      { topic: log.topic, partition: log.partition },
+    )
 }

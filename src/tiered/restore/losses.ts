@@ -2,6 +2,7 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { offsetRange } from '../../base/words.ts'
 import { storedLog } from '../metadata/lineage.ts'
+import type { Addition } from './additions.ts'
 import type { PartitionInDump } from './dumped-records.ts'
 import type { FoundPartition } from './survey.ts'
 
@@ -10,11 +11,15 @@ export interface Losses {
   readonly lost: Offsets[]
   /** The store has lost or damaged something. Such a loss must be accepted. */
   readonly problems: string[]
-  /** What had never reached the store. */
+  /** What had never reached the store, and what follows from a loss. */
   readonly notes: string[]
 }
 
-export function lossesOf(found: FoundPartition, dumped: PartitionInDump | undefined): Losses {
+export function lossesOf(
+  found: FoundPartition,
+  dumped: PartitionInDump | undefined,
+  additions: readonly Addition[],
+): Losses {
   const { catalog, flaws, flawOfEnd, end } = found
   const name = `${catalog.partition.topic}-${catalog.partition.partition}`
   const losses: Losses = { lost: [], problems: [], notes: [] }
@@ -30,8 +35,15 @@ export function lossesOf(found: FoundPartition, dumped: PartitionInDump | undefi
   }
   if (dumped !== undefined && dumped.start > end) {
     losses.lost.push({ start: end, end: dumped.start })
-    losses.notes.push(`${name} lacks the ${offsetRange(end, dumped.start)}${where}`)
+    losses[dumped.followsUploads ? 'problems' : 'notes'].push(
+      `${name} lacks the ${offsetRange(end, dumped.start)}${where}`,
+    )
   }
+  for (const { start, open } of additions)
+    for (const { producerId, currentTxnFirstOffset: first } of open.filter(({ isInDoubt }) => isInDoubt))
+      losses.notes.push(
+        `${name} may have lost the marker of producer ${producerId}, so its records in the ${offsetRange(first, start)} count as aborted`,
+      )
   // An upload begins only when the one before it is complete, and its manifest comes last.
   const lastStart = storedLog(catalog)?.last.startOffset ?? -1
   const later = flaws.filter(({ startOffset }) => startOffset > lastStart)

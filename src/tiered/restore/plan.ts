@@ -77,7 +77,7 @@ export async function planRestore(
     topics.push(await planTopic(context, topic, (index) => dumped && partitionIn(dump!, dumped, index)))
   }
   const partitions = topics.flatMap((topic) => topic.partitions)
-  const problems = [...match.problems, ...partitions.flatMap((one) => one.problems)]
+  const problems = [...search.problems, ...match.problems, ...partitions.flatMap((one) => one.problems)]
   if (problems.length > 0 && !choices.acceptsLoss) throw refusal(refusalText(problems, match.problems.length > 0))
   const notes = [
     ...doubtsAbout(context, source, found, takesOver),
@@ -123,12 +123,10 @@ async function planTopic(
   inDump: (partition: number) => PartitionInDump | undefined,
 ): Promise<PlannedTopic> {
   const partitions: PlannedPartition[] = []
-  for (const [index, found] of topic.partitions.entries())
-    partitions.push({
-      ...found,
-      ...lossesOf(found, inDump(index)),
-      additions: await planAdditions(context, found, inDump(index)),
-    })
+  for (const [index, found] of topic.partitions.entries()) {
+    const additions = await planAdditions(context, found, inDump(index))
+    partitions.push({ ...found, ...lossesOf(found, inDump(index), additions), additions })
+  }
   const segments = partitions.flatMap(({ catalog, epochs, start }) =>
     piecesFrom(catalog, epochs, start).map(({ segment }) => segment),
   )

@@ -4,16 +4,15 @@ import { TaskQueue } from '../../base/task-queue.ts'
 import { count, listed } from '../../base/words.ts'
 import type { TieringContext } from '../context.ts'
 import { USUAL_REPLICAS } from '../metadata/topic-settings.ts'
-import type { ClaimContent, ClaimedTopic } from '../owner/claims.ts'
+import { type ClaimContent, type ClaimedTopic, MAX_GONE } from '../owner/claims.ts'
 import { isOwnId } from '../segment-ids.ts'
+import { MANIFEST } from '../store/segment-store.ts'
 import type { DumpedRecords } from './dumped-records.ts'
 import type { Inventory, ListedTopic } from './inventory.ts'
 import { type ChosenSource, UNCLAIMED } from './source.ts'
 import { type FoundPartition, surveyPartition } from './survey.ts'
 
 const READS_AT_A_TIME = 16
-/** The clocks of a cluster's brokers may differ by this much. */
-const SKEW_MS = 10 * 60_000
 
 export interface FoundTopic extends Omit<ClaimedTopic, 'partitions'> {
   /** `retention.ms` and `retention.bytes`. */
@@ -21,6 +20,8 @@ export interface FoundTopic extends Omit<ClaimedTopic, 'partitions'> {
   readonly partitions: readonly FoundPartition[]
   /** The latest time at which the topic is known to have existed. */
   readonly seenMs: number
+  /** True if that time is only a producer's, because a segment has no manifest. */
+  readonly isUndated?: boolean | undefined
 }
 
 export const newestUploadMs = (partitions: readonly FoundPartition[]): number =>
@@ -29,6 +30,8 @@ export const newestUploadMs = (partitions: readonly FoundPartition[]): number =>
 export class TopicSearch {
   /** What an operator should know about the objects that are left out, and the settings that are guessed. */
   readonly notes: string[] = []
+  /** Why objects are left out although their topic is not known to be deleted. */
+  readonly problems: string[] = []
   readonly #context: TieringContext
   readonly #source: ChosenSource
   readonly #dump: DumpedRecords | undefined
@@ -59,6 +62,11 @@ export class TopicSearch {
       byName.flatMap((all) => all.slice(1)),
       'a later topic has the same name',
     )
+    for (const [latest, ...earlier] of byName.filter((all) => all.some(({ isUndated }) => isUndated)))
+      for (const { name, id } of earlier)
+        this.problems.push(
+          `the store has the topics ${id} and ${latest!.id} named ${name}, and only the timestamps of records say that the first is the deleted one`,
+        )
     const kept = byName.map(([latest]) => latest!)
     for (const topic of rebuilt) if (kept.includes(topic)) this.#noteGuesses(topic)
     if (unknown.count > 0)
@@ -103,6 +111,9 @@ export class TopicSearch {
       retention: ['-1', '-1'],
       partitions,
       seenMs: newestUploadMs(partitions),
+      isUndated:
+        this.#context.store.addManifest &&
+        [...objects.partitions.values()].flat().some(({ sizes }) => !sizes.has(MANIFEST)),
     }
   }
 
@@ -155,7 +166,8 @@ function split<T>(all: readonly T[], holds: (one: T) => boolean): [T[], T[]] {
 }
 
 /** A topic is in the claim before its first upload. So one that had uploads before the claim has left it. */
-function isCreatedSince({ gone, atMs }: ClaimContent, { id, seenMs }: FoundTopic): boolean {
-  const wouldBeNoted = gone !== undefined && !Object.hasOwn(gone, id)
-  return gone?.[id] !== 'deleted' && seenMs >= atMs - (wouldBeNoted ? SKEW_MS : 0)
+function isCreatedSince({ gone, atMs }: ClaimContent, { id, seenMs, isUndated }: FoundTopic): boolean {
+  if (gone !== undefined && Object.hasOwn(gone, id)) return gone[id] === 'untiered' && seenMs >= atMs
+  const wouldBeNoted = gone !== undefined && Object.keys(gone).length < MAX_GONE
+  return wouldBeNoted || isUndated || seenMs >= atMs
 }

@@ -65,6 +65,8 @@ export interface DumpedTopic {
   readonly name: string
   /** Earlier releases note none, and brokers before Kafka 2.8 have none. */
   readonly id?: string
+  /** True if each partition begins behind the records that tiered storage had. */
+  readonly followsUploads?: boolean
   readonly configs: Readonly<Record<string, string>>
   /** All partitions of the topic, in the order of their numbers. */
   readonly partitions: readonly DumpedPartition[]
@@ -153,6 +155,7 @@ const MANIFEST_SHAPE: Shape = {
     {
       name: text,
       id: optional(uuid),
+      followsUploads: optional(oneOf([true, false])),
       configs: recordOf(text),
       partitions: [
         { startOffset: count, endOffset: count, segments: [{ baseOffset: count, bytes: count, crc32c: text }] },

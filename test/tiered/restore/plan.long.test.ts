@@ -169,6 +169,42 @@ t.test('a dump commits a transaction that begins the log, although neither has i
   t.has(await topic.poll(0), { lastStableOffset: 4, abortedTransactions: { length: 0 } })
 })
 
+t.test('a transaction that outlasts a gap keeps its outcome, and one that may end there is named', async (t) => {
+  const topic = await simulated(t)
+  await beginTransaction(topic, 'v0000')
+  await beginTransaction(topic, 'v0001', 8)
+  await topic.write(numbered(2, 4))
+  await endTransaction(topic, true, 8)
+  await topic.write(numbered(5, 9))
+  await endTransaction(topic, true)
+  await topic.write(numbered(10, 13))
+  await topic.offloaded()
+  await loseDisk(topic)
+  removeAll(topic, /03-/)
+  const { notes } = (await restore(topic, { acceptsLoss: true }))!
+  t.match(notes[0], 'marker of producer 8, so its records in the offsets 1 to 2 count as aborted')
+  t.has(await topic.poll(0), { abortedTransactions: { length: 1, 0: { firstOffset: 1 } } })
+})
+
+t.test('the timestamps of records do not make a topic count as deleted', async (t) => {
+  const topic = await simulated(t)
+  const { objects } = topic.bucket
+  await topic.fill()
+  await loseDisk(topic)
+  changeClaims(topic, ({ gone: _, ...content }) => ({ ...content, atMs: Number(content.atMs) + 3_600_000 }))
+  const copyAs = (name: string, id: string) => {
+    for (const key of topic.keys('').filter((one) => one.startsWith('t-') && !one.endsWith('manifest')))
+      objects.set(key.replace(/^t-0-[\w-]{22}/, `${name}-0-${id.repeat(21)}A`), objects.get(key)!)
+  }
+  copyAs('late', 'B')
+  copyAs('t', 'C')
+  await t.rejects(restore(topic), /named t, and only the timestamps of records say/)
+  t.same(
+    (await restore(topic, { acceptsLoss: true }))!.topics.map(({ name }) => name),
+    ['t', 'late'],
+  )
+})
+
 t.test('a topic that the cluster rejects ends the restore at once, and the store stays as it is', async (t) => {
   const topic = await simulated(t)
   const { objects } = topic.bucket

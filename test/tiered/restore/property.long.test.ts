@@ -79,7 +79,10 @@ async function runCase(seed: number): Promise<void> {
     refusal = message
     assert.deepEqual(objectsIn(path('copy')), objects, 'a refused restore changes nothing')
     if (/is empty|has no tiered topics/.test(message)) return undefined
-    assert.ok(isSlow || damaged.length > 0, `an intact store is refused: ${message}`)
+    assert.ok(
+      isSlow || damaged.length > 0 || lives.some((life) => life.hasLeftStore),
+      `an intact store is refused: ${message}`,
+    )
     assert.match(message, /--accept-loss/)
     return start(true)
   })

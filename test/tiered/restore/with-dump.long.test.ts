@@ -5,7 +5,7 @@ import { startBroker, startCluster } from '../../../src/index.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { QUICK_TIERING } from '../../soak/tiering.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
-import { makeDump, positionsOf } from '../../tools/dump/setup.ts'
+import { groupAt, makeDump, positionsOf } from '../../tools/dump/setup.ts'
 import { kindsOf } from '../../tools/findings/setup.ts'
 import { valuesOf } from '../../tools/instruments/setup.ts'
 import { until } from '../../until.ts'
@@ -82,9 +82,12 @@ t.test(
     const restored = await start('new', { restore: {}, load: path('dump') })
     t.same(await positionsOf(restored.servers, 'billing'), ['behind-0@4'])
     t.match(restored.lines[0], /the dump's topic again, with 1 record and the offsets of 1 group, is left out/)
-    const early = await start('other', { store: path('early'), restore: { rehearses: true }, load: path('dump') })
+    const fromEarly = (acceptsLoss: boolean) =>
+      start('other', { store: path('early'), restore: { rehearses: true, acceptsLoss }, load: path('dump') })
+    await t.rejects(fromEarly(false), /behind-0 lacks the offsets 3 to 5 .* add --accept-loss/)
+    const early = await fromEarly(true)
     t.same(early.lines.slice(0, 2), [
-      'behind-0 lacks the offsets 3 to 5 in the store and the dump',
+      'behind-0 lacks the offsets 3 to 5 in the store and the dump; the loss is accepted',
       'group billing will pass over lost records that it had not read: the offsets 4 to 5 of behind-0',
     ])
   },
@@ -104,6 +107,9 @@ t.test('a dump that cannot be loaded is refused before the store is taken over, 
   t.same(objectsIn(path('store')), before)
   await (await start('new', { restore: {} })).stop()
   await t.rejects(start('new', { restore: {}, load: path('dump') }), /restored without it.* events \(4 records\)/)
+  const groups = [groupAt('billing', 'events', 4)]
+  const ofGroups = makeDump(path('groups'), [{ name: 'events', partitions: [4] }], { groups })
+  await t.rejects(start('new', { restore: {}, load: ofGroups }), /restored without it.* events \(0 records\)/)
 })
 
 t.test('a cluster rehearses beside the running owner, and a restore names the replicas that it lacks', async (t) => {

@@ -142,8 +142,14 @@ class DumpRun {
     await this.#refuseReplaced(topics)
     return topics.map((topic, at) => {
       for (const note of recordsLeftOut(topic, byTopic[at]!, this.#hasUntil)) this.#warn(note)
-      const { name, topicId: id, configs } = topic
-      return { name, ...(id !== ZERO_UUID && { id }), configs, partitions: byTopic[at]!.map((copy) => copy.finish()) }
+      const { name, topicId: id, configs, isSkipped } = topic
+      return {
+        name,
+        ...(id !== ZERO_UUID && { id }),
+        ...(isSkipped && { followsUploads: true }),
+        configs,
+        partitions: byTopic[at]!.map((copy) => copy.finish()),
+      }
     })
   }
 

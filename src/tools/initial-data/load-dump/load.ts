@@ -202,12 +202,13 @@ class Load {
 
   /** Returns the topics that a restore has brought back without this dump. Their offsets may be in use again. */
   async restoredEarlier(): Promise<string[]> {
-    const { facts } = this.#options.dump
-    const withRecords = this.#ofStore.filter(({ name }) => facts.get(name)!.records > 0)
-    if (withRecords.length === 0) return this.#ofStore.map(({ name }) => name)
-    const counts = withRecords.map(({ name }) => `${name} (${count(facts.get(name)!.records, 'record')})`)
+    const { facts, manifest } = this.#options.dump
+    const read = new Set(manifest.groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
+    const used = this.#ofStore.filter(({ name }) => facts.get(name)!.records > 0 || read.has(name))
+    if (used.length === 0) return this.#ofStore.map(({ name }) => name)
+    const counts = used.map(({ name }) => `${name} (${count(facts.get(name)!.records, 'record')})`)
     throw new ConfigError(
-      `this cluster was restored without it, so its records cannot be joined with those of the store: ${listed(counts)}. ` +
+      `this cluster was restored without it, so its records and group offsets cannot be joined with these topics: ${listed(counts)}. ` +
         'Give --restore and --load to an empty data directory.',
     )
   }

@@ -35,7 +35,7 @@ export class Uploads {
     // The brokers of one process usually share a disk.
     const freeBytes = () =>
       log.volume?.totalBytes ? log.volume.usableBytes / brokers.length : Number.POSITIVE_INFINITY
-    const isUploaded = broker.tiering !== undefined && log.isTiered && !log.config['remote.log.copy.disable']
+    const isUploaded = broker.tiering?.isRehearsal === false && log.isTiered && !log.config['remote.log.copy.disable']
     let isTight = false
     for await (const chunk of chunks) {
       yield chunk
