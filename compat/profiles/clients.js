@@ -12,6 +12,7 @@
 //   watches  refreshes its metadata every 2 s
 //   once     joins no group. It prints `ID waits`, makes one call that waits up to 10 s, and prints `ID done`
 import { spawnSync } from 'node:child_process'
+import { getPriority, setPriority } from 'node:os'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
@@ -61,6 +62,8 @@ export class Host {
 
   constructor(command, scratch) {
     this.#program = new Program({ command, cwd: scratch })
+    // Its many threads must not starve the broker and the proxy.
+    setPriority(this.#program.child.pid, Math.min(getPriority() + 5, 19))
     let rest = ''
     this.#program.child.stdout.on('data', (text) => {
       const lines = (rest + text).split('\n')

@@ -1,7 +1,11 @@
 // Plays the scenarios side by side, and prints one line of TAP for each client in each of them.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { clientsOf, play } from './play.js'
 import { SCENARIOS } from './scenarios.js'
+
+/** The start of a scenario takes both cores of a small machine. Several at once would outlast the clients' timeouts. */
+const STAGGER_MS = 6000
 
 const list = { type: 'string', multiple: true }
 const { values, positionals } = parseArgs({
@@ -17,7 +21,8 @@ const queue = SCENARIOS.filter(({ name }) => positionals.length === 0 || positio
   .filter(({ clients }) => clients.length > 0)
 const counts = { passed: 0, failed: 0 }
 
-async function work() {
+async function work(_, place) {
+  await sleep(place * STAGGER_MS)
   while (queue.length > 0) {
     const { scenario, target, clients } = queue.shift()
     const startMs = Date.now()
