@@ -2,7 +2,6 @@ import type { Logger } from '../../base/logger.ts'
 import { loopbackHost } from '../../base/loopback.ts'
 import type { System } from '../../base/ports.ts'
 import { formatHostPort } from '../../net/listener.ts'
-import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
 import type { NodeHooks, OpenAdmin } from '../../node/hooks.ts'
@@ -31,8 +30,8 @@ interface ClusterMemberOptions {
   setup(ports: Ports): NodeSetup
   hooksOf(system: KillableSystem): NodeHooks | undefined
   onFatal(error: Error): void
-  /** Called just before a test kills or stops the running node. */
-  beforeTakeDown(): void
+  /** Calls `end`, with which a test kills or stops the running node. */
+  takeDown(end: () => Promise<void>): Promise<void>
 }
 
 /** One run of a node, from its start to its stop or kill. */
@@ -80,11 +79,6 @@ export class ClusterMember {
   /** The port for clients, or that of a node which is only a controller. */
   get port(): number {
     return this.roles.includes('broker') ? this.#ports.client : this.#ports.controller
-  }
-
-  /** The broker role of the running node, unless a test has isolated the node. */
-  get reachableBroker(): BrokerPart | undefined {
-    return this.#options.links.isIsolated(this.id) ? undefined : this.broker?.components?.broker
   }
 
   get #fetchers() {
@@ -206,10 +200,11 @@ export class ClusterMember {
     return run
   }
 
-  /** Returns the public interface of the node, which tests get from `cluster.node(id)`. */
-  forTests(): RunningNode {
+  /** Returns the public interface of the node, which tests get from `cluster.node(id)`. Chaos needs abrupt ends. */
+  forTests({ isAbrupt = false } = {}): RunningNode {
     const member = this
-    const { links, beforeTakeDown } = this.#options
+    const { links, takeDown } = this.#options
+    const down = (end: () => Promise<void>) => (this.isRunning && !isAbrupt ? takeDown(end) : end())
     return {
       id: this.id,
       roles: this.roles,
@@ -228,14 +223,8 @@ export class ClusterMember {
       get isStalled() {
         return member.#fetchers?.isStalled ?? false
       },
-      kill: async () => {
-        if (this.isRunning) beforeTakeDown()
-        this.kill()
-      },
-      stop: () => {
-        if (this.isRunning) beforeTakeDown()
-        return this.stop()
-      },
+      kill: () => down(async () => this.kill()),
+      stop: () => down(() => this.stop()),
       start: async () => {
         if (this.#stopping !== undefined) await this.#stopping
         if (this.isRunning) throw new Error(`node ${this.id} runs already`)

@@ -35,8 +35,8 @@ import type { ObservedCluster } from '../../tools/instruments/observed-cluster.t
 import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { type ClusterSetup, nodeSetup, rolesOf } from './cluster-setup.ts'
-import { shareHighWatermarks } from './last-answer.ts'
 import { NodeLinks } from './node-links.ts'
+import { fenced, followersInformed } from './take-down.ts'
 
 /**
  * These timeouts are shorter than Apache Kafka's defaults, so that a test need not wait nine seconds for a killed
@@ -104,7 +104,7 @@ export class Cluster {
     this.chaos = new ClusterChaos(() => ({
       observed: this.observed!,
       faults: this.controls!.faults,
-      nodes: this.nodes.map((node) => node.forTests()),
+      nodes: this.nodes.map((node) => node.forTests({ isAbrupt: true })),
       hasOwnMinIsr: given.has('min.insync.replicas'),
     }))
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
@@ -131,8 +131,7 @@ export class Cluster {
         setup: make,
         hooksOf: (killable) => this.#instruments?.hooksOf(killable),
         onFatal: (error) => onFatal(error, id),
-        beforeTakeDown: () =>
-          setup.controllers > 0 ? this.#answerFollowers(this.nodes[i]!) : this.#maybeWarnOfQuorum(),
+        takeDown: (end) => this.#takeDown(this.nodes[i]!, end),
       })
     })
   }
@@ -173,11 +172,14 @@ export class Cluster {
     return this.nodes.filter(({ roles }) => !roles.includes('controller'))
   }
 
-  #answerFollowers({ reachableBroker: leader }: ClusterMember): void {
-    const fetching = this.nodes.flatMap(({ reachableBroker: one }) =>
-      one?.replicas.fetchers?.isStalled === false ? one : [],
-    )
-    if (leader !== undefined) shareHighWatermarks(leader, fetching)
+  async #takeDown({ id, broker: node }: ClusterMember, end: () => Promise<void>): Promise<void> {
+    const broker = node?.components?.broker
+    if (this.#setup.controllers === 0) this.#maybeWarnOfQuorum()
+    if (this.#setup.controllers === 0 || broker === undefined) return end()
+    const { view } = this.observed!
+    await followersInformed(view, broker)
+    await end()
+    if (this.#common['odradek.fast.failover.enable']) await fenced(view, id)
   }
 
   /** Warns if the node that is about to go down ends the quorum. */

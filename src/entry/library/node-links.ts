@@ -46,12 +46,8 @@ export class NodeLinks {
     this.#isolated.delete(nodeId)
   }
 
-  isIsolated(nodeId: number): boolean {
-    return this.#isolated.has(nodeId)
-  }
-
   #isCut(from: number, to: number): boolean {
-    return this.isIsolated(from) || this.isIsolated(to)
+    return this.#isolated.has(from) || this.#isolated.has(to)
   }
 
   /** Rejects after the timeout, as an attempt to connect to an unreachable host does. */

@@ -146,7 +146,7 @@ const shownNode = ({ id, roles, port, bootstrapServers, isRunning, isStalled }: 
   id,
   roles,
   port,
-  bootstrapServers,
+  bootstrapServers: roles.includes('broker') ? bootstrapServers : null,
   isRunning,
   isStalled,
 })

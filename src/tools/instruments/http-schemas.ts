@@ -110,7 +110,7 @@ export const SCHEMAS = {
     id: integer,
     roles: list(oneOf('broker', 'controller')),
     port: integer,
-    bootstrapServers: text,
+    bootstrapServers: NULLABLE_TEXT,
     isRunning: boolean,
     isStalled: boolean,
   }),

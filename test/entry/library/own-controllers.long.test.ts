@@ -31,7 +31,6 @@ t.test('after any two of three brokers are killed, the third refuses acks=all an
     committed.push(`before broker ${survivor} was alone`)
     await running.produce('ledger', committed.slice(-1))
     for (const node of killed) await node.kill()
-    await running.waitForPartition('ledger', 0, { leader: survivor, isr: [survivor], ...PATIENT })
     t.equal((await produce(port, 'ledger', ['refused'])).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
     t.strictSame(await consume(port, 'ledger'), committed)
     await Promise.all(killed.map((node) => node.start()))
@@ -56,7 +55,7 @@ t.test('the controls work with controllers of their own, also after the active o
   t.match(await (await fetch(`${running.controlsUrl}/nodes`)).json(), [
     { id: 1, roles: ['broker'] },
     { id: 2, roles: ['broker'] },
-    ...[3000, 3001, 3002].map((id) => ({ id, roles: ['controller'], isRunning: true })),
+    ...[3000, 3001, 3002].map((id) => ({ id, roles: ['controller'], isRunning: true, bootstrapServers: null })),
   ])
   t.throws(() => running.node(3), { message: 'there is no node 3; ids are 1 to 2, 3000, 3001, 3002' })
   t.strictSame(await running.findings(), [])
