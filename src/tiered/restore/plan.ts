@@ -1,5 +1,5 @@
 // The part of a restore that changes nothing, neither in the store nor in the cluster.
-import { count } from '../../base/words.ts'
+import { count, offsetRange } from '../../base/words.ts'
 import { RESTORED_AS } from '../../metadata/tiered-topics.ts'
 import type { TieringContext } from '../context.ts'
 import { refusal } from '../failures.ts'
@@ -7,6 +7,7 @@ import { piecesFrom } from '../metadata/lineage.ts'
 import { CLAIM_NOTE, notesIn, RESTORING_NOTE } from '../owner/notes.ts'
 import type { NewTopic } from '../ports.ts'
 import { type Addition, planAdditions } from './additions.ts'
+import { type Damage, findDamage, withoutDamage } from './damage.ts'
 import { type DumpedRecords, type PartitionInDump, partitionIn } from './dumped-records.ts'
 import { takeInventory } from './inventory.ts'
 import { type Losses, lossesOf } from './losses.ts'
@@ -28,6 +29,8 @@ export interface RestoreChoices {
 
 export interface PlannedPartition extends FoundPartition, Losses {
   readonly additions: readonly Addition[]
+  /** The segments that the additions replace. They are not in the catalog. */
+  readonly damage: readonly Damage[]
 }
 
 export interface PlannedTopic extends FoundTopic {
@@ -83,7 +86,7 @@ export async function planRestore(
     ...doubtsAbout(context, source, found, takesOver),
     ...search.notes,
     ...match.notes,
-    ...partitions.flatMap((one) => one.notes),
+    ...partitions.flatMap(({ damage, notes }) => [...damage.map(damageText), ...notes]),
     ...(choices.rehearses ? partitions.flatMap(unservedText) : []),
     ...problems.map((problem) => `${problem}; the loss is accepted`),
   ]
@@ -124,8 +127,13 @@ async function planTopic(
 ): Promise<PlannedTopic> {
   const partitions: PlannedPartition[] = []
   for (const [index, found] of topic.partitions.entries()) {
-    const additions = await planAdditions(context, found, inDump(index))
-    partitions.push({ ...found, ...lossesOf(found, inDump(index), additions), additions })
+    const dumped = inDump(index)
+    const damage = dumped ? await findDamage(context, found, dumped) : []
+    const intact = await withoutDamage(context, found, damage)
+    const additions = await planAdditions(context, intact, dumped)
+    // The damage loses no offset, and still shows how far the uploads had come.
+    const losses = lossesOf({ ...found, flawOfEnd: intact.flawOfEnd }, dumped, additions)
+    partitions.push({ ...intact, ...losses, additions, damage })
   }
   const segments = partitions.flatMap(({ catalog, epochs, start }) =>
     piecesFrom(catalog, epochs, start).map(({ segment }) => segment),
@@ -138,6 +146,9 @@ async function planTopic(
     recordsFromDump: partitions.flatMap(({ additions }) => additions).reduce((sum, { records }) => sum + records, 0),
   }
 }
+
+const damageText = ({ segment: { topic, partition, startOffset, endOffset }, reason }: Damage): string =>
+  `the dump replaces the stored ${offsetRange(startOffset, endOffset + 1)} of ${topic}-${partition}, since ${reason}`
 
 const unservedText = ({ catalog: { partition: at }, gaps }: PlannedPartition): string[] =>
   gaps

@@ -73,6 +73,7 @@ export async function restore(context: TieringContext, options: RestoreOptions):
     await repeated(context, () => ownership.takeOver(content))
     await forEach(partitions, UPLOADS_AT_A_TIME, async (one) => {
       for (const addition of one.additions) await storeAddition(context, one, addition)
+      for (const { segment, reason } of one.damage) await repeated(context, () => store.setAside(segment, reason))
     })
   }
   await forEach(partitions, LISTINGS_AT_A_TIME, (one) => repeated(context, () => listSegments(context, one, rehearses)))

@@ -5,10 +5,16 @@ import type { TieringContext } from '../context.ts'
 import { isLoss, unlessLost } from '../failures.ts'
 import { inQueue } from '../job.ts'
 import { Catalog, type RemoteSegment } from '../metadata/catalog.ts'
-import { type Epochs, gapsIn, storedLog } from '../metadata/lineage.ts'
+import { type Epochs, gapsIn, type Piece, storedLog } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
 import { loadSnapshot } from '../scrub/verify.ts'
-import { type ListedSegment, MANIFEST, problemOfListed, type StoredPartition } from '../store/segment-store.ts'
+import {
+  type ListedSegment,
+  MANIFEST,
+  problemOfListed,
+  SET_ASIDE,
+  type StoredPartition,
+} from '../store/segment-store.ts'
 import { damaged } from '../verified-batches.ts'
 import { describeByReading } from './describe-by-reading.ts'
 
@@ -42,16 +48,29 @@ export async function surveyPartition(
   queue: TaskQueue,
 ): Promise<FoundPartition> {
   const catalog = new Catalog(of)
-  const flaws = (await Promise.all(listed.map((one) => inQueue(queue, () => addTo(context, catalog, one))))).flat()
+  const inUse = listed.filter(({ sizes }) => !sizes.has(SET_ASIDE))
+  const flaws = (await Promise.all(inUse.map((one) => inQueue(queue, () => addTo(context, catalog, one))))).flat()
   // A running owner notes a new log start before it deletes segments, so this order explains all that have vanished.
   const start = await inQueue(queue, () => readLogStart(context.store.objects, of))
   const stored = storedLog(catalog)
-  const end = Math.max(start, (stored?.last.endOffset ?? -1) + 1)
   // The first epoch also stands for the offsets whose segments are lost.
   const [first = { epoch: 0, startOffset: start }, ...later] = stored?.epochs ?? []
   const epochs = [{ ...first, startOffset: Math.min(start, first.startOffset) }, ...later]
-  const flawOfEnd = start < end ? await inQueue(queue, () => flawOfSnapshot(context, stored!.last)) : undefined
-  return { catalog, epochs, start, end, gaps: gapsIn(catalog, epochs, start, end), flaws, flawOfEnd }
+  const last = stored && { segment: stored.last, end: stored.last.endOffset + 1 }
+  return { ...(await inQueue(queue, () => extentOf(context, catalog, epochs, start, last))), flaws }
+}
+
+/** Describes a stored log that ends with the piece `last`. */
+export async function extentOf(
+  context: TieringContext,
+  catalog: Catalog,
+  epochs: Epochs,
+  start: number,
+  last: Piece | undefined,
+): Promise<Omit<FoundPartition, 'flaws'>> {
+  const end = Math.max(start, last?.end ?? 0)
+  const flawOfEnd = start < end ? await reasonOfLoss(loadSnapshot(context, last!.segment)) : undefined
+  return { catalog, epochs, start, end, gaps: gapsIn(catalog, epochs, start, end), flawOfEnd }
 }
 
 async function addTo(context: TieringContext, catalog: Catalog, listed: ListedSegment): Promise<Flaw[]> {
@@ -77,9 +96,10 @@ async function describe(context: TieringContext, listed: ListedSegment, hasManif
   return described ? { ...described, customMetadata: null } : describeByReading(context, listed)
 }
 
-async function flawOfSnapshot(context: TieringContext, segment: RemoteSegment): Promise<string | undefined> {
+/** Returns undefined if the read succeeds. */
+export async function reasonOfLoss(read: Promise<unknown>): Promise<string | undefined> {
   try {
-    await loadSnapshot(context, segment)
+    await read
     return undefined
   } catch (error) {
     if (!isLoss(error)) throw error

@@ -17,6 +17,7 @@ import {
   ofStatedSize,
   partitionNamed,
   readFully,
+  SET_ASIDE,
   type SegmentIndexes,
   type SegmentName,
   type SegmentStore,
@@ -31,7 +32,7 @@ const SUFFIXES = ['.rsm-manifest', '.indexes', '.log'] as const
 const FOLDER = /^(?<topic>[^/]+)-(?<topicId>[\w-]{22})\/(?<partition>0|[1-9]\d{0,3})\/$/
 
 const folderOf = ({ topic, topicId, partition }: StoredPartition) => `${topic}-${topicId}/${partition}/`
-const keyOf = (segment: SegmentName, suffix: (typeof SUFFIXES)[number]) =>
+const keyOf = (segment: SegmentName, suffix: (typeof SUFFIXES)[number] | typeof SET_ASIDE) =>
   folderOf(segment) + baseName(segment) + suffix
 
 /** The layout of Aiven's plugin for Apache Kafka: the log, all indexes in one object, and a manifest. */
@@ -85,6 +86,10 @@ export class AivenLayout implements SegmentStore {
     const where = `${key} in ${this.name}`
     decodeManifest(bytes, where)
     return decodeDescription(bytes, segment, where)
+  }
+
+  setAside(segment: SegmentName, reason: string): Promise<void> {
+    return this.objects.put(keyOf(segment, SET_ASIDE), [Buffer.from(`${reason}\n`)])
   }
 
   async delete(segment: SegmentName): Promise<void> {

@@ -12,6 +12,7 @@ import {
   ofStatedSize,
   partitionNamed,
   readFully,
+  SET_ASIDE,
   type SegmentIndexes,
   type SegmentName,
   type SegmentStore,
@@ -83,6 +84,10 @@ export class LocalLayout implements SegmentStore {
 
   partitionIn(folder: string): StoredPartition | undefined {
     return partitionNamed(FOLDER, folder)
+  }
+
+  setAside(segment: SegmentName, reason: string): Promise<void> {
+    return this.objects.put(keyOf(segment, SET_ASIDE), [Buffer.from(`${reason}\n`)])
   }
 
   async delete(segment: SegmentName): Promise<void> {

@@ -37,6 +37,8 @@ export interface ListedSegment extends SegmentName {
 export const LOG = '.log'
 /** It is written last, and deleted first. */
 export const MANIFEST = '.rsm-manifest'
+/** Marks a damaged segment that a restore has replaced, so that no leader lists it again. */
+export const SET_ASIDE = '.set-aside'
 
 export const INDEX_KINDS = ['offset', 'timestamp', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const
 export type IndexKind = (typeof INDEX_KINDS)[number]
@@ -55,7 +57,7 @@ export interface SegmentStore {
   readonly name: string
   /** For what the cluster keeps beside the segments. */
   readonly objects: ObjectStore
-  /** The suffixes of all objects of a segment. */
+  /** The suffixes of all objects that an upload stores. */
   readonly suffixes: readonly string[]
   /** The suffixes of the objects that every segment needs. */
   readonly needed: readonly string[]
@@ -76,6 +78,8 @@ export interface SegmentStore {
   describe(segment: SegmentName): Promise<DescribedSegment>
   /** Exists if other writers of this layout store no manifest. */
   addManifest?(segment: DescribedSegment): Promise<void>
+  /** Marks the segment, and keeps its objects. */
+  setAside(segment: SegmentName, reason: string): Promise<void>
   /** Removes those objects of the segment that exist. */
   delete(segment: SegmentName): Promise<void>
   close(): void
@@ -92,7 +96,7 @@ export class SegmentListing {
 
   constructor({ topic, topicId, partition }: StoredPartition, suffixes: readonly string[]) {
     this.partition = { topic, topicId, partition }
-    this.#suffixes = suffixes
+    this.#suffixes = [...suffixes, SET_ASIDE]
   }
 
   /** Returns false if the object is not of a segment. */
@@ -130,6 +134,7 @@ export function problemOfListed(
   listed: ListedSegment | undefined,
 ): string | undefined {
   if (listed === undefined) return 'is missing'
+  if (listed.sizes.has(SET_ASIDE)) return 'was set aside by a restore'
   const lacking = needed.find((suffix) => !listed.sizes.has(suffix))
   if (lacking !== undefined) return `lacks its ${lacking} object`
   return listed.sizes.get(LOG) === sizeBytes ? undefined : `has ${listed.sizes.get(LOG)} bytes instead of ${sizeBytes}`

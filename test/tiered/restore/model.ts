@@ -41,7 +41,7 @@ export function holdingsOf(
       const hasAbort = life.entries.some(
         ({ transaction }) => transaction?.end?.isCommit === false && offsets.includes(transaction.end.offset),
       )
-      const needed = [...NEEDED[layout], ...(hasAbort && layout === 'directory' ? ['.txnindex'] : [])]
+      const needed = ['.log', ...NEEDED[layout], ...(hasAbort && layout === 'directory' ? ['.txnindex'] : [])]
       return needed.every((suffix) => has(key.replace(/\.log$/, suffix))) ? offsets : []
     })
   const retained = (offsets: number[]) => new Set(offsets.filter((offset) => offset >= start))

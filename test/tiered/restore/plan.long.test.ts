@@ -2,6 +2,7 @@ import t from 'tap'
 import { batches } from '../../../protocol/records/batch.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { checksumOf } from '../../../src/tiered/owner/claims.ts'
+import type { RestorePlan } from '../../../src/tiered/restore/plan.ts'
 import { batchOf } from '../../api/harness.ts'
 import { numbered, TIERED, type TieredTopic } from '../harness.ts'
 import { beginTransaction, dumpOf, endTransaction, loseDisk, removeAll, restore, simulated } from './simulated.ts'
@@ -203,6 +204,27 @@ t.test('the timestamps of records do not make a topic count as deleted', async (
     (await restore(topic, { acceptsLoss: true }))!.topics.map(({ name }) => name),
     ['t', 'late'],
   )
+})
+
+t.test('only the segments of which the dump has all retained offsets are verified', async (t) => {
+  const topic = await simulated(t)
+  await topic.fill(16)
+  const all = await batchesIn(topic)
+  await topic.truncate(4)
+  await topic.rounds()
+  const { id } = topic.cluster.topic()
+  await loseDisk(topic)
+  for (const key of topic.keys()) topic.bucket.objects.get(key)!.fill(0)
+  const replacedBy = async (from: number, to: number) => {
+    let starts: number[] = []
+    const prepare = async ({ topics }: RestorePlan) => {
+      starts = topics[0]!.partitions[0]!.damage.map(({ segment }) => segment.startOffset)
+      throw new Error('planned')
+    }
+    await t.rejects(restore(topic, { dump: dumpOf(topic, all.slice(from, to), id), prepare }), /planned/)
+    return starts
+  }
+  t.same([await replacedBy(4, 11), await replacedBy(5, 12), await replacedBy(15, 16)], [[3, 6], [6, 9], []])
 })
 
 t.test('a topic that the cluster rejects ends the restore at once, and the store stays as it is', async (t) => {

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { batches } from '../../../protocol/records/batch.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { Dump } from '../../../src/tools/dump/reader.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { positionsOf } from '../../tools/dump/setup.ts'
 import { History, type Life, NAMES, SlowCopy } from './history.ts'
-import { holdingsOf, owed, range } from './model.ts'
-import { type Broker, keysIn, type Layout, objectsIn, rootOf, startOn } from './site.ts'
+import { type Dumped, holdingsOf, owed, range } from './model.ts'
+import { type Broker, damageLog, keysIn, type Layout, objectsIn, rootOf, startOn } from './site.ts'
 
 const FIRST_SEED = Number(process.env.PROPERTY_SEED ?? 1)
 const CASES = Number(process.env.PROPERTY_CASES ?? 12)
@@ -52,6 +53,19 @@ async function backUp(random: SeededRandom, path: (name: string) => string, layo
   return { lives: history.lives, atDump, damaged, isSlow }
 }
 
+/** Damages one of the stored segments that the dump covers, and returns its key. */
+function damageCovered(random: SeededRandom, store: string, life: Life, dumped: Dumped | undefined): string[] {
+  const covered = [...objectsIn(store)].filter(([key, bytes]) => {
+    if (dumped === undefined || !key.includes(life.id) || !key.endsWith('.log')) return false
+    const all = [...batches(bytes)]
+    return dumped.startOffset <= all[0]!.baseOffset && all.at(-1)!.nextOffset <= dumped.endOffset
+  })
+  if (covered.length === 0 || random.below(3) === 0) return []
+  const [key] = random.pick(covered)
+  damageLog(store, key)
+  return [key]
+}
+
 function namedAsLost(lines: readonly string[], name: string): number[] {
   const pattern = new RegExp(`^${name}-0 lacks the offsets? (\\d+)(?: to (\\d+))?`)
   const ranges = lines.flatMap((line) => {
@@ -68,10 +82,12 @@ async function runCase(seed: number): Promise<void> {
   const { lives, atDump, damaged, isSlow } = await backUp(random, path, layout)
   const load = atDump.length > 0 ? path('dump') : undefined
   const manifest = load === undefined ? undefined : (await Dump.open(load)).manifest
-  const objects = objectsIn(path('copy'))
   const dumpedOf = ({ id }: Life) => manifest?.topics.find((topic) => topic.id === id)?.partitions[0]
-  const heldOf = (life: Life) => holdingsOf(life, objects, { layout, damaged, dumped: dumpedOf(life) })
   const rehearses = random.below(3) === 0
+  const replaceable = lives.flatMap((life) => damageCovered(random, path('copy'), life, dumpedOf(life)))
+  const objects = objectsIn(path('copy'))
+  const heldOf = (life: Life) =>
+    holdingsOf(life, objects, { layout, damaged: [...damaged, ...replaceable], dumped: dumpedOf(life) })
   const start = (acceptsLoss: boolean) =>
     startOn({ dataDir: path('new'), store: path('copy'), layout, load, restore: { acceptsLoss, rehearses } })
   let refusal: string | undefined

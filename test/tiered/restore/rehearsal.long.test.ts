@@ -45,6 +45,7 @@ t.test('a rehearsal writes, truncates, deletes and restarts without a change in 
 
 t.test('the log start of a rehearsal follows what the owner deletes, and spares its own records', async (t) => {
   const { topic, ofOwner } = await rehearsal(t)
+  const logged = t.capture(topic.cluster.world, 'readLogLine', topic.cluster.world.readLogLine)
   await topic.write(numbered(9, 12))
   await writeLogStart(ofOwner, topic.log, 1)
   await topic.rounds()
@@ -54,6 +55,11 @@ t.test('the log start of a rehearsal follows what the owner deletes, and spares 
   await writeLogStart(ofOwner, topic.log, 500)
   await topic.rounds()
   t.same([await topic.offset(-2), await topic.read(9)], [9, numbered(9, 12)])
+  t.same(
+    logged.args().flatMap(([, message]) => /^(.*) have left the store/.exec(message)?.[1] ?? []),
+    ['the offsets 1 to 2'],
+    'it warns only of what the owner has not noted as deleted',
+  )
 })
 
 t.test('a rehearsal serves a log with a gap from behind it, and ends its open transactions', async (t) => {

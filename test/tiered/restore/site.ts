@@ -1,5 +1,5 @@
 // Real brokers around a store in a directory.
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
@@ -44,6 +44,13 @@ export function keysIn(store: string): string[] {
 
 export const objectsIn = (store: string): Map<string, Buffer> =>
   new Map(keysIn(store).map((key) => [key, readFileSync(join(rootOf(store), key))]))
+
+/** Changes a byte of the last record in a stored log. */
+export function damageLog(store: string, key: string): void {
+  const bytes = readFileSync(join(rootOf(store), key))
+  bytes[bytes.length - 2]! ^= 1
+  writeFileSync(join(rootOf(store), key), bytes)
+}
 
 /** A running broker deletes objects at any moment. */
 export function unlessGone<T>(read: () => T): T | undefined {

@@ -2,6 +2,7 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { startBroker, startCluster } from '../../../src/index.ts'
+import { Uploads } from '../../../src/tools/initial-data/load-dump/uploads.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { QUICK_TIERING } from '../../soak/tiering.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
@@ -10,7 +11,7 @@ import { kindsOf } from '../../tools/findings/setup.ts'
 import { valuesOf } from '../../tools/instruments/setup.ts'
 import { until } from '../../until.ts'
 import { numbered } from '../harness.ts'
-import { type Broker, keysIn, objectsIn, type Start, startOn } from './site.ts'
+import { type Broker, damageLog, keysIn, objectsIn, type Start, startOn } from './site.ts'
 
 const SMALL = '--config internal.segment.bytes=250'
 const TIERED = `${SMALL} --config remote.storage.enable=true`
@@ -93,6 +94,43 @@ t.test(
   },
 )
 
+for (const layout of ['directory', 'bucket'] as const) {
+  t.test(`a dump replaces the damaged segments of a ${layout}, which stay there unused`, async (t) => {
+    const { path, start } = siteOf(t)
+    const lost = await start('lost', { layout })
+    await create(lost, 'events', TIERED, numbered(0, 13))
+    await lost.command(`dump -o ${path('dump')}`)
+    await lost.stop()
+    const logs = keysIn(path('store')).filter((key) => key.endsWith('.log'))
+    const damaged = [logs[1]!, logs[3]!]
+    for (const key of damaged) damageLog(path('store'), key)
+    const before = objectsIn(path('store'))
+    const named = [
+      /^the dump replaces the stored offsets 3 to 5 of events-0, since .* has no valid batch at byte/,
+      /^the dump replaces the stored offsets 9 to 11 of events-0/,
+    ]
+    const trial = await start('trial', { layout, restore: { rehearses: true }, load: path('dump') })
+    await trial.settle()
+    t.match(trial.lines, [...named, /serves it from offset 6 on/])
+    t.same([valuesOf(await trial.messages('events')), objectsIn(path('store'))], [numbered(6, 13), before])
+    await trial.stop()
+    const restored = await start('new', { layout, restore: {}, load: path('dump') })
+    await restored.settle()
+    t.match(restored.lines, named)
+    t.same(valuesOf(await restored.messages('events')), numbered(0, 13))
+    t.match(await restored.command('scrub --read-store'), /\b4 segments/)
+    await restored.stop()
+    const after = objectsIn(path('store'))
+    for (const [key, bytes] of before) if (!key.startsWith('odradek/')) t.ok(after.get(key)?.equals(bytes), key)
+    t.same(
+      [...after.keys()].filter((key) => key.endsWith('.set-aside')),
+      damaged.map((key) => key.replace(/log$/, 'set-aside')),
+    )
+    const again = await start('again', { layout, restore: {} })
+    t.same(valuesOf(await again.messages('events')), numbered(0, 13), 'the next restore needs no dump')
+  })
+}
+
 t.test('a dump that cannot be loaded is refused before the store is taken over, and so is a late one', async (t) => {
   const { path, start } = siteOf(t)
   const lost = await start('lost')
@@ -110,6 +148,31 @@ t.test('a dump that cannot be loaded is refused before the store is taken over, 
   const groups = [groupAt('billing', 'events', 4)]
   const ofGroups = makeDump(path('groups'), [{ name: 'events', partitions: [4] }], { groups })
   await t.rejects(start('new', { restore: {}, load: ofGroups }), /restored without it.* events \(0 records\)/)
+})
+
+t.test('the load of a dump that is larger than the disk waits for uploads, but not in a rehearsal', async (t) => {
+  const { start } = siteOf(t)
+  const dump = { manifest: { topics: [{ partitions: [{ segments: [{ bytes: Number.MAX_SAFE_INTEGER }] }] }] } }
+  async function* chunks() {
+    yield []
+  }
+  const loadInto = async ({ part: broker, produce }: Broker) => {
+    await produce('events', ['loaded'])
+    const view = {
+      brokers: [broker],
+      leaderOf: async () => ({ broker, partition: broker.replicas.partition('events', 0) }),
+      waits: { until: () => Promise.reject(new Error('it waits')) },
+    }
+    for await (const _ of new Uploads(view as never, undefined as never, dump as never, 1).paced(
+      'events',
+      0,
+      chunks(),
+    ));
+  }
+  const owner = await start('owner')
+  await create(owner, 'events', TIERED, numbered(0, 4))
+  await t.rejects(loadInto(owner), /it waits/)
+  await t.resolves(loadInto(await start('trial', { restore: { rehearses: true } })))
 })
 
 t.test('a cluster rehearses beside the running owner, and a restore names the replicas that it lacks', async (t) => {
