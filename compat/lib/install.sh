@@ -8,10 +8,10 @@ install_packages() {
   [ ! -d node_modules/lz4 ] || compile_lz4
 }
 
-# The repository has the same package, which .ci/run has compiled for the quick tests.
+# The repository has the same package, which .ci/run has compiled for the quick tests. As published, it has binaries for macOS.
 compile_lz4() {
   local own=../../node_modules/lz4
-  if [ -f $own/build/Release/lz4.node ] && cmp -s {$own,node_modules/lz4}/package.json; then
+  if cmp -s {$own,node_modules/lz4}/package.json && node -e "require('$own')" 2>/dev/null; then
     cp -R $own/build node_modules/lz4
   elif command -v cc >/dev/null && command -v make >/dev/null; then
     npm rebuild lz4 --loglevel=error || echo "# the package lz4 could not be compiled"
