@@ -41,7 +41,8 @@ export const CLIENTS = {
   'java/share': client(JAVA, 'share', [...BASIC, 'commits']),
   streams: client(JAVA, 'classic', BASIC),
   'streams/streams': client(JAVA, 'streams', BASIC),
-  confluent: client(PYTHON, 'classic', [...GROUP, 'idle', 'once']),
+  // In the mode idle librdkafka misses heartbeats, and loses its partitions in production too.
+  confluent: client(PYTHON, 'classic', [...GROUP, 'once']),
   'confluent/consumer': client(PYTHON, 'consumer', GROUP),
   'confluent/share': client(PYTHON, 'share', BASIC),
   aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once']),

@@ -82,8 +82,6 @@ class Member:
         }
         if self.mode == "watches":
             config["topic.metadata.refresh.interval.ms"] = 2000
-        if self.mode == "idle":
-            config |= {"connections.max.idle.ms": 5000, "heartbeat.interval.ms": 10_000}
         consumer = confluent_kafka.Consumer(config)
         if self.mode == "once":
             consumer.assign([confluent_kafka.TopicPartition(self.name, 0, 0)])

@@ -67,8 +67,6 @@ export const SCENARIOS = [
   {
     name: 'a member without partitions closes all its connections while a third joins',
     mode: 'idle',
-    // librdkafka misses heartbeats here, and loses its partitions in production too.
-    clients: ({ client }) => client !== 'confluent',
     async play(group) {
       await group.createTopic(1)
       group.start('idle')
@@ -209,6 +207,8 @@ export const SCENARIOS = [
       group.start('watches')
       await group.pass()
       await group.addPartition()
+      // A record that meets a rebalance may be read twice on any broker.
+      await group.untilOwned(2)
       await group.pass()
       await group.untilOwned(2)
     },
