@@ -2,6 +2,7 @@
 // config key. Odradek responds with JSON, split across the values of several config entries. Apache Kafka responds with
 // no entries. docs/protocol-extensions.md lists the requests.
 
+import type { JournalPage } from './journal.ts'
 import type {
   DamageEvidence,
   Evidence,
@@ -21,6 +22,8 @@ export interface Observations {
   readonly requests: readonly ObservedRequests[]
   /** Takes a group id. */
   readonly events: readonly ObservedGroupEvent[]
+  /** Takes nothing at first, and then `JOURNAL_ID/REVISION` of the last page. */
+  readonly journal: JournalPage
   readonly evidence: Evidence
   readonly node: NodeEvidence
   /**

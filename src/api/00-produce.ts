@@ -28,14 +28,11 @@ import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.t
 import { failed } from './failed-produce.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
+import { produceResponse } from './produce-response.ts'
 import { NO_RECORDS, releaseRecords } from './release-records.ts'
 import type { Services } from './services.ts'
-import { groupByTopic, nodeEndpoints } from './topics.ts'
 import { appendChecked } from './value-check.ts'
 
-type Response = typeof ProduceResponse.Input
-
-const CURRENT_LEADER_SINCE = 10
 const TOPIC_IDS_SINCE = 13
 const FAILED_WITHOUT_ACKS = 'a produce request with acks=0 failed'
 const ADMIN_CLIENT_ID = '__admin_client'
@@ -52,16 +49,28 @@ export const produce = (services: Services) =>
       const { apiVersion } = context
       const transactionalId = isTransactional(topicData) ? authorizedId(services, request, context) : undefined
       const { entries, refused } = checkTopics(services, topicData, context)
-      const onLaterWork = context.usage?.worked
-      const client = { clientId: context.clientId, host: context.connection.remote.host }
-      const origin = 'client' as const
+      const { clientId, connection, usage } = context
+      const client = { clientId, host: connection.remote.host }
       const onWaiting = () => releaseRecords(topicData, entries, context)
-      const append = { acks, timeoutMs, origin, client, apiVersion, transactionalId, entries, onLaterWork, onWaiting }
+      const onAppend = services.journal?.appendsOf(services.witness?.linkOf(connection), transactionalId)
+      const [origin, onLaterWork] = ['client' as const, usage?.worked]
+      const append = {
+        acks,
+        timeoutMs,
+        origin,
+        client,
+        apiVersion,
+        transactionalId,
+        entries,
+        onLaterWork,
+        onWaiting,
+        onAppend,
+      }
       const appended = await (services.valueCheck
         ? appendChecked(services, context, append)
         : services.replicas.append(append))
       const results = refused.length === 0 ? appended : [...refused, ...appended]
-      if (acks !== 0) return response(services, results, context)
+      if (acks !== 0) return produceResponse(services, results, context)
       if (results.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) throw new CloseConnection(FAILED_WITHOUT_ACKS)
       return null
     },
@@ -131,30 +140,4 @@ function authorizedId(services: Services, { transactionalId }: ProduceRequest, c
   if (transactionalId === null) throw new ProtocolError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   demand(services, context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
   return transactionalId
-}
-
-function response(services: Services, results: ProduceResult[], { apiVersion, connection }: RequestContext): Response {
-  const namesLeaders = apiVersion >= CURRENT_LEADER_SINCE
-  const leaders: number[] = []
-  for (const { currentLeader } of results) if (currentLeader && namesLeaders) leaders.push(currentLeader.leaderId)
-  return {
-    responses: groupByTopic(results).map(({ topic, topicId, items }) => ({
-      name: topic,
-      topicId,
-      partitionResponses: items.map((result) => ({
-        index: result.partition,
-        errorCode: result.errorCode,
-        baseOffset: result.baseOffset,
-        logAppendTimeMs: result.logAppendTimeMs,
-        logStartOffset: result.logStartOffset,
-        recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({
-          batchIndex,
-          batchIndexErrorMessage: message,
-        })),
-        errorMessage: result.errorMessage,
-        currentLeader: namesLeaders ? result.currentLeader : undefined,
-      })),
-    })),
-    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection),
-  }
 }

@@ -32,6 +32,8 @@ export async function createMissingTopics(
     const outcome = await createMissingTopic(services, name)
     if (outcome === ErrorCode.NONE && context.connection !== IN_PROCESS) {
       services.observer?.autoCreated(name, context.clientId)
+      const topic = services.image().topics.byName.get(name)
+      if (topic !== undefined) services.journal?.autoCreated(topic, context.clientId)
       services.clients?.noteCreatedTopic(context.connection, name)
     }
     return outcome

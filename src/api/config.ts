@@ -30,6 +30,10 @@ export const apiConfig = configTable({
     default: false,
     doc: 'Whether the broker notes which records each consumer has received, so that odradek doctor names a crashing consumer after three tries instead of ten minutes.',
   }),
+  'odradek.journal.traffic.enable': boolean({
+    default: false,
+    doc: "Whether the broker's journal, which odradek watch and trace read, also has connections, writes, reads and commits. Without them it has the rare events, such as refusals, new topics and members of groups.",
+  }),
   'telemetry.max.bytes': int({
     default: 1_048_576,
     min: 1,

@@ -28,8 +28,10 @@ import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
 import type { InjectedFaults } from './faults/faults.ts'
 import type { FetchWaits } from './fetch-waits.ts'
+import type { JournalRecorder } from './journal/recorder.ts'
 import type { Observer } from './observer/observer.ts'
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts'
+import type { Witness } from './witness/witness.ts'
 
 export interface LogDirUsage {
   readonly path: string
@@ -88,6 +90,9 @@ export interface Services {
   readonly requests?: RequestLog | undefined
   /** Records the history of clients and groups for diagnostics; undefined on a node that is only a controller. */
   readonly observer?: Observer | undefined
+  /** Tells the observer and the journal of the requests of clients; both are undefined where the observer is. */
+  readonly witness?: Witness | undefined
+  readonly journal?: JournalRecorder | undefined
   /** Knows the library and the connections of each client; undefined on a node that is only a controller. */
   readonly clients?: ConnectedClients | undefined
   /** Returns what this node knows about damage on its disks. */

@@ -15,6 +15,8 @@ export interface FileRange extends ExternalBytes {
    * instead of using sendfile(2).
    */
   onUnreadable(): void
+  /** Reads the offset after the last whole batch from the file. Returns undefined if that fails. */
+  nextOffset(): number | undefined
   /** Signals that this range no longer needs the file to stay open. Further calls have no effect. */
   release(): void
 }

@@ -29,6 +29,7 @@ export class GatheredLines {
       warn: (message, fields) => this.#add(logger, 'warn', message, fields),
       info: (message, fields) => logger.info(message, fields),
       debug: (message, fields) => logger.debug(message, fields),
+      trace: (message, fields) => logger.trace(message, fields),
       child: (fields, name) => this.#wrap(logger.child(fields, name)),
     }
   }

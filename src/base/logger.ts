@@ -9,6 +9,7 @@ export interface Logger {
   warn(message: string, fields?: LogFields): void
   info(message: string, fields?: LogFields): void
   debug(message: string, fields?: LogFields): void
+  trace(message: string, fields?: LogFields): void
   /**
    * Returns a logger that adds `fields` to each line. With a `name`, the new logger has a level of its own; otherwise
    * it shares the name and level of this logger.
@@ -26,5 +27,6 @@ export const silentLogger: Logger = {
   warn() {},
   info() {},
   debug() {},
+  trace() {},
   child: () => silentLogger,
 }

@@ -29,6 +29,7 @@ import {
   runSync,
 } from './read/disk-reader.ts'
 import { locate } from './read/locate.ts'
+import { offsetAfterRange } from './read/range-read.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
 import { ReadMarks } from './read/read-marks.ts'
 import { VerifiedBytes } from './read/verified-bytes.ts'
@@ -384,7 +385,8 @@ export class Segment {
     const onUnreadable = () => {
       this.isUnreadable = true
     }
-    return { isExternal: true, file: lease.file, position, length, onUnreadable, release: lease.release }
+    const nextOffset = () => offsetAfterRange(this, lease.file, position, length)
+    return { isExternal: true, file: lease.file, position, length, onUnreadable, nextOffset, release: lease.release }
   }
 
   /**

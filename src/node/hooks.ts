@@ -1,6 +1,7 @@
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { InjectedFaults } from '../api/faults/faults.ts'
 import type { EarlyAcks } from '../api/observer/early-acks.ts'
+import type { Facts } from '../api/witness/facts.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
 import type { GroupEvent } from '../coordinator/group/group-event.ts'
 import type { RouteTable } from '../http/routes.ts'
@@ -36,6 +37,8 @@ export interface NodeHooks {
    */
   readonly earlyAcks: EarlyAcks
   readonly onAppend: AppendListener
+  /** Returns the listener of a chaos run, while one records. */
+  listener(): Facts | undefined
   onGroupEvent(event: GroupEvent): void
   /**
    * Loads the HTTP routes through which a test controls the node. Each request must carry the given token, unless

@@ -222,6 +222,12 @@ function servicesOf(
     get observer() {
       return parts.broker()?.observer
     },
+    get witness() {
+      return parts.broker()?.witness
+    },
+    get journal() {
+      return parts.broker()?.journal
+    },
     get clients() {
       return parts.broker()?.clients
     },

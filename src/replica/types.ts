@@ -54,6 +54,7 @@ export interface AppendRequest {
   onLaterWork?: ((durationMs: number) => void) | undefined
   /** Called if the append has to wait for followers. It no longer needs the records of its entries by then. */
   onWaiting?: (() => void) | undefined
+  onAppend?: AppendListener | undefined
 }
 
 export interface ProduceEntry extends PartitionName {

@@ -494,6 +494,13 @@ export class SimNode {
       this.#note(message, { ...base, ...fields })
       this.#world.readLogLine(this, message, { ...base, ...fields })
     }
-    return { error: log, warn: log, info: log, debug: log, child: (fields) => this.#logger({ ...base, ...fields }) }
+    return {
+      error: log,
+      warn: log,
+      info: log,
+      debug: log,
+      trace: log,
+      child: (fields) => this.#logger({ ...base, ...fields }),
+    }
   }
 }

@@ -1,17 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
-import type { DecodedRequest } from '../dispatch/respond.ts'
 import type { SeenRequest } from './seen-request.ts'
-
-/**
- * An observer of requests and their responses. `requested` is called before a request is handled. `answered` is called
- * with the response, after all injected faults have been applied.
- */
-export interface Witness {
-  requested(decoded: DecodedRequest): void
-  answered(decoded: DecodedRequest, response: unknown): void
-}
 
 interface Entry {
   readonly number: number
@@ -32,10 +22,6 @@ const API_NAMES = new Map<number, string>(API_TABLE.map(({ key, name }) => [key,
 
 /** Keeps the most recent requests of each client, so that tests can inspect them. */
 export class RequestLog {
-  /**
-   * The observer that records requests and responses for a chaos test. It is set only while such a test is recording.
-   */
-  witness: Witness | undefined
   /** The logged requests by client id and then by API key. Clients are in the order of their first request. */
   readonly #clients = new Map<string, Map<number, Entry[]>>()
   #count = 0

@@ -7,7 +7,6 @@ import { AssertionFailure } from '../../base/assert.ts'
 import type { Logger } from '../../base/logger.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode, type Reply } from '../../base/request.ts'
 import type { ServedApi } from '../18-api-versions.ts'
-import { recorded } from '../activity/recorded.ts'
 import { demand } from '../authorize.ts'
 import { withFaults } from '../faults/with-faults.ts'
 import {
@@ -19,10 +18,10 @@ import {
   type RequestContext,
 } from '../handler.ts'
 import { createHandlers } from '../handlers.ts'
-import type { Observer } from '../observer/observer.ts'
 import { mayBeOfNode } from '../of-cluster.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
+import { firstError } from '../witness/first-error.ts'
 import { encodeResponse, ForwardingToController, handleForwarded, smallResponse } from './forwarding.ts'
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
@@ -85,15 +84,14 @@ export class Dispatcher {
    * opposite order.
    */
   #stages(): Respond {
-    const { faults, requests, clock, logger } = this.#services
+    const { faults, logger } = this.#services
     let respond: Respond = ({ handler, request, incoming, context }) =>
       handler.forwarded && this.#forwarding !== undefined
         ? this.#forwarding.handle(handler, request, incoming, context)
         : this.#run(handler, request, context)
     respond = inParts(withWaitingRequests(respond), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
-    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
-    return requests === undefined ? respond : recorded(respond, requests, clock)
+    return throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
   }
 
   /**
@@ -124,14 +122,17 @@ export class Dispatcher {
       if (request instanceof Promise) request = await request
     } catch (error) {
       if (error instanceof DecodeError)
-        return this.#close(incoming, `${handler.request.name} v${apiVersion}: ${error.message}`)
+        return this.#close(incoming, undefined, `${handler.request.name} v${apiVersion}: ${error.message}`)
       throw error
     }
     this.#clients?.requested(connection, header, request)
+    this.#witness?.requested(incoming, request)
+    const startedMs = this.#services.requests === undefined ? 0 : this.#services.clock.monotonicMs()
     const response = await this.#respond({ handler, request, incoming, context })
-    if (response instanceof CloseConnection) return this.#close(incoming, response.message)
-    this.#observer?.answered(incoming, request, response)
-    if (context.usage?.throttleMs) this.#observer?.throttled(incoming, context.usage.throttleMs)
+    this.#noteAnswer(incoming, request, response, startedMs)
+    if (response instanceof CloseConnection) return this.#close(incoming, request, response.message)
+    if (context.usage?.throttleMs && this.kind === 'broker')
+      this.#services.observer?.throttled(incoming, context.usage.throttleMs)
     if (response === null) return { kind: 'none' }
     this.#clients?.answered(connection, header, response)
     this.onResponse?.(apiKey, response)
@@ -142,8 +143,18 @@ export class Dispatcher {
     return { kind: 'reply', chunks }
   }
 
-  get #observer(): Observer | undefined {
-    return this.kind === 'broker' ? this.#services.observer : undefined
+  #noteAnswer(incoming: IncomingRequest, request: unknown, response: unknown, startedMs: number): void {
+    const { requests, clock } = this.#services
+    const witness = this.#witness
+    if (requests === undefined && witness === undefined) return
+    const { header, bytes } = incoming
+    const outcome = response instanceof CloseConnection ? response.message : firstError(header.apiKey, response)
+    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, outcome)
+    if (typeof outcome === 'number') witness?.answered(incoming, request, response, outcome)
+  }
+
+  get #witness(): Services['witness'] {
+    return this.kind === 'broker' ? this.#services.witness : undefined
   }
 
   get #clients(): Services['clients'] {
@@ -160,7 +171,7 @@ export class Dispatcher {
     const reply = await this.#forwarding!.forward(handler, incoming, context)
     if (reply?.kind !== 'reply') return reply ?? this.#notServed(incoming, versions)
     const response = smallResponse(handler, context.apiVersion, reply.chunks)
-    this.#observer?.answered(incoming, undefined, response)
+    this.#witness?.answered(incoming, undefined, response, firstError(handler.key, response))
     this.onResponse?.(handler.key, response)
     return reply
   }
@@ -173,14 +184,14 @@ export class Dispatcher {
     const { apiKey, apiVersion, clientId } = incoming.header
     const requested = `${apiByKey(apiKey)?.name ?? `API ${apiKey}`} v${apiVersion}`
     const supported = versions ? `; supported versions: ${versions.join(' to ')}` : ', which is not supported'
-    this.#observer?.closed(incoming, 'UNSUPPORTED_VERSION')
+    this.#witness?.closed(incoming, undefined, 'UNSUPPORTED_VERSION')
     return { kind: 'close', reason: `client ${clientId ?? ''} requested ${requested}${supported}` }
   }
 
-  #close(incoming: IncomingRequest, reason: string): Reply {
+  #close(incoming: IncomingRequest, request: unknown, reason: string): Reply {
     // Keep the real reason out of the client diagnostics. The reason may name a topic, and a user reading the
     // diagnostics may lack DESCRIBE permission on that topic.
-    this.#observer?.closed(incoming, "see the broker's log")
+    this.#witness?.closed(incoming, request, "see the broker's log")
     return { kind: 'close', reason }
   }
 

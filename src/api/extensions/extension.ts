@@ -1,7 +1,7 @@
 import type { Operation } from '../../security/authorizer.ts'
 import type { RequestContext } from '../handler.ts'
-import type { Rights } from '../observer/observer.ts'
 import type { Services } from '../services.ts'
+import type { Rights } from '../witness/failure.ts'
 
 export interface Caller {
   readonly services: Services

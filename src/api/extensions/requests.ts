@@ -24,6 +24,14 @@ export const EXTENSIONS: { readonly [Question in keyof Observations]: Extension<
     decode: anyText,
     answer: (groupId, { services, may }) => services.observer?.events(groupId, may),
   }),
+  journal: extension({
+    right: 'DESCRIBE_CONFIGS',
+    decode(text) {
+      const [isValid, journalId = '', revision = 0] = /^(?:([\w-]+)\/(\d{1,15}))?$/.exec(text) ?? []
+      return isValid === undefined ? undefined : { journalId, revision: Number(revision) }
+    },
+    answer: (cursor, { services, may }) => services.journal?.page(cursor, may),
+  }),
   evidence: extension({
     right: 'DESCRIBE_CONFIGS',
     decode: anyText,

@@ -1,8 +1,8 @@
 import { type ClientEvidence, RECENT_MS } from '../../../protocol/observations.ts'
 import { BatchField } from '../../../protocol/records/batch.ts'
+import { pushBounded } from '../../base/bounded.ts'
 import type { ClientConnection } from '../../base/request.ts'
 import type { Right } from '../authorize.ts'
-import { pushBounded } from './bounded.ts'
 
 /**
  * The maximum number of topics that are tracked for one client. The limit applies separately to the topics that the

@@ -6,12 +6,11 @@ import {
   type ObservedRequests,
   RECENT_MS,
 } from '../../../protocol/observations.ts'
+import { BoundedMap, pushBounded, shortened } from '../../base/bounded.ts'
 import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
 import { principalText } from '../../security/principal.ts'
-import { BoundedMap, pushBounded, shortened } from './bounded.ts'
+import { apiName, type Failure, isVisible, type Rights, visibleOf, withVisibleMessage } from '../witness/failure.ts'
 import { ClientTopics } from './client-topics.ts'
-import type { Failure } from './failure.ts'
-import type { Rights } from './observer.ts'
 import { Refusals } from './refusals.ts'
 
 const MAX_CLIENTS = 1000
@@ -38,19 +37,13 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
   API_KEY.PUSH_TELEMETRY,
 ])
 
-/**
- * The client ids of the web console and of `odradek doctor`. Their requests say nothing about the user's application.
- */
-const INSPECTORS = ['odradek-console', 'odradek-doctor']
-
-export const apiName = (key: number): string => apiByKey(key as ApiKey)?.name ?? `API ${key}`
-
 /** Statistics about the requests that one client id has sent from one host to one listener. */
 export class ClientHistory {
   readonly clientId: string
   readonly host: string
   readonly listener: string
-  readonly isInspector: boolean
+  /** Whether the last request was of the console or a command that only looks. It says nothing of the application. */
+  isInspector = false
   readonly topics = new ClientTopics()
   readonly refusals = new Refusals()
   readonly #firstMs: number
@@ -74,7 +67,6 @@ export class ClientHistory {
     this.clientId = clientId
     this.host = remote.host
     this.listener = listener
-    this.isInspector = INSPECTORS.includes(clientId)
     this.#firstMs = this.#lastMs = nowMs
     this.#principal = principal
   }
@@ -166,7 +158,9 @@ export class ClientHistory {
   requests(may: Rights): ObservedRequests {
     const apis = Array.from(this.#apis, ([key, counts]) => ({ api: apiName(key), ...counts }))
     const failures = this.#failures.map(({ failure, ...request }) => {
-      const { topic = null, message = null } = isVisible(failure, may) ? failure : {}
+      const { topic = null, message = null } = isVisible(failure, may)
+        ? withVisibleMessage({ ...failure, ...request }, may)
+        : {}
       return { ...request, error: failure.error, topic, message }
     })
     return { clientId: this.clientId, host: this.host, apis, failures }
@@ -188,18 +182,13 @@ export class ClientHistory {
       metadataMs: this.metadataMs,
       firstMetadataMs: this.#firstMetadataMs,
       throttle: this.#throttleAt(nowMs),
-      refusals: this.refusals.recent(nowMs).filter((refusal) => isVisible(refusal, may)),
+      refusals: visibleOf(this.refusals.recent(nowMs), may),
       ...this.topics.evidence(may.topic, nowMs),
       ...(search && { search }),
       ...(unknownTopics.length > 0 && { unknownTopics }),
     }
   }
 }
-
-export const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): boolean =>
-  (topic === undefined || may.topic(topic)) &&
-  (groupId === undefined || may.group(groupId)) &&
-  (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /**
  * Keeps a history of each client, for diagnostics. A history lasts as long as its client is connected. The histories of

@@ -1,7 +1,7 @@
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/api/00-produce.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { BoundedMap } from './bounded.ts'
 import type { ObserverOptions } from './observer.ts'
 
 /**

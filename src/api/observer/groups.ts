@@ -6,10 +6,10 @@ import {
   RECENT_MS,
   STALL_MS,
 } from '../../../protocol/observations.ts'
+import { BoundedMap, MAX_TEXT, pushBounded, shortened } from '../../base/bounded.ts'
 import type { ClientConnection } from '../../base/request.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { Right } from '../authorize.ts'
-import { BoundedMap, MAX_TEXT, pushBounded, shortened } from './bounded.ts'
 import type { ClientHistory } from './clients.ts'
 import { PastOffsets } from './past-offsets.ts'
 

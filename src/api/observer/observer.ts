@@ -14,19 +14,19 @@ import {
   type Trends,
 } from '../../../protocol/observations.ts'
 import type { LedTieredPartition, StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
+import { BoundedMap, shortened } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
-import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
+import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import type { Right } from '../authorize.ts'
-import { BoundedMap, shortened } from './bounded.ts'
-import { apiName, ClientHistories, type ClientHistory, isVisible } from './clients.ts'
+import type { Exchange, Facts, Link } from '../witness/facts.ts'
+import { apiName, hasTopic, type Rights, visibleOf } from '../witness/failure.ts'
+import { ClientHistories, type ClientHistory } from './clients.ts'
+import { Consumers } from './consumers.ts'
 import { EarlyAcks } from './early-acks.ts'
-import { type Failure, hasTopic, isNormalStep, subjectOf } from './failure.ts'
-import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
 import { READERS } from './readers.ts'
@@ -55,8 +55,6 @@ export interface ObserverOptions {
   /** Returns the directories with records that were set aside. */
   setAsideDirs(): readonly string[]
   readonly trends: TrendOptions
-  /** Returns whether a fault that a test has injected may be the cause of this error code. */
-  isInjected(code: number): boolean
   /**
    * Tracks the writes that were acknowledged with acks=1. A test cluster passes the same tracker to all its nodes, so
    * that the data survives a node's restart. By default the broker creates its own tracker.
@@ -64,18 +62,13 @@ export interface ObserverOptions {
   readonly earlyAcks?: EarlyAcks | undefined
 }
 
-/** Which groups, topics and transactional ids a client is allowed to see in the diagnostic data. */
-export interface Rights {
-  readonly group: Right
-  readonly topic: Right
-  readonly transactionalId: Right
-}
-
 /**
  * Collects diagnostic data about a broker's clients, groups and partitions, in bounded memory. It draws no conclusions:
  * `src/tools/findings` diagnoses problems from the data of all brokers together.
  */
-export class Observer {
+export class Observer implements Facts {
+  /** All that listens to the witness for this observer. */
+  readonly listeners: readonly Facts[]
   readonly #options: ObserverOptions
   readonly #trends: OffsetTrends
   #clients = new ClientHistories()
@@ -99,21 +92,20 @@ export class Observer {
     this.#refusalLog = new RefusalLog(options.logger)
     this.#trends = new OffsetTrends(options.trends)
     this.#earlyAcks = options.earlyAcks ?? new EarlyAcks()
+    const histories = {
+      clientOf: (link: Link, nowMs: number) => this.#clientOf(link, nowMs),
+      groups: () => this.#groups,
+      partitions: () => this.#partitions,
+    }
+    this.listeners = [this, new Consumers(histories, options)]
   }
 
-  /**
-   * Records a request and its response. `response` is null if the request gets no response. This method runs for every
-   * request, so it must be cheap.
-   */
-  answered(incoming: IncomingRequest, request: unknown, response: unknown): void {
-    if (isFromNode(incoming.connection)) return
-    const { header, connection } = incoming
-    const { apiKey } = header
+  answered(link: Link, { incoming, request, response, error, failure }: Exchange): void {
+    const { apiKey } = incoming.header
     const nowMs = this.#options.clock.wallMs()
-    const error = response === null ? ErrorCode.NONE : firstError(apiKey, response)
-    const client = this.#clients.of(header.clientId, connection, nowMs)
-    const failure = error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error)
+    const client = this.#clientOf(link, nowMs)
     client.count(incoming, failure, nowMs)
+    if (failure !== undefined && error === ErrorCode.NONE) return
     if (failure !== undefined && !client.isInspector)
       this.#refusalLog.add(client, apiName(apiKey), error, failure, nowMs)
     // A wait for the coordinator is no error of the client, but it must end.
@@ -128,19 +120,19 @@ export class Observer {
       this.#earlyAcks.answered(request as ProduceRequest, response as never, client.clientId, this.#options)
     const read = READERS.get(apiKey)
     if (read === undefined || client.isInspector || (response === null && apiKey !== API_KEY.PRODUCE)) return
-    const histories = { client, groups: this.#groups, partitions: this.#partitions }
-    read(request as never, response as never, { histories, broker: this.#options, connection, error, nowMs })
+    read(request as never, response as never, {
+      client,
+      broker: this.#options,
+      connection: link.connection,
+      error,
+      nowMs,
+    })
   }
 
-  /**
-   * Describes the error in a response, for diagnostics. Errors that are a normal step of the protocol, such as
-   * MEMBER_ID_REQUIRED, yield undefined. Errors that a test has injected are always described.
-   */
-  #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
-    const isInjected = this.#options.isInjected(code)
-    if (!isInjected && isNormalStep(apiKey, code)) return undefined
-    const mayCreate = (request as { allowAutoTopicCreation?: boolean } | undefined)?.allowAutoTopicCreation
-    return { error: errorName(code), ...subjectOf(request, response, code, this.#nameOf), mayCreate, isInjected }
+  #clientOf({ clientId, connection, isTool }: Link, nowMs: number): ClientHistory {
+    const client = this.#clients.of(clientId, connection, nowMs)
+    client.isInspector = isTool
+    return client
   }
 
   #succeeded({ refusals }: ClientHistory, apiKey: number, request: unknown, response: unknown): void {
@@ -154,27 +146,12 @@ export class Observer {
   /** Records that a quota makes the client wait after this request. */
   throttled({ header, connection }: IncomingRequest, forMs: number): void {
     const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(header.clientId, connection, nowMs).throttled(header.apiKey, forMs, nowMs)
+    this.#clients.of(shortened(header.clientId ?? ''), connection, nowMs).throttled(header.apiKey, forMs, nowMs)
   }
 
-  /** Records that the broker is closing a connection because of this request. */
-  closed(incoming: IncomingRequest, reason: string): void {
-    const { header, connection } = incoming
-    if (isFromNode(connection)) return
+  turnedAway({ clientId, connection }: Link, refusal: LoginRefusal): void {
     const nowMs = this.#options.clock.wallMs()
-    this.#clients
-      .of(header.clientId, connection, nowMs)
-      .count(incoming, { error: `connection closed: ${reason}` }, nowMs)
-  }
-
-  /**
-   * Notes that the broker has turned a client away, by closing its connection before the login or the first valid
-   * request.
-   */
-  refused(clientId: string | null, connection: ClientConnection, { error, message }: LoginRefusal): void {
-    if (isFromNode(connection)) return
-    const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(clientId, connection, nowMs).loginFailed({ error, message: shortened(message) }, nowMs)
+    this.#clients.of(clientId, connection, nowMs).loginFailed(refusal, nowMs)
   }
 
   /** Notes that a topic was created automatically because this client asked for the topic's metadata. */
@@ -277,7 +254,7 @@ export class Observer {
     return {
       nowMs,
       clients: clients.map((client) => client.evidence(may, nowMs)),
-      refusals: this.#refusalLog.recent(nowMs).filter((refusal) => isVisible(refusal, may)),
+      refusals: visibleOf(this.#refusalLog.recent(nowMs), may),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()

@@ -5,8 +5,8 @@ import {
   type Receipt,
   STALL_MS,
 } from '../../../protocol/observations.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { BoundedMap } from './bounded.ts'
 import { PastOffsets } from './past-offsets.ts'
 import { Positions } from './positions.ts'
 

@@ -1,9 +1,9 @@
 import { isRetriable } from '../../../protocol/errors.ts'
 import { type LoggedRefusal, RECENT_MS } from '../../../protocol/observations.ts'
 import { isAnswer, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
-import { BoundedMap } from './bounded.ts'
-import type { Failure } from './failure.ts'
+import type { Failure } from '../witness/failure.ts'
 
 const MAX_REFUSALS = 200
 const LINES = { most: 20, withinMs: 60_000 }

@@ -1,6 +1,6 @@
 import { LOGIN, RECENT_MS, RETRY_PAUSE_MS, type Refusal } from '../../../protocol/observations.ts'
-import { BoundedMap } from './bounded.ts'
-import type { Failure } from './failure.ts'
+import { BoundedMap } from '../../base/bounded.ts'
+import type { Failure } from '../witness/failure.ts'
 
 const MAX_REFUSALS = 20
 /**

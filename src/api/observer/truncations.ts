@@ -1,6 +1,6 @@
 import { RECENT_MS, type TruncationEvidence } from '../../../protocol/observations.ts'
+import { pushBounded } from '../../base/bounded.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { pushBounded } from './bounded.ts'
 import type { EarlyAcks } from './early-acks.ts'
 
 const MAX_TRUNCATIONS = 200

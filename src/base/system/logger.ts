@@ -57,6 +57,10 @@ class LineLogger implements Logger {
     this.#log('debug', message, fields)
   }
 
+  trace(message: string, fields?: LogFields): void {
+    this.#log('trace', message, fields)
+  }
+
   child(fields: LogFields, name: string = this.#name): Logger {
     this.levels.add(name)
     return new LineLogger(this.levels, name, { ...this.#fields, ...fields }, this.#write)

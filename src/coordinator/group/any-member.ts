@@ -1,3 +1,4 @@
+import type { TopicPartitions } from '../../../protocol/journal.ts'
 import { afterRemoval, forget } from './classic/rebalance.ts'
 import { decodeAssignment } from './consumer/embedded-protocol.ts'
 import * as consumers from './consumer/sessions.ts'
@@ -5,6 +6,7 @@ import type { Decision } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { GroupTypes, MemberOf } from './modern/group-types.ts'
 import type { ModernGroup } from './modern/modern-group.ts'
+import type { OwnedPartitions, Partitions } from './modern/partitions.ts'
 import { removeShareMember } from './share/change.ts'
 import * as streams from './streams/sessions.ts'
 
@@ -15,7 +17,9 @@ export interface AnyMember {
   readonly isAwaited: boolean
   /** Undefined until the client has joined with its member id. */
   readonly sessionTimeoutMs: number | undefined
-  hasPartitions(): boolean
+  readonly clientId: string
+  /** Returns the assigned partitions that exist. */
+  partitions(): TopicPartitions[]
   remove(reason: string): Decision
 }
 
@@ -28,6 +32,21 @@ export function anyMember(shard: GroupShard, groupId: string, memberId: string):
   )
 }
 
+function existing({ env }: GroupShard, topic: string | undefined, indexes: Iterable<number>): TopicPartitions[] {
+  const count = topic === undefined ? 0 : env.topics.partitionCountOf(topic)
+  const partitions = [...new Set(indexes)].filter((index) => index >= 0 && index < count)
+  return partitions.length > 0 ? [{ topic: topic!, partitions }] : []
+}
+
+const named = (shard: GroupShard, assigned: Partitions | OwnedPartitions): TopicPartitions[] =>
+  [...assigned].flatMap(([topicId, indexes]) =>
+    existing(
+      shard,
+      shard.env.topics.topicNameOf(topicId),
+      indexes instanceof Map ? indexes.keys() : (indexes as number[]),
+    ),
+  )
+
 function classicMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
   const group = shard.classic(groupId)
   const member = group?.members.get(memberId)
@@ -36,9 +55,11 @@ function classicMember(shard: GroupShard, groupId: string, memberId: string): An
     isStatic: member !== undefined && member.groupInstanceId !== null,
     isAwaited: group.state === 'PreparingRebalance' || group.pendingSync.has(memberId),
     sessionTimeoutMs: member?.sessionTimeoutMs,
-    hasPartitions: () =>
-      (member && decodeAssignment(member.assignment))?.assignedPartitions.some((one) => one.partitions.length > 0) ===
-      true,
+    clientId: member?.clientId ?? '',
+    partitions: () =>
+      ((member && decodeAssignment(member.assignment))?.assignedPartitions ?? []).flatMap(({ topic, partitions }) =>
+        existing(shard, topic, partitions),
+      ),
     remove(reason) {
       forget(shard.env, group, memberId)
       return afterRemoval(shard.env, group, reason)
@@ -58,7 +79,8 @@ function consumerMember(shard: GroupShard, groupId: string, memberId: string): A
     isStatic: member.metadata.instanceId !== null,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: consumers.sessionTimeoutOf(shard, groupId, member),
-    hasPartitions: () => member.current.assigned.size > 0,
+    clientId: member.metadata.clientId,
+    partitions: () => named(shard, member.current.assigned),
     remove: (reason) => consumers.removeMembers(shard, group, [member], reason),
   }
 }
@@ -71,7 +93,11 @@ function streamsMember(shard: GroupShard, groupId: string, memberId: string): An
     isStatic: member.metadata.instanceId !== null,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'streams.session.timeout.ms'),
-    hasPartitions: () => member.current.assigned.activeTasks.size > 0,
+    clientId: member.metadata.clientId,
+    partitions: () =>
+      [...(group.topology?.readers ?? [])].flatMap(([topic, subtopologyId]) =>
+        existing(shard, topic, member.current.assigned.activeTasks.get(subtopologyId)?.keys() ?? []),
+      ),
     remove: (reason) => streams.removeMember(shard, group, member, reason),
   }
 }
@@ -84,7 +110,8 @@ function shareMember(shard: GroupShard, groupId: string, memberId: string): AnyM
     isStatic: false,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'share.session.timeout.ms'),
-    hasPartitions: () => member.current.assigned.size > 0,
+    clientId: member.metadata.clientId,
+    partitions: () => named(shard, member.current.assigned),
     remove: (reason) => removeShareMember(shard, group, member, reason),
   }
 }

@@ -96,11 +96,21 @@ export class Departures {
   }
 
   /** Removes a member of a group of any type, if this node is its coordinator. */
-  remove(groupId: string, memberId: string, reason: string): Promise<void> {
+  remove(
+    groupId: string,
+    memberId: string,
+    reason: string,
+    rebalanceReason = `member ${memberId} ${reason}`,
+  ): Promise<void> {
     const { runtime, partitionFor } = this.#options
     return runtime.write(
       partitionFor(groupId),
-      (shard) => anyMember(shard, groupId, memberId)?.remove(reason) ?? NOTHING,
+      (shard) => {
+        const member = anyMember(shard, groupId, memberId)
+        if (member?.sessionTimeoutMs !== undefined)
+          shard.env.expelled({ groupId, memberId, clientId: member.clientId, reason })
+        return member?.remove(rebalanceReason) ?? NOTHING
+      },
       () => undefined,
     )
   }
@@ -157,7 +167,7 @@ export class Departures {
       else if (clock.monotonicMs() - sinceMs < config[GRACE_KEY]) groupsInGrace.add(groupId)
       else if (
         (member.isAwaited || this.#heldJoins.has(groupId)) &&
-        clients.hasGone(connection, member.hasPartitions())
+        clients.hasGone(connection, member.partitions().length > 0)
       )
         this.#drop(key, disconnected, member)
     }
@@ -169,7 +179,7 @@ export class Departures {
     remember(this.#removed, key)
     this.#explain(gone, member)
     this.#options.onDropped?.(gone.groupId)
-    void this.remove(gone.groupId, gone.memberId, `member ${gone.memberId} disconnected without leaving`)
+    void this.remove(gone.groupId, gone.memberId, 'disconnected without leaving')
   }
 
   #resumeJoins(exceptOf: ReadonlySet<string>): void {

@@ -5,7 +5,7 @@ import type { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { Outcome, ShardTimers } from '../runtime/ports.ts'
 import type { GroupConfig } from './config.ts'
 import type { LargeSearches } from './consumer/large-searches.ts'
-import type { GroupEvent } from './group-event.ts'
+import type { Expulsion, GroupEvent } from './group-event.ts'
 import type { TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
@@ -48,6 +48,8 @@ export interface GroupEnvironment {
   memberId(): string
   /** Reports a group event. It is called whenever a member joins and whenever a group rebalances. */
   note(event: GroupEvent): void
+  /** Reports that the coordinator removes a member that has not left. */
+  expelled(expulsion: Expulsion): void
 }
 
 /**

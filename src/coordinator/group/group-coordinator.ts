@@ -1,3 +1,4 @@
+import type { TopicPartitions } from '../../../protocol/journal.ts'
 import { uuidFromRandom, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
@@ -10,6 +11,7 @@ import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
+import { anyMember } from './any-member.ts'
 import { rebalanceForNewPartitions } from './classic/new-partitions.ts'
 import type { GroupConfig } from './config.ts'
 import { assignorName, offeredAssignors } from './consumer/assignors/names.ts'
@@ -17,7 +19,7 @@ import { LargeSearches } from './consumer/large-searches.ts'
 import { Departures } from './departures.ts'
 import type { GroupEnvironment } from './environment.ts'
 import type { GroupType } from './group.ts'
-import type { GroupEvent } from './group-event.ts'
+import type { Expulsion, GroupEvent } from './group-event.ts'
 import { GroupShard } from './group-shard.ts'
 import { javaUuid } from './java-uuid.ts'
 import type { CommittedOffset } from './offsets/committed-offset.ts'
@@ -61,6 +63,7 @@ export interface GroupCoordinatorOptions {
   readonly heapBytes: () => number
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
+  readonly onExpelled?: ((expulsion: Expulsion) => void) | undefined
   /** Called when a member is removed because its client has disconnected. */
   readonly onDropped?: (groupId: string) => void
 }
@@ -152,6 +155,15 @@ export class GroupCoordinator {
   /** Returns the partition of `__consumer_offsets` whose leader coordinates the group. */
   partitionFor(groupId: string): number {
     return coordinatorPartition(groupId, this.#partitionCount())
+  }
+
+  /** Returns undefined unless this node coordinates the group, and the group has that member. */
+  partitionsOf(groupId: string, memberId: string): TopicPartitions[] | undefined {
+    return this.#runtime.read(
+      this.partitionFor(groupId),
+      (shard) => anyMember(shard, groupId, memberId)?.partitions(),
+      () => undefined,
+    )
   }
 
   get leadership(): Leadership {
@@ -268,5 +280,6 @@ function environmentOf(options: GroupCoordinatorOptions, budget: MemoryBudget): 
         logger.debug('a group rebalances', { group: event.groupId, reason: event.reason })
       options.onEvent?.(event)
     },
+    expelled: (expulsion) => options.onExpelled?.(expulsion),
   }
 }

@@ -15,3 +15,11 @@ export const rebalanceEvent = (groupId: string, reason: RebalanceReason): GroupE
   typeof reason === 'string'
     ? { groupId, event: 'rebalance', reason }
     : { groupId, event: 'rebalance', reason: reason.late, isLate: true }
+
+export interface Expulsion {
+  readonly groupId: string
+  readonly memberId: string
+  readonly clientId: string
+  /** What the member has done or failed to do, such as `sent no heartbeat for 45000 ms`. */
+  readonly reason: string
+}

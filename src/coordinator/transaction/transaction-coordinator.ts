@@ -51,6 +51,7 @@ export interface TransactionCoordinatorOptions {
    * that.
    */
   readonly heapBytes: () => number
+  readonly onTimedOut?: (transactionalId: string) => void
 }
 
 /**
@@ -187,7 +188,9 @@ export class TransactionCoordinator implements TransactionRequests {
 
   async #abortTimedOut(transactionalId: string): Promise<void> {
     const code = await this.#decide(transactionalId, abortTimedOut, (error) => error)
-    if (code === ErrorCode.NONE) this.#options.logger.info('aborted a transaction at its timeout', { transactionalId })
+    if (code !== ErrorCode.NONE) return
+    this.#options.logger.info('aborted a transaction at its timeout', { transactionalId })
+    this.#options.onTimedOut?.(transactionalId)
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { Argv } from 'yargs'
+import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
 import { FINDING_KINDS } from '../../tools/findings/finding.ts'
 import type { Report } from '../../tools/findings/report.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
@@ -6,7 +7,7 @@ import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
 import { bootstrapServer } from './common/options.ts'
 import { parseDuration } from './common/times.ts'
-import { DOCTOR_ID, withClient } from './common/with-client.ts'
+import { withClient } from './common/with-client.ts'
 
 /**
  * The shortest and the longest time for which `odradek doctor` may watch the cluster. The maximum is below the ten
@@ -47,7 +48,7 @@ async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<type
   const report = await withClient(
     bootstrapServer,
     (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
-    DOCTOR_ID,
+    DOCTOR_CLIENT_ID,
   )
   const { findings, unchecked, failures, undecided, refused } = report
   process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))

@@ -1,9 +1,12 @@
 // This file implements log reads that return a position and a length in a segment file instead of the bytes. The socket
 // then sends that range straight from the page cache, with sendfile (ADR 21).
 
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import type { AcceptsRange } from '../../base/chunks.ts'
+import { DiskError, type DiskFile } from '../../base/disk.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
+import { findBatch, runSync } from './disk-reader.ts'
 import { bytesToReturn, type ReadOptions, type SegmentSlice } from './log-read.ts'
 
 /**
@@ -56,4 +59,29 @@ export function isCommitted(log: LogState, segment: Segment, end: number, upTo: 
   const bound = Math.min(upTo, log.highWatermark)
   if ((log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset) <= bound) return true
   return (segment.offsetIndex.firstAtPosition(end)?.offset ?? bound) < bound
+}
+
+/** Returns the offset after the last whole batch of a range that is about to be sent, and so is in the page cache. */
+export function offsetAfterRange(
+  segment: Segment,
+  file: DiskFile,
+  position: number,
+  length: number,
+): number | undefined {
+  const end = position + length
+  let next: number | undefined
+  try {
+    const from = Math.max(position, segment.offsetIndex.lastPositionUpTo(end - BATCH_OVERHEAD))
+    const search = findBatch(from, end, (batch, at) => {
+      const isCutOff = at + batch.sizeInBytes > end
+      next = isCutOff ? batch.baseOffset : batch.nextOffset
+      return isCutOff
+    })
+    runSync(file, search)
+  } catch (error) {
+    // Sending the range meets the same error, and reports it.
+    if (!(error instanceof DiskError)) throw error
+    return undefined
+  }
+  return next
 }

@@ -4,9 +4,10 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
 import { FetchWaits } from '../../api/fetch-waits.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
-import { Observer } from '../../api/observer/observer.ts'
-import { type CurrentOffset, currentOffsetOf } from '../../api/observer/trends.ts'
+import type { JournalRecorder } from '../../api/journal/recorder.ts'
+import type { Observer } from '../../api/observer/observer.ts'
 import type { Services } from '../../api/services.ts'
+import type { Witness } from '../../api/witness/witness.ts'
 import type { Offset } from '../../base/brand.ts'
 import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
@@ -17,7 +18,6 @@ import { TransactionCoordinator } from '../../coordinator/transaction/transactio
 import type { Stray } from '../../log/dirs/stray-logs.ts'
 import type { AssignedReplica } from '../../log/dirs/topic-ids.ts'
 import type { Log } from '../../log/log.ts'
-import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
 import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import { DIRECTORY } from '../../metadata/directory-id.ts'
@@ -49,6 +49,7 @@ import { brokerLinks } from './broker-links.ts'
 import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
+import { createDiagnostics } from './diagnostics.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
 import { BrokerReplacedError } from './replaced-error.ts'
@@ -89,6 +90,8 @@ export class BrokerPart {
   readonly publisher: BrokerMetadataPublisher
   readonly server: NetServer
   readonly observer: Observer
+  readonly journal: JournalRecorder
+  readonly witness: Witness
   readonly health: HealthReporter
   /** Undefined without `remote.log.storage.system.enable`. */
   tiering: Tiering | undefined
@@ -112,7 +115,10 @@ export class BrokerPart {
     this.#api = new Dispatcher(services, 'broker', values['odradek.as.version'])
     this.#peers = this.#brokerClient('transactions')
     this.offsetsClient = this.#brokerClient('offsets')
-    this.observer = this.#createObserver()
+    const diagnostics = createDiagnostics(resources, services, this, this.#recordTime)
+    this.observer = diagnostics.observer
+    this.journal = diagnostics.journal
+    this.witness = diagnostics.witness
     this.clients = resources.setup.clients ?? new ConnectedClients(clock)
     const shortcuts = shortcutsOf(resources.setup.config.given)
     this.fetchWaits = new FetchWaits(values, shortcuts, clock)
@@ -155,6 +161,8 @@ export class BrokerPart {
       applyToReplicas: (changes, configs, image) => this.replicas.applyChanges(changes, configs, image),
       renaming: () => resources.logs.renaming,
       applied: (delta, changes) => {
+        this.journal.metadataChanged(delta)
+        for (const { name } of delta.topics.deleted.values()) this.witness.topicDeleted(name)
         this.elections.apply(delta, changes)
         this.shares.apply(delta)
         this.tiering?.apply(delta)
@@ -508,46 +516,6 @@ export class BrokerPart {
     return { clock, timers: time ?? system.timers, wallMs: () => clock.wallMs() }
   }
 
-  *#currentOffsets(): Iterable<CurrentOffset> {
-    const { image } = this.#resources.quorum.loader
-    for (const partition of this.replicas.partitions()) yield currentOffsetOf(partition, image)
-    yield* this.groups.allOffsets()
-  }
-
-  #createObserver(): Observer {
-    const { live, quorum } = this.#resources
-    const { clock, timers } = this.#recordTime
-    return new Observer({
-      clock,
-      timers,
-      logger: this.#resources.logger,
-      image: () => quorum.loader.image,
-      quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
-      replicas: () => this.replicas,
-      connections: () => this.server.connections,
-      isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
-      isInjected: (code) => this.#resources.setup.hooks?.faults.hasInjected(code) ?? false,
-      earlyAcks: this.#resources.setup.hooks?.earlyAcks,
-      budgets: () =>
-        [this.groups.budget, this.transactions.budget, this.replicas.producerBudget].flatMap((one) => one.use() ?? []),
-      tiering: () =>
-        this.tiering?.status() ??
-        statusWithoutStore(this.#resources.logs.all(), this.#resources.logs.environment.clock.wallMs()),
-      store: (task) => this.tiering?.ask(task),
-      setAsideDirs: () => {
-        const { environment, strays } = this.#resources.logs
-        return [...environment.setAside.list(), ...strays.reported].map(({ dir }) => dir)
-      },
-      keepsReceipts: () => live.values['odradek.findings.repeats.enable'],
-      isCleanerOn: () => live.values['log.cleaner.enable'],
-      trends: {
-        time: this.#resources.system,
-        offsets: () => this.#currentOffsets(),
-        isServing: () => !this.lifecycle.isFenced,
-      },
-    })
-  }
-
   #groupCoordinator(shortcuts: Shortcuts): GroupCoordinator {
     const { system, setup, live, logger, quorum } = this.#resources
     const time = setup.hooks?.groupTime
@@ -560,6 +528,7 @@ export class BrokerPart {
         if (event.event === 'rebalance') this.fetchWaits.hurry()
       },
       onDropped: (groupId) => this.observer.memberDropped(groupId),
+      onExpelled: (expulsion) => this.journal.groups.expelled(expulsion, expulsion.clientId, expulsion.reason),
       shortcuts,
       clients: this.clients,
       config: live.values,
@@ -584,6 +553,7 @@ export class BrokerPart {
       log: coordinatorLog(this.replicas, TRANSACTION_STATE_TOPIC),
       heapBytes: this.#resources.heapBytes,
       producerIds: this.producerIds,
+      onTimedOut: (transactionalId) => this.journal.transactionTimedOut(transactionalId),
       markers: markerPorts(this.#peers, image),
       clock,
       timers,
@@ -632,7 +602,7 @@ export class BrokerPart {
       principal: ANONYMOUS,
       dispatch: this.#resources.setup.clientHold?.wrap(measured) ?? measured,
       onRequest: noteVersion,
-      onRefused: (connection, reason) => this.observer.refused(connection.clientId, connection, reason),
+      onRefused: (connection, reason) => this.witness.turnedAway(connection.clientId, connection, reason),
       onFailedLogin: measurements.loginFailed,
       authenticator: (listener) => saslServer?.authenticator(listener),
       tls: (listener) => this.#resources.tls?.listener(listener),

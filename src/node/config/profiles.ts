@@ -34,6 +34,7 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.fetch.min.wait.ms': 20 },
   { 'odradek.auto.create.topics.answer': 'warn' },
   { 'odradek.findings.repeats.enable': true },
+  { 'odradek.journal.traffic.enable': true },
 ]
 
 /** Returns the profile that the settings name. Without one, a node that has a quorum configuration is in production. */

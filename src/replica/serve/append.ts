@@ -227,6 +227,7 @@ export class ProduceOperation implements WriteWaiter {
     // Nothing was appended. This happens if a Produce request of v0 to v2 contains only a truncated message.
     if (info.firstOffset < 0) return result
     this.#manager.onAppend?.(partition, entry.records, info)
+    this.#request.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
     this.#appended.push({ partition, lastOffset: info.lastOffset, result })

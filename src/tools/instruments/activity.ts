@@ -49,7 +49,7 @@ export class ActivityLog {
 
   clear(): void {
     this.requestLog.clear()
-    for (const { observer } of this.#brokers()) observer.clear()
+    for (const { observer, journal } of this.#brokers()) for (const part of [observer, journal]) part.clear()
     this.#events = []
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
   }

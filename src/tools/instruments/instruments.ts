@@ -108,6 +108,7 @@ export class Instruments {
       requests: this.#activity.requestLog,
       earlyAcks: this.#earlyAcks,
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
+      listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
       loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),
     }

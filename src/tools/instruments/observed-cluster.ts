@@ -1,4 +1,5 @@
 import type { RequestLog } from '../../api/activity/request-log.ts'
+import type { Facts } from '../../api/witness/facts.ts'
 import type { System } from '../../base/ports.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
@@ -10,6 +11,7 @@ import type { ChaosTimeline } from './chaos-timeline.ts'
  */
 export interface Recording {
   readonly onAppend: AppendListener
+  readonly listener: Facts
   stop(): void
 }
 

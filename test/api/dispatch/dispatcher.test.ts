@@ -29,6 +29,8 @@ function broken(failure: Error) {
     faults: undefined,
     quotas: undefined,
     observer: undefined,
+    witness: undefined,
+    journal: undefined,
     clients: undefined,
   }
   const services = new Proxy(known, { get: (_, name: string) => (name in known ? known[name] : room) })

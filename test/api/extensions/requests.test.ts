@@ -24,6 +24,7 @@ const CASES: Record<Question, { key: string; right: Operation; malformed?: strin
   clients: { key: 'clients:', right: 'DESCRIBE_CONFIGS' },
   requests: { key: 'requests:app', right: 'DESCRIBE_CONFIGS' },
   events: { key: 'events:billing', right: 'DESCRIBE_CONFIGS' },
+  journal: { key: 'journal:', right: 'DESCRIBE_CONFIGS', malformed: ['7', 'a/', 'a/-1', ODD_TEXT] },
   evidence: { key: 'evidence:', right: 'DESCRIBE_CONFIGS' },
   node: { key: 'node:', right: 'DESCRIBE_CONFIGS' },
   trends: { key: 'trends:orders', right: 'DESCRIBE_CONFIGS' },

@@ -23,7 +23,16 @@ const file = createSystemDisk().open(path)
 t.teardown(() => file.close())
 
 function rangeOf(position: number, length: number, more: Partial<FileRange> = {}): FileRange {
-  return { isExternal: true, file, position, length, onUnreadable() {}, release() {}, ...more }
+  return {
+    isExternal: true,
+    file,
+    position,
+    length,
+    onUnreadable() {},
+    nextOffset: () => undefined,
+    release() {},
+    ...more,
+  }
 }
 
 /**

@@ -64,7 +64,8 @@ function completeJoin(env: GroupEnvironment, group: ClassicGroup): Decision {
   if (group.state !== 'PreparingRebalance') return NOTHING
   env.timers.cancel(joinTimer(group))
   for (const member of [...group.members.values()]) {
-    if (!member.join && member.groupInstanceId === null) forget(env, group, member.memberId)
+    if (!member.join && member.groupInstanceId === null)
+      expel(env, group, member.memberId, 'did not join again in time')
   }
   if (!group.electJoinedLeader() && group.members.size > 0) {
     // Only static members are left and none has rejoined: wait for them, or for their sessions to expire.
@@ -91,7 +92,7 @@ function awaitSyncs(env: GroupEnvironment, group: ClassicGroup): void {
     const waits = group.isIn('CompletingRebalance', 'Stable') && group.generationId === generationId
     if (!waits || group.pendingSync.size === 0) return NOTHING
     const late = [...group.pendingSync]
-    for (const memberId of late) forget(env, group, memberId)
+    for (const memberId of late) expel(env, group, memberId, 'did not ask for its partitions in time')
     return prepareRebalance(env, group, { late: `members ${late.join(', ')} did not ask for their partitions in time` })
   })
 }
@@ -164,8 +165,14 @@ function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: st
   if (!member) return NOTHING
   const parked = member.join !== undefined || member.sync !== undefined
   if (parked && !member.isNew) return NOTHING
+  const reason = `sent no heartbeat for ${member.sessionTimeoutMs} ms`
+  expel(env, group, memberId, reason)
+  return afterRemoval(env, group, { late: `member ${memberId} ${reason}` })
+}
+
+function expel(env: GroupEnvironment, group: ClassicGroup, memberId: string, reason: string): void {
+  env.expelled({ groupId: group.groupId, memberId, clientId: group.members.get(memberId)?.clientId ?? '', reason })
   forget(env, group, memberId)
-  return afterRemoval(env, group, { late: `member ${memberId} sent no heartbeat for ${member.sessionTimeoutMs} ms` })
 }
 
 /** Removes a member or a pending member id from the group, and cancels its session timer. */

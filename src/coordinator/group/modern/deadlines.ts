@@ -66,9 +66,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
       if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return spare()
       if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return spare()
       shard.env.timers.schedule(name, RETRY_MS, expire)
-      return this.#kind.remove(shard, group, late, {
-        late: `member ${memberId} ${DEADLINES[deadline]} ${timeoutMs} ms`,
-      })
+      const reason = `${DEADLINES[deadline]} ${timeoutMs} ms`
+      shard.env.expelled({ groupId, memberId, clientId: late.metadata.clientId, reason })
+      return this.#kind.remove(shard, group, late, { late: `member ${memberId} ${reason}` })
     }
     shard.env.timers.schedule(name, timeoutMs, expire)
   }

@@ -54,7 +54,7 @@ export interface GroupTypes {
    */
   readonly header: GroupEpoch & TargetEpoch
   /** The details that a member reports in its heartbeats about its client and its subscription. */
-  readonly metadata: object
+  readonly metadata: { readonly clientId: string }
   /** A member's current assignment, including how far the member has moved towards its target assignment. */
   readonly current: Progress
   /** The target assignment of a member. */

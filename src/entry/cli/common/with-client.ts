@@ -1,4 +1,5 @@
 import type { HostPort } from '../../../base/network.ts'
+import { DOCTOR_CLIENT_ID } from '../../../base/request.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
 import { VERSION } from '../../../node/version.ts'
 import { Client } from '../../../tools/client/client.ts'
@@ -11,11 +12,6 @@ import type { Bootstrap } from './options.ts'
 import { warn } from './progress.ts'
 
 const CLIENT_ID = 'odradek-cli'
-/**
- * The client id of `odradek doctor`. When brokers look for misbehaving clients, they skip requests with this client id,
- * so that `odradek doctor` does not report its own requests.
- */
-export const DOCTOR_ID = 'odradek-doctor'
 const SOFTWARE = { name: 'odradek', version: VERSION }
 /** Shown when a broker hangs up without answering. SASL listeners do that to clients that do not log in. */
 const SASL_HINT = 'If this listener uses SASL, give --command-config.'
@@ -38,13 +34,13 @@ export async function withClient<T>(
   const system = createSystem()
   const shared = { software: SOFTWARE, security }
   const watch = new ControllerWatch(system.timers, (timeoutMs) =>
-    Client.connect(system, addresses, { ...shared, clientId: DOCTOR_ID, timeoutMs }),
+    Client.connect(system, addresses, { ...shared, clientId: DOCTOR_CLIENT_ID, timeoutMs }),
   )
   const onStalled = (reason: string) => {
     warn(`still trying: ${reason}`)
     void watch.watch()
   }
-  const onRequest = clientId === DOCTOR_ID ? undefined : watch.onRequest
+  const onRequest = clientId === DOCTOR_CLIENT_ID ? undefined : watch.onRequest
   const options = { ...shared, clientId, timeoutMs, reach, retry, slabs, closedHint, onStalled, onRequest }
   // The client's own timers do not keep the process running. Without this interval, the process would exit while the
   // client waits for a retry and has no open connection.

@@ -66,6 +66,7 @@ const constant =
  */
 export class Recorder implements Recording {
   readonly onAppend: AppendListener
+  readonly listener: RequestWitness
   readonly #cluster: ObservedCluster
   readonly history: History
   readonly #rules: Rules
@@ -89,6 +90,7 @@ export class Recorder implements Recording {
     this.#rules = { expect: [], exactlyOnce: false, allow: [], fed: [], stallMs: DEFAULT_STALL_MS, ...rules }
     this.#catchUp = new CatchUp(history, this.#rules)
     this.#replicas = new ReplicaSamples(history)
+    this.listener = witness
     this.onAppend = witness.produces.appended
     history.hasEarlierDeliveries = cluster.requests
       .list()
@@ -97,7 +99,6 @@ export class Recorder implements Recording {
     cluster.recording = this
     cluster.timeline = () =>
       this.#judgedTimeline ?? timelineOf(history, this.#replicas, undefined, judgeLosses(history))
-    cluster.requests.witness = witness
     this.#sampleRegularly()
   }
 
@@ -237,7 +238,7 @@ export class Recorder implements Recording {
     this.#isStopped = true
     this.#timer?.cancel()
     if (this.#cluster.recording !== this) return
-    this.#cluster.recording = this.#cluster.requests.witness = undefined
+    this.#cluster.recording = undefined
     this.#cluster.timeline = constant(this.#judgedTimeline)
   }
 

@@ -68,6 +68,6 @@ async function removeMembersAt(broker: BrokerPart, groupId: string, reason: stri
   const { members } = await tryDescribeGroup(connectionTo(broker), groupId)
   const memberIds = members.map(({ memberId }) => memberId).filter((id) => id === (onlyId ?? id))
   await Promise.all(
-    memberIds.map((id) => broker.groups.departures.remove(groupId, id, `left: member ${id} (${reason})`)),
+    memberIds.map((id) => broker.groups.departures.remove(groupId, id, reason, `left: member ${id} (${reason})`)),
   )
 }

@@ -14,6 +14,7 @@ function firstOf(items: readonly { readonly errorCode: number }[]): number {
  * or large, so they are searched without allocating memory.
  */
 export function firstError(apiKey: number, response: unknown): number {
+  if (response === null) return 0
   let code = 0
   switch (apiKey) {
     case API_KEY.PRODUCE:
@@ -24,7 +25,7 @@ export function firstError(apiKey: number, response: unknown): number {
       return (response as FetchResponse).errorCode || code
     case API_KEY.METADATA:
       for (const topic of (response as MetadataResponse).topics) code ||= topic.errorCode || firstOf(topic.partitions)
-      return code
+      return code || ((response as MetadataResponse).errorCode ?? 0)
     default:
       return errorIn(response)
   }

@@ -1,7 +1,10 @@
-import { API_KEY } from '../../../protocol/api/index.ts'
+import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { LOGIN } from '../../../protocol/observations.ts'
+import { shortened } from '../../base/bounded.ts'
+import { RESOURCE } from '../../metadata/image.ts'
 import { ownError } from '../activity/request-log.ts'
-import { shortened } from './bounded.ts'
+import { EVERYTHING, type Right } from '../authorize.ts'
 
 /** Describes a failed request, or a connection that was closed before the client had logged in. */
 export interface Failure {
@@ -15,6 +18,31 @@ export interface Failure {
   /** True if the failure may have been caused by a fault that a test has injected. */
   readonly isInjected?: boolean
 }
+
+export const apiName = (key: number): string => apiByKey(key as ApiKey)?.name ?? `API ${key}`
+
+/** Which groups, topics and transactional ids a client is allowed to see in the diagnostic data. */
+export interface Rights {
+  readonly group: Right
+  readonly topic: Right
+  readonly transactionalId: Right
+}
+
+type Subjects = Pick<Failure, 'topic' | 'groupId' | 'transactionalId' | 'message'>
+
+export const isVisible = ({ topic, groupId, transactionalId }: Subjects, may: Rights): boolean =>
+  (topic === undefined || may.topic(topic)) &&
+  (groupId === undefined || may.group(groupId)) &&
+  (transactionalId === undefined || may.transactionalId(transactionalId))
+
+/** A message without a known subject may name anything, so it is left out where ACLs apply. That of a login stays. */
+export function withVisibleMessage<One extends Subjects & { readonly api: string }>(one: One, may: Rights): One {
+  const hasSubject = (one.topic ?? one.groupId ?? one.transactionalId) !== undefined
+  return hasSubject || one.api === LOGIN || may.topic === EVERYTHING ? one : { ...one, message: undefined }
+}
+
+export const visibleOf = <One extends Subjects & { readonly api: string }>(all: readonly One[], may: Rights): One[] =>
+  all.filter((one) => isVisible(one, may)).map((one) => withVisibleMessage(one, may))
 
 /**
  * Error codes that are part of normal operation, not failures. They just tell the client to take its next step or to
@@ -43,8 +71,13 @@ type Fields = { readonly [name: string]: unknown }
 
 type NameOf = (topicId: string) => string | undefined
 
-const topicOf = ({ name, topic, topicId }: Fields, nameOf: NameOf): unknown =>
-  name || topic || (topicId && nameOf(String(topicId)))
+const resourceOf = ({ resourceType, resourceName }: Fields, type: number): unknown =>
+  resourceType === type && resourceName
+
+function topicOf(fields: Fields, nameOf: NameOf): unknown {
+  const { name, topic, topicName, topicId } = fields
+  return name || topic || topicName || resourceOf(fields, RESOURCE.TOPIC) || (topicId && nameOf(String(topicId)))
+}
 
 const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value ? shortened(value) : undefined
@@ -60,7 +93,7 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
   const [record] = (path[0]?.recordErrors ?? []) as Fields[]
   return {
     topic: first((fields) => topicOf(fields, nameOf), path),
-    groupId: first(({ groupId }) => groupId),
+    groupId: first((fields) => fields.groupId || resourceOf(fields, RESOURCE.GROUP)),
     transactionalId: first((fields) => fields.transactionalId ?? fields.v3AndBelowTransactionalId),
     message:
       textOf(record?.batchIndexErrorMessage) ?? textOf(path[0]?.errorMessage ?? path[0]?.acknowledgeErrorMessage),
@@ -72,8 +105,13 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
  * has no response.
  */
 export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boolean {
-  const { topics, responses, resultsByTopicV3AndBelow } = (response ?? {}) as Record<string, Fields[] | undefined>
-  return (topics ?? responses ?? resultsByTopicV3AndBelow ?? []).some((fields) => topicOf(fields, nameOf) === wanted)
+  const { topics, responses, results, resultsByTopicV3AndBelow } = (response ?? {}) as Record<
+    string,
+    Fields[] | undefined
+  >
+  return (topics ?? responses ?? results ?? resultsByTopicV3AndBelow ?? []).some(
+    (fields) => topicOf(fields, nameOf) === wanted,
+  )
 }
 
 /**

@@ -1,0 +1,68 @@
+import type { Fact, OfClient } from '../../../protocol/journal.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { Clock } from '../../base/time.ts'
+import { Journal, type OpenEntry } from '../../journal/journal.ts'
+import { RUN } from '../../journal/merge.ts'
+import type { Link } from '../witness/facts.ts'
+
+export const LOGGER_NAME = 'odradek.journal'
+
+export interface NotebookOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  newId(): string
+  keepsTraffic(): boolean
+}
+
+export const clientOf = ({ clientId, connection, number, isTool }: Link): OfClient => ({
+  clientId,
+  host: connection.remote.host,
+  connection: number,
+  isTool: isTool || undefined,
+})
+
+/** Writes facts into a broker's journal, and into its log at the level `trace`. */
+export class Notebook {
+  journal: Journal
+  readonly #options: NotebookOptions
+
+  constructor(options: NotebookOptions) {
+    this.#options = options
+    this.journal = new Journal(options.clock, options.newId())
+  }
+
+  get nowMs(): number {
+    return this.#options.clock.wallMs()
+  }
+
+  /** While this is true, each write, read and commit has a line of its own, and so an entry. */
+  get isTracing(): boolean {
+    return this.#options.logger.levels?.writes(LOGGER_NAME, 'trace') ?? false
+  }
+
+  get hasTraffic(): boolean {
+    return this.#options.keepsTraffic() || this.isTracing
+  }
+
+  note<Kind extends Fact['kind']>(shelf: 'rare' | 'traffic', fact: Fact<Kind> & { kind: Kind }): OpenEntry<Kind> {
+    const isTool = 'isTool' in fact && fact.isTool === true
+    if (!isTool && this.isTracing)
+      this.#options.logger.trace(fact.kind, { ...fact, kind: undefined, lastMs: undefined })
+    return this.journal.add<Kind>(isTool ? 'tools' : shelf, fact)
+  }
+
+  /** Returns whether an entry can take what happens now. If so, it counts as changed, and the caller must change it. */
+  extends(entry: { revision: number; atMs: number; lastMs?: number }, pauseMs = RUN.pauseMs): boolean {
+    const { nowMs } = this
+    const isOver = nowMs - (entry.lastMs ?? entry.atMs) > pauseMs || nowMs - entry.atMs > RUN.ageMs
+    if (isOver || entry.revision === 0 || this.isTracing) return false
+    this.journal.revise(entry)
+    entry['lastMs' in entry ? 'lastMs' : 'atMs'] = nowMs
+    return true
+  }
+
+  clear(): void {
+    this.journal.close()
+    this.journal = new Journal(this.#options.clock, this.#options.newId())
+  }
+}

@@ -1,0 +1,126 @@
+import type { Entry, JournalPage, TopicPartitions } from '../../../protocol/journal.ts'
+import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
+import { BoundedMap, shortened } from '../../base/bounded.ts'
+import type { OpenEntry } from '../../journal/journal.ts'
+import { RUN } from '../../journal/merge.ts'
+import { metadataFacts } from '../../journal/metadata-facts.ts'
+import type { MetadataDelta } from '../../metadata/delta.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import type { AppendListener } from '../../replica/types.ts'
+import { IN_PROCESS } from '../handler.ts'
+import { isInternalTopic } from '../internal-topics.ts'
+import type { Exchange, Facts, Link, Member } from '../witness/facts.ts'
+import { apiName, type Failure, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
+import { GroupNotes } from './groups.ts'
+import { clientOf, Notebook, type NotebookOptions } from './notebook.ts'
+import { RecordNotes } from './records.ts'
+
+const MAX_REFUSALS = 1000
+/** Writes from the broker's own process, as of a test's `produce`. */
+const OWN_LINK: Link = { connection: IN_PROCESS, number: 0, clientId: 'odradek', isTool: false }
+
+export interface RecorderOptions extends NotebookOptions {
+  readonly nodeId: number
+  /** Returns the partitions of a member of a group that this broker coordinates. */
+  partitionsOf(member: Member): readonly TopicPartitions[] | undefined
+}
+
+/** Keeps a broker's journal: what the witness, the coordinators and the metadata tell. It holds no keys or values. */
+export class JournalRecorder implements Facts {
+  readonly listeners: readonly Facts[]
+  readonly groups: GroupNotes
+  readonly #nodeId: number
+  readonly #notebook: Notebook
+  readonly #records: RecordNotes
+  readonly #used = new WeakSet<Link>()
+  readonly #refusals = new BoundedMap<string, OpenEntry<'refused'>>(MAX_REFUSALS)
+  #hasMetadata = false
+
+  constructor(options: RecorderOptions) {
+    const onUse = (link: Link) => void this.#used.add(link)
+    this.#nodeId = options.nodeId
+    this.#notebook = new Notebook(options)
+    this.#records = new RecordNotes(this.#notebook, onUse)
+    this.groups = new GroupNotes(this.#notebook, options.partitionsOf, onUse)
+    this.listeners = [this.#records, this.groups, this]
+  }
+
+  /** Returns the listener for the appends of one Produce request, if writes are noted. */
+  appendsOf(link: Link | undefined, transactionalId: string | undefined): AppendListener | undefined {
+    return this.#notebook.hasTraffic ? this.#records.appendsOf(link ?? OWN_LINK, transactionalId) : undefined
+  }
+
+  connected(link: Link): void {
+    if (this.#notebook.hasTraffic) this.#notebook.note('traffic', { kind: 'connected', ...clientOf(link) })
+  }
+
+  /** Without traffic, the end of a reader must still be known, or its successor would seem to be of another group. */
+  disconnected(link: Link): void {
+    const wasUsed = this.#used.has(link)
+    const { hasTraffic } = this.#notebook
+    if (hasTraffic || wasUsed) this.#notebook.note('traffic', { kind: 'disconnected', ...clientOf(link), wasUsed })
+  }
+
+  turnedAway(link: Link, refusal: LoginRefusal): void {
+    this.#refused(link, LOGIN, refusal)
+  }
+
+  answered(link: Link, { incoming, failure }: Exchange): void {
+    if (failure !== undefined) this.#refused(link, apiName(incoming.header.apiKey), failure)
+  }
+
+  /** The first change is the state at the start, and no event. */
+  metadataChanged(delta: MetadataDelta): void {
+    for (const fact of this.#hasMetadata ? metadataFacts(delta, this.#nodeId) : [])
+      if (!isInternalTopic(fact.topic)) this.#notebook.note('rare', fact)
+    this.#hasMetadata = true
+  }
+
+  autoCreated({ name: topic, id: topicId, partitions }: TopicImage, clientId: string): void {
+    const fact = { topic, topicId, partitions: partitions.size, clientId: shortened(clientId) }
+    if (!isInternalTopic(topic)) this.#notebook.note('rare', { kind: 'topic-created', ...fact })
+  }
+
+  transactionTimedOut(transactionalId: string): void {
+    this.#notebook.note('rare', { kind: 'transaction', transactionalId, outcome: 'timed out' })
+  }
+
+  /** @param cursor the journal's id and the last revision that the caller has. A cursor of another journal gets all. */
+  page(cursor: { readonly journalId: string; readonly revision: number }, may: Rights): JournalPage {
+    const { journal, hasTraffic } = this.#notebook
+    const after = cursor.journalId === journal.id ? cursor.revision : 0
+    return { ...journal.page(after, (entry) => visiblePart(entry, may)), hasTraffic }
+  }
+
+  clear(): void {
+    for (const part of [this.#notebook, this.#records, this.groups]) part.clear()
+  }
+
+  #refused(link: Link, api: string, { error, message, topic, groupId, transactionalId }: Failure): void {
+    const notebook = this.#notebook
+    const key = JSON.stringify([
+      link.clientId,
+      link.connection.remote.host,
+      api,
+      error,
+      topic,
+      groupId,
+      transactionalId,
+    ])
+    const last = this.#refusals.get(key)
+    if (last !== undefined && notebook.extends(last, RUN.ageMs)) last.count++
+    else {
+      const fields = { api, error, message, topic, groupId, transactionalId, count: 1, lastMs: notebook.nowMs }
+      this.#refusals.set(key, notebook.note('rare', { kind: 'refused', ...clientOf(link), ...fields }))
+    }
+  }
+}
+
+function visiblePart(entry: Entry, may: Rights): Entry | undefined {
+  if (entry.kind === 'wrote' && entry.transactionalId !== undefined && !may.transactionalId(entry.transactionalId))
+    return visiblePart({ ...entry, transactionalId: undefined }, may)
+  if (!isVisible(entry as object, may)) return undefined
+  if (entry.kind === 'assigned')
+    return { ...entry, assignment: entry.assignment.filter(({ topic }) => may.topic(topic)) }
+  return entry.kind === 'refused' ? withVisibleMessage(entry, may) : entry
+}

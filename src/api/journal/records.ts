@@ -1,0 +1,156 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
+import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
+import { BoundedMap, MAX_TEXT, pushBounded } from '../../base/bounded.ts'
+import type { FileRange } from '../../base/chunks.ts'
+import type { OpenEntry } from '../../journal/journal.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { AppendListener } from '../../replica/types.ts'
+import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
+import { clientOf, type Notebook } from './notebook.ts'
+import { sentOffsets } from './sent-offsets.ts'
+
+const MAX_TOLD_ENDS = 8
+const MAX_PARTITIONS = 10_000
+/** By the type of an acknowledgement. The others mark a gap, or renew a lock. */
+const OUTCOMES = [undefined, 'accepted', 'released', 'rejected'] as const
+
+/** A Fetch from `from` up to `to` continues a reading. `position` is exact only if traffic is noted. */
+interface Reading {
+  from: number
+  to: number
+  position: number
+  entry?: OpenEntry<'received'>
+}
+
+/** Notes who writes records, where readers begin, and what they receive. */
+export class RecordNotes implements Facts {
+  readonly #notebook: Notebook
+  readonly #onUse: (link: Link) => void
+  readonly #writes = new WeakMap<Partition, OpenEntry<'wrote'>>()
+  #readings = new WeakMap<Cursor, Reading>()
+  /** The end offsets that clients have asked for. The log may grow before their Fetch arrives. */
+  readonly #toldEnds = new BoundedMap<string, string[]>(MAX_PARTITIONS)
+  readonly #ofShareGroups = new BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>(MAX_PARTITIONS)
+
+  constructor(notebook: Notebook, onUse: (link: Link) => void) {
+    this.#notebook = notebook
+    this.#onUse = onUse
+  }
+
+  clear(): void {
+    this.#readings = new WeakMap()
+  }
+
+  appendsOf(link: Link, transactionalId: string | undefined): AppendListener {
+    return (leader, records, { firstOffset: start, lastOffset, duplicate }) => {
+      const notebook = this.#notebook
+      const last = this.#writes.get(leader)
+      const id = records.length < BATCH_OVERHEAD ? -1 : new BatchView(records, 0, records.length).producerId
+      const producerId = id < 0 ? undefined : id
+      const follows = last?.connection === link.number && last.end === start && last.producerId === producerId
+      if (follows && !duplicate && !last.isDuplicate && notebook.extends(last)) {
+        last.end = lastOffset + 1
+        return
+      }
+      const { clientId, connection, number } = link
+      this.#onUse(link)
+      const entry = notebook.note('traffic', {
+        kind: 'wrote',
+        clientId,
+        host: connection.remote.host,
+        connection: number,
+        topic: leader.topic,
+        partition: leader.index,
+        start,
+        end: lastOffset + 1,
+        lastMs: notebook.nowMs,
+        producerId,
+        transactionalId,
+        isDuplicate: duplicate || undefined,
+      })
+      this.#writes.set(leader, entry)
+    }
+  }
+
+  listed({ clientId }: Link, { topicId, index }: Place, offset: number, isEnd: boolean): void {
+    if (!isEnd) return
+    const ends = this.#toldEnds.get(`${topicId} ${index}`) ?? []
+    pushBounded(ends, `${offset} ${clientId}`, MAX_TOLD_ENDS)
+    this.#toldEnds.set(`${topicId} ${index}`, ends)
+  }
+
+  fetching(link: Link, cursor: Cursor, { hasRack }: { hasRack: boolean }): void {
+    const { offset, replica, topic, topicId, index: partition } = cursor
+    const known = this.#readings.get(cursor)
+    if (known !== undefined && known.from <= offset && offset <= known.to) {
+      known.from = known.position = offset
+      return
+    }
+    if (replica === undefined || !(replica.isLeader || hasRack)) return
+    const { logStartOffset: logStart, logEndOffset: logEnd } = replica.log
+    if (offset < logStart || offset > logEnd) return
+    this.#readings.set(cursor, { from: offset, to: offset, position: offset })
+    // What is written from now on must not seem to precede this start.
+    if (!link.isTool) this.#writes.delete(replica)
+    this.#onUse(link)
+    const wasTold = this.#toldEnds.get(`${topicId} ${partition}`)?.includes(`${offset} ${link.clientId}`)
+    const isEnd = wasTold || offset >= replica.highWatermark
+    const start = { offset, was: known?.position, logStart, logEnd, isEnd }
+    this.#notebook.note('rare', { kind: 'began', ...clientOf(link), topic, partition, ...start })
+  }
+
+  /** A broker that does not serve the partition sees no reading, and may later see it at any offset. */
+  fetchFailed(_: Link, cursor: Cursor): void {
+    if (!cursor.replica?.isLeader) this.#readings.delete(cursor)
+  }
+
+  delivered(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void {
+    const { offset: start, replica, topic, index: partition } = cursor
+    const reading = this.#readings.get(cursor)
+    if (reading === undefined || replica === undefined) return
+    const notebook = this.#notebook
+    const sent = notebook.hasTraffic ? sentOffsets(records) : undefined
+    reading.to = Math.max(reading.to, sent?.next ?? replica.log.logEndOffset)
+    reading.position = sent?.next ?? start
+    if (sent === undefined || sent.end <= start) return
+    const { entry } = reading
+    if (entry?.end === start && notebook.extends(entry)) entry.end = sent.end
+    else {
+      const range = { start, end: sent.end, lastMs: notebook.nowMs }
+      reading.entry = notebook.note('traffic', { kind: 'received', ...clientOf(link), topic, partition, ...range })
+    }
+  }
+
+  acquired(link: Link, member: Member, place: Place, offsets: Offsets): void {
+    this.#noteShare(link, member, place, offsets, undefined)
+  }
+
+  acknowledged(link: Link, member: Member, place: Place, offsets: Offsets, type: number): void {
+    if (OUTCOMES[type] !== undefined) this.#noteShare(link, member, place, offsets, OUTCOMES[type])
+  }
+
+  #noteShare(
+    link: Link,
+    { groupId }: Member,
+    place: Place,
+    offsets: Offsets,
+    outcome: (typeof OUTCOMES)[number],
+  ): void {
+    const notebook = this.#notebook
+    if (!notebook.hasTraffic) return
+    const key = `${link.number} ${place.topicId} ${place.index} ${outcome}`
+    const last = this.#ofShareGroups.get(key)
+    if (last?.end === offsets.start && last.groupId === groupId && notebook.extends(last)) {
+      last.end = offsets.end
+      return
+    }
+    this.#onUse(link)
+    const { topic, index: partition } = place
+    const fields = { ...clientOf(link), groupId, topic, partition, ...offsets, lastMs: notebook.nowMs }
+    const entry =
+      outcome === undefined
+        ? notebook.note('traffic', { kind: 'received', ...fields })
+        : notebook.note('traffic', { kind: 'acknowledged', ...fields, outcome })
+    if (groupId.length <= MAX_TEXT) this.#ofShareGroups.set(key, entry)
+  }
+}

@@ -1,0 +1,108 @@
+import type { LoginRefusal } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
+import type { FileRange } from '../../base/chunks.ts'
+import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { Failure } from './failure.ts'
+
+/** One connection of a client. */
+export interface Link {
+  readonly connection: ClientConnection
+  readonly number: number
+  /** That of its last request, shortened. */
+  clientId: string
+  /** Whether this is the console or a command that only looks, by its name and its right to diagnostics. */
+  isTool: boolean
+}
+
+/** A partition that exists. */
+export interface Place {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+}
+
+/** Where one connection reads a partition. A request in a fetch session omits the offsets that have not changed. */
+export interface Cursor extends Place {
+  /** The offset of the last Fetch. */
+  offset: number
+  /** This broker's replica at that time, if it has one. */
+  replica: Partition | undefined
+}
+
+/** A request with its response. */
+export interface Exchange {
+  readonly incoming: IncomingRequest
+  /** Undefined if the request went to the controller without being decoded. */
+  readonly request: unknown
+  /** Null if the client gets none. */
+  readonly response: unknown
+  /** The first error code of the response. */
+  readonly error: number
+  /** Undefined without an error, or for one that is a normal step of the protocol. */
+  readonly failure: Failure | undefined
+}
+
+export interface Member {
+  readonly groupId: string
+  readonly memberId: string
+}
+
+export interface Commit extends Member {
+  readonly offset: number
+  readonly transactionalId: string | undefined
+}
+
+/** What the witness tells of the requests of clients. The findings, the journal and chaos runs all listen to it. */
+export interface Facts {
+  connected?(link: Link): void
+  disconnected?(link: Link): void
+  /** The broker has closed a connection before the login or the first valid request. */
+  turnedAway?(link: Link, refusal: LoginRefusal): void
+  /** Comes before the request is handled, and before its other facts. */
+  requested?(link: Link, apiKey: number, request: unknown): void
+  /** Comes after all injected faults, and before the other facts of the response. */
+  answered?(link: Link, exchange: Exchange): void
+
+  listed?(link: Link, place: Place, offset: number, isEnd: boolean): void
+  /** A consumer asks for records at the cursor. */
+  fetching?(link: Link, cursor: Cursor, options: { readonly isCommitted: boolean; readonly hasRack: boolean }): void
+  fetchFailed?(link: Link, cursor: Cursor): void
+  /** The first batch may begin before the cursor, and the last one may be cut off. */
+  delivered?(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void
+  shareFetching?(link: Link, member: Member, place: Place | undefined): void
+  acquired?(link: Link, member: Member, place: Place, offsets: Offsets): void
+  /** @param type that of the protocol, such as 1 for accept */
+  acknowledged?(link: Link, member: Member, place: Place, offsets: Offsets, type: number): void
+
+  /** A request of a member. It is not accepted if it gets an error, as a classic member does during a rebalance. */
+  heard?(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void
+  /** A member is told its partitions, which may be those that it had. */
+  assigned?(link: Link, member: Member): void
+  left?(link: Link, member: Member): void
+  /** @param offset -1 without a commit */
+  lookedUp?(link: Link, groupId: string, place: Place, offset: number): void
+  committed?(link: Link, place: Place, commit: Commit): void
+  endedTransaction?(link: Link, transactionalId: string, isCommitted: boolean): void
+}
+
+const NAMES = [
+  ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered'] as const),
+  ...(['listed', 'fetching', 'fetchFailed', 'delivered', 'shareFetching', 'acquired', 'acknowledged'] as const),
+  ...(['heard', 'assigned', 'left', 'lookedUp', 'committed', 'endedTransaction'] as const),
+]
+
+/** Returns a listener that passes each fact on to all that want it, in their order, and then to a guest. */
+export function allOf(listeners: readonly Facts[], guest: () => Facts | undefined): Required<Facts> {
+  type Listen = (...args: unknown[]) => void
+  const all = {} as Record<(typeof NAMES)[number], Listen>
+  for (const name of NAMES) {
+    const wanting = listeners.flatMap((one) => (one[name] as Listen | undefined)?.bind(one) ?? [])
+    all[name] = (...args) => {
+      for (const listen of wanting) listen(...args)
+      const visitor = guest() as Partial<typeof all> | undefined
+      visitor?.[name]?.(...args)
+    }
+  }
+  return all
+}

@@ -1,0 +1,64 @@
+// Reads what members of share groups acquire and acknowledge (KIP-932).
+import type { ShareFetchRequest } from '../../../protocol/api/78-share-fetch.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import type { Member, Place } from './facts.ts'
+import { placeIn, reading, type Scene } from './reading.ts'
+
+type Request = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'topics'>
+type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBatches'][number]
+
+interface Answer {
+  readonly errorCode?: number | undefined
+  readonly responses?: readonly { readonly topicId: string; readonly partitions: readonly object[] }[] | undefined
+}
+
+const memberOf = ({ groupId, memberId }: Request): Member => ({ groupId: groupId ?? '', memberId: memberId ?? '' })
+
+function readAcknowledgements(request: Request, answer: Answer, errorField: string, scene: Scene): void {
+  const { link, tell, topicOf } = scene
+  if (!request.groupId || answer.errorCode) return
+  const member = memberOf(request)
+  const refused = new Set(
+    answer.responses?.flatMap(({ topicId, partitions }) =>
+      (partitions as Record<string, number>[]).flatMap((one) =>
+        one[errorField] ? `${topicId} ${one.partitionIndex}` : [],
+      ),
+    ),
+  )
+  tell.shareFetching(link, member, undefined)
+  for (const { topicId, partitions } of request.topics) {
+    for (const { partitionIndex, acknowledgementBatches } of partitions) {
+      const place = placeIn(topicOf(undefined, topicId), partitionIndex)
+      if (place === undefined) continue
+      tell.shareFetching(link, member, place)
+      if (!refused.has(`${topicId} ${partitionIndex}`))
+        for (const batch of acknowledgementBatches) readBatch(batch, member, place, scene)
+    }
+  }
+}
+
+/** One type stands for the whole batch. Otherwise each offset has its own. */
+function readBatch(batch: Batch, member: Member, place: Place, { link, tell }: Scene): void {
+  const { firstOffset, lastOffset, acknowledgeTypes } = batch
+  for (const [at, type] of acknowledgeTypes.entries()) {
+    const end = acknowledgeTypes.length === 1 ? lastOffset + 1 : firstOffset + at + 1
+    tell.acknowledged(link, member, place, { start: firstOffset + at, end }, type)
+  }
+}
+
+export const SHARE_READINGS = [
+  reading(API_KEY.SHARE_ACKNOWLEDGE, (request, answer, scene) =>
+    readAcknowledgements(request, answer, 'errorCode', scene),
+  ),
+  reading(API_KEY.SHARE_FETCH, (request, answer, scene) => {
+    const { link, tell, topicOf } = scene
+    readAcknowledgements(request, answer, 'acknowledgeErrorCode', scene)
+    for (const { topicId, partitions } of link.connection.isOpen === false ? [] : (answer.responses ?? [])) {
+      for (const { partitionIndex, acquiredRecords = [] } of partitions) {
+        const place = placeIn(topicOf(undefined, topicId), partitionIndex)
+        for (const { firstOffset: start, lastOffset } of place ? acquiredRecords : [])
+          tell.acquired(link, memberOf(request), place!, { start, end: lastOffset + 1 })
+      }
+    }
+  }),
+]

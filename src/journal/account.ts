@@ -1,0 +1,174 @@
+import type { OfPartition } from '../../protocol/journal.ts'
+import { BoundedMap } from '../base/bounded.ts'
+import { Connections } from './connections.ts'
+import type { ClusterEvent, StartReason } from './events.ts'
+import type { Seen } from './merge.ts'
+import { type Claim, connectionKey, type Reader, Readers } from './readers.ts'
+
+const MAX_REMEMBERED = 100_000
+
+/** Where a group is in a partition. */
+interface Progress {
+  commit?: number
+  /** The reader that began last. */
+  reader?: Reader
+}
+
+type Began = ClusterEvent<'began'>
+
+const fieldsOf = <Fact extends Seen>({ id: _, revision: __, ...fields }: Fact) => fields
+
+/** Turns the facts of all brokers, in their order, into the events of the cluster. It judges nothing. */
+export class Account {
+  readonly #readers = new Readers()
+  readonly #connections = new Connections()
+  /** By topic id, so that a topic that is created again begins without progress. */
+  readonly #topicIds = new BoundedMap<string, string>(MAX_REMEMBERED)
+  readonly #progress = new BoundedMap<string, Progress>(MAX_REMEMBERED)
+  /** The commits of each open transaction, by group and partition. */
+  readonly #pending = new BoundedMap<string, Map<string, Seen<'committed'>>>(MAX_REMEMBERED)
+  /** The changes of the metadata, which several brokers report. */
+  readonly #changes = new BoundedMap<string, ClusterEvent>(MAX_REMEMBERED)
+  /** The events of the current call, each with its reader if it has one. */
+  #untold = new Map<ClusterEvent, Reader | undefined>()
+
+  /** The more facts one call gets, the more of its readers have a single group. */
+  tell(facts: readonly (Seen | ClusterEvent<'gap'>)[]): ClusterEvent[] {
+    for (const fact of facts) this.#take(fact)
+    const untold = this.#untold
+    this.#untold = new Map()
+    return Array.from(untold, ([event, reader]) => (reader ? { ...event, groupIds: reader.groupIds } : event))
+  }
+
+  #take(fact: Seen | ClusterEvent<'gap'>): unknown {
+    switch (fact.kind) {
+      case 'gap':
+        if (fact.cause === 'restarted') this.#readers.restarted(fact.nodeId)
+        if (fact.cause === 'restarted') this.#connections.lost(fact.nodeId)
+        return this.#add(fact)
+      case 'connected':
+      case 'disconnected':
+        if (fact.kind === 'disconnected') this.#readers.closed(connectionKey(fact))
+        return this.#add(this.#connections.changed(fact, (event) => this.#untold.has(event)))
+      case 'wrote':
+        return this.#add({ ...fieldsOf(fact), ...(this.#connections.wrote(fact) && { isNewConnection: true }) })
+      case 'topic-created':
+      case 'topic-grown':
+      case 'topic-deleted':
+      case 'replicas':
+        return this.#changed(fact)
+      case 'assigned':
+        this.#readers.assigned(fact)
+        return this.#add(fieldsOf(fact))
+      case 'departed':
+        return this.#add({ ...fieldsOf(fact), uncommitted: this.#readers.departed(fact).flatMap(this.#uncommitted) })
+      case 'looked-up':
+        this.#progressOf(fact).commit = fact.offset
+        return this.#readers.lookedUp(fact)
+      case 'began':
+        return this.#began(fact)
+      case 'received': {
+        const { groupId, ...fields } = fieldsOf(fact)
+        if (groupId !== undefined) return this.#add({ ...fields, groupIds: [groupId] })
+        return this.#add({ ...fields, groupIds: [] }, this.#readers.received(fact))
+      }
+      case 'committed':
+        return fact.transactionalId === undefined ? this.#committed(fact) : this.#hold(fact, fact.transactionalId)
+      case 'transaction':
+        this.#add(fieldsOf(fact))
+        for (const commit of fact.outcome === 'committed' ? this.#pendingOf(fact.transactionalId).values() : [])
+          this.#committed({ ...commit, atMs: fact.atMs })
+        return this.#pending.delete(fact.transactionalId)
+      case 'refused':
+        return this.#add(fieldsOf(fact))
+      case 'acknowledged':
+        return this.#add(fieldsOf(fact))
+      default:
+        // A later release may note other kinds.
+        return fact satisfies never
+    }
+  }
+
+  #add(event: ClusterEvent | undefined, reader?: Reader): void {
+    if (event !== undefined) this.#untold.set(event, reader)
+  }
+
+  #changed(fact: Seen<'topic-created' | 'topic-grown' | 'topic-deleted' | 'replicas'>): void {
+    const { kind, topic, topicId } = fact
+    const version =
+      fact.kind === 'replicas' ? [fact.partition, fact.partitionEpoch] : 'partitions' in fact && fact.partitions
+    const key = `${kind} ${topicId} ${version}`
+    const known = this.#changes.get(key)
+    // The broker that has created a topic for a client says so a moment after the creation.
+    const isNews = 'clientId' in fact && known !== undefined && !('clientId' in known)
+    if (isNews && this.#untold.has(known)) Object.assign(known, { clientId: fact.clientId })
+    else if (isNews || known === undefined) {
+      const event = fieldsOf(fact) as ClusterEvent
+      this.#changes.set(key, event)
+      this.#add(event)
+      if (kind === 'topic-created') this.#topicIds.set(topic, topicId)
+    }
+  }
+
+  #began(fact: Seen<'began'>): void {
+    const { reader, claims } = this.#readers.began(fact)
+    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim).reader))
+    for (const claim of claims) this.#progressOf(claim).reader = reader
+    const isAgreed = starts.every((start) => JSON.stringify(start) === JSON.stringify(starts[0]))
+    const start = (isAgreed && starts[0]) || { reason: fact.was === undefined ? placeOf(fact) : 'seek' }
+    this.#add({ ...fieldsOf(fact), groupIds: [], ...start }, reader)
+  }
+
+  #committed(fact: Seen<'committed'>): void {
+    this.#progressOf(fact).commit = fact.offset
+    this.#readers.committed(fact)
+    this.#add(fieldsOf(fact))
+  }
+
+  #hold(commit: Seen<'committed'>, transactionalId: string): void {
+    this.#pendingOf(transactionalId).set(`${commit.topic} ${commit.partition} ${commit.groupId}`, commit)
+  }
+
+  #pendingOf(id: string): Map<string, Seen<'committed'>> {
+    return this.#pending.get(id) ?? this.#pending.set(id, new BoundedMap(MAX_REMEMBERED)).get(id)!
+  }
+
+  readonly #uncommitted = (claim: Claim): ClusterEvent<'departed'>['uncommitted'] => {
+    const { topic, partition, groupId, readers } = claim
+    const reader = readers.findLast(({ groupIds }) => groupIds.length === 1 && groupIds[0] === groupId)
+    const { commit = -1 } = this.#progressOf(claim)
+    const start = commit < 0 ? reader?.start : commit
+    const hasReceived = reader !== undefined && reader.position > Math.max(start!, reader.start)
+    return hasReceived ? [{ topic, partition, start: start!, end: reader.position }] : []
+  }
+
+  #progressOf({ groupId, topic, partition }: OfPartition & { groupId: string }): Progress {
+    const key = `${this.#topicIds.get(topic) ?? topic} ${partition} ${groupId}`
+    return this.#progress.get(key) ?? this.#progress.set(key, {}).get(key)!
+  }
+}
+
+const placeOf = ({ offset, logStart, isEnd }: Seen<'began'>): StartReason =>
+  offset === logStart ? 'start' : isEnd ? 'end' : 'seek'
+
+/** @param former the last reader of the group, which may have been of another member */
+function startOf(
+  fact: Seen<'began'>,
+  { lookUp, readers, groupId }: Claim,
+  former: Reader | undefined,
+): Pick<Began, 'reason' | 'commit' | 'skipped'> {
+  const { offset, was, logStart, logEnd } = fact
+  const from = (start: number) => {
+    const skipped = { start: Math.max(start, logStart), end: offset }
+    return skipped.start < skipped.end ? { skipped } : {}
+  }
+  if (lookUp === undefined && was !== undefined) return { reason: 'seek', ...from(was) }
+  if (lookUp === undefined) return { reason: readers.length > 0 ? 'continued' : 'seek' }
+  const commit = lookUp.offset
+  if (commit === offset) return { reason: 'commit', commit }
+  if (commit < 0) {
+    const reached = former?.groupIds.includes(groupId) ? former.position : logStart
+    return { reason: placeOf(fact), commit, ...from(reached) }
+  }
+  return { reason: commit < logStart || commit > logEnd ? 'out of range' : 'seek', commit, ...from(commit) }
+}

@@ -1,0 +1,73 @@
+import { BoundedMap } from '../base/bounded.ts'
+import type { ClusterEvent } from './events.ts'
+import type { Seen } from './merge.ts'
+import { clientKey, connectionKey } from './readers.ts'
+
+const TOGETHER_MS = 1000
+const MAX_CLIENTS = 10_000
+
+type Change = ClusterEvent<'connected' | 'disconnected'>
+
+interface Client {
+  /** Whether each open connection has written. */
+  readonly open: Map<string, boolean>
+  wasUsed: boolean
+  hasClosedWriter: boolean
+  last: Change | undefined
+}
+
+/** Follows the connections of each client id and host to all brokers. A library opens and closes several at once. */
+export class Connections {
+  readonly #clients = new BoundedMap<string, Client>(MAX_CLIENTS)
+
+  /**
+   * Returns an event, unless the fact is part of the client's last one.
+   * @param isUntold whether an event can still be changed
+   */
+  changed(fact: Seen<'connected' | 'disconnected'>, isUntold: (event: Change) => boolean): Change | undefined {
+    const { id: _, revision: __, ...fields } = fact
+    const client = this.#clientOf(fact)
+    const { open, last } = client
+    const key = connectionKey(fact)
+    if (fact.kind === 'connected') open.set(key, false)
+    else {
+      client.hasClosedWriter ||= open.get(key) === true
+      client.wasUsed ||= fact.wasUsed
+      open.delete(key)
+    }
+    const isTogether = last?.kind === fact.kind && fact.atMs - last.atMs <= TOGETHER_MS
+    const joined = isTogether && isUntold(last) ? last : undefined
+    const event = Object.assign(joined ?? fields, { count: (joined?.count ?? 0) + 1, open: open.size }) as Change
+    if (fact.kind === 'disconnected') {
+      const wasUsed = open.size === 0 ? client.wasUsed : fact.wasUsed || ('wasUsed' in event && event.wasUsed)
+      Object.assign(event, { wasUsed })
+      if (open.size === 0) client.wasUsed = false
+    } else if (isTogether) return undefined
+    client.last = event
+    return joined ? undefined : event
+  }
+
+  /** Returns whether this is the first write of a connection that follows a closed one. */
+  wrote(fact: Seen<'wrote'>): boolean {
+    const client = this.#clientOf(fact)
+    client.wasUsed = true
+    if (client.open.get(connectionKey(fact)) !== false) return false
+    client.open.set(connectionKey(fact), true)
+    const { hasClosedWriter } = client
+    client.hasClosedWriter = false
+    return hasClosedWriter
+  }
+
+  /** A broker that is killed notes no end of its connections. */
+  lost(nodeId: number): void {
+    for (const { open } of this.#clients.values())
+      for (const key of open.keys()) if (key.startsWith(`${nodeId} `)) open.delete(key)
+  }
+
+  #clientOf(fact: Seen<'connected' | 'disconnected' | 'wrote'>): Client {
+    const key = clientKey(fact)
+    if (!this.#clients.has(key))
+      this.#clients.set(key, { open: new Map(), wasUsed: false, hasClosedWriter: false, last: undefined })
+    return this.#clients.get(key)!
+  }
+}

@@ -1,0 +1,105 @@
+import type { Entry, Fact, JournalPage } from '../../protocol/journal.ts'
+import type { Clock } from '../base/time.ts'
+
+/** Each shelf forgets by itself, so that neither traffic nor a look with a tool displaces a rare event. */
+const SHELF_BYTES = { rare: 3 << 20, traffic: 4 << 20, tools: 1 << 20 }
+export type ShelfName = keyof typeof SHELF_BYTES
+
+const MAX_PAGE_BYTES = 1 << 20
+
+/** An entry that its recorder may still change. A revision of 0 marks one that the journal has dropped. */
+export type OpenEntry<Kind extends Fact['kind'] = Fact['kind']> = {
+  -readonly [Field in keyof Entry<Kind>]: Entry<Kind>[Field]
+}
+
+/** Estimates the memory of a value from above: shared texts count each time, and each number as a boxed one. */
+function bytesOf(value: unknown): number {
+  if (typeof value === 'string') return 24 + 2 * value.length
+  if (typeof value !== 'object' || value === null) return 12
+  let bytes = 48
+  for (const inner of Array.isArray(value) ? value : Object.values(value)) bytes += bytesOf(inner)
+  return bytes
+}
+
+class Shelf {
+  readonly entries: (OpenEntry | undefined)[] = []
+  first = 0
+  bytes = 0
+}
+
+/** The facts that one broker has seen, within a fixed budget of 8 MiB. It drops the oldest first. */
+export class Journal {
+  readonly id: string
+  readonly #clock: Clock
+  readonly #sinceMs: number
+  readonly #shelves = { rare: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
+  readonly #forgotten = { count: 0, untilMs: 0, revision: 0 }
+  #revision = 0
+
+  constructor(clock: Clock, id: string) {
+    this.#clock = clock
+    this.id = id
+    this.#sinceMs = clock.wallMs()
+  }
+
+  /** Takes `fact` over as an entry. */
+  add<Kind extends Fact['kind']>(name: ShelfName, fact: Fact<Kind> & { kind: Kind }): OpenEntry<Kind> {
+    const entry = fact as unknown as OpenEntry
+    entry.id = entry.revision = ++this.#revision
+    entry.atMs = this.#clock.wallMs()
+    const shelf = this.#shelves[name]
+    shelf.entries.push(entry)
+    shelf.bytes += bytesOf(entry)
+    while (shelf.bytes > SHELF_BYTES[name]) this.#dropOldest(shelf, name !== 'tools')
+    return entry as unknown as OpenEntry<Kind>
+  }
+
+  /** Makes readers get an entry again, whose numbers the caller has changed. */
+  revise(entry: { revision: number }): void {
+    entry.revision = ++this.#revision
+  }
+
+  /** Drops all entries, so that none of them is extended. */
+  close(): void {
+    for (const shelf of Object.values(this.#shelves)) while (shelf.bytes > 0) this.#dropOldest(shelf, true)
+  }
+
+  /** @param shown returns what the reader may see of an entry */
+  page(after: number, shown: (entry: Entry) => Entry | undefined): Omit<JournalPage, 'hasTraffic'> {
+    const changed =
+      after >= this.#revision
+        ? []
+        : Object.values(this.#shelves)
+            .flatMap(({ entries }) => entries.filter((entry): entry is OpenEntry => (entry?.revision ?? 0) > after))
+            .sort((one, other) => one.revision - other.revision)
+    let taken = 0
+    for (let bytes = 0; taken < changed.length && bytes < MAX_PAGE_BYTES; taken++) bytes += bytesOf(changed[taken])
+    const hasMore = taken < changed.length
+    return {
+      journalId: this.id,
+      sinceMs: this.#sinceMs,
+      nowMs: this.#clock.wallMs(),
+      forgotten: { ...this.#forgotten },
+      entries: changed.slice(0, taken).flatMap((entry) => shown({ ...entry } as Entry) ?? []),
+      revision: hasMore ? changed[taken - 1]!.revision : this.#revision,
+      hasMore,
+    }
+  }
+
+  #dropOldest(shelf: Shelf, isMissed: boolean): void {
+    const { entries } = shelf
+    const oldest = entries[shelf.first]!
+    entries[shelf.first++] = undefined
+    shelf.bytes -= bytesOf(oldest)
+    if (isMissed) {
+      const forgotten = this.#forgotten
+      forgotten.count++
+      forgotten.untilMs = Math.max(forgotten.untilMs, (oldest as { lastMs?: number }).lastMs ?? oldest.atMs)
+      forgotten.revision = Math.max(forgotten.revision, oldest.revision)
+    }
+    oldest.revision = 0
+    if (2 * shelf.first < entries.length) return
+    entries.splice(0, shelf.first)
+    shelf.first = 0
+  }
+}

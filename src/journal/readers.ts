@@ -1,0 +1,227 @@
+// Finds the group of a Fetch, which names none. A member claims the partitions that it is assigned, under its client id
+// and host. Among the claims of one client id, the connection and the offset decide.
+import type { OfClient, OfPartition } from '../../protocol/journal.ts'
+import { BoundedMap } from '../base/bounded.ts'
+import { isLoopback } from '../base/loopback.ts'
+import type { Seen } from './merge.ts'
+
+/** Limits the partitions that are claimed or read, and the members and connections. */
+const MAX_TRACKED = 100_000
+const MAX_CLAIMS = 100
+/** A consumer that is no member fetches within this time after it has looked its commit up. */
+const LOOK_UP_MS = 10_000
+
+type Place = OfClient & OfPartition & { readonly nodeId: number }
+
+/** One connection's reading of one partition. */
+export interface Reader {
+  readonly nodeId: number
+  /** The groups that it may belong to. Later facts remove some. */
+  groupIds: readonly string[]
+  readonly start: number
+  position: number
+  isOpen: boolean
+  readonly spot: Spot
+  /** All readers of its connection, by partition. */
+  readonly siblings: Map<string, Reader>
+}
+
+export interface Claim extends OfPartition {
+  readonly groupId: string
+  /** Undefined for a consumer that chooses its partitions itself. */
+  readonly member: Member | undefined
+  /** The commit that the client has looked up and not yet read from. */
+  lookUp: { readonly offset: number; readonly atMs: number } | undefined
+  /** The readers that may serve it, of which only the last ones are kept when they have closed. */
+  readers: Reader[]
+  readonly spot: Spot
+}
+
+interface Member {
+  connection: string
+  claims: Claim[]
+}
+
+/** What the connections with one client id and host have to do with one partition. */
+interface Spot {
+  readonly claims: Map<string, Claim>
+  readonly readers: Set<Reader>
+}
+
+/** A client may use IPv4 for one connection to `localhost`, and IPv6 for the next. */
+export const clientKey = ({ host, clientId }: Pick<OfClient, 'host' | 'clientId'>): string =>
+  `${isLoopback(host) ? '' : host} ${clientId}`
+export const connectionKey = ({ nodeId, connection }: { nodeId: number; connection: number }): string =>
+  `${nodeId} ${connection}`
+const partitionKey = ({ topic, partition }: OfPartition): string => `${topic} ${partition}`
+const memberKey = ({ groupId, memberId }: Seen<'assigned' | 'departed'>): string => JSON.stringify([groupId, memberId])
+
+export class Readers {
+  readonly #spots = new BoundedMap<string, Spot>(MAX_TRACKED)
+  readonly #members = new BoundedMap<string, Member>(MAX_TRACKED)
+  readonly #connections = new BoundedMap<string, Map<string, Reader>>(MAX_TRACKED)
+
+  assigned(fact: Seen<'assigned'>): void {
+    const { groupId, assignment } = fact
+    const member = this.#members.get(memberKey(fact)) ?? { connection: '', claims: [] }
+    const claims = assignment.flatMap(({ topic, partitions }) =>
+      partitions.map((partition): Claim => {
+        const spot = this.#spotOf({ ...fact, topic, partition })
+        const known = spot.claims.get(groupId)
+        if (known?.member === member) return known
+        // The clocks of two brokers may put a look-up before the assignment that it follows.
+        const lookUp = known?.member ? undefined : known?.lookUp
+        return put({ topic, partition, groupId, member, lookUp, readers: [], spot })
+      }),
+    )
+    const kept = new Set(claims)
+    for (const claim of member.claims) if (!kept.has(claim)) withdraw(claim)
+    this.#members.set(memberKey(fact), Object.assign(member, { connection: connectionKey(fact), claims }))
+  }
+
+  /** Returns the claims that the member had. They last while it is only disconnected, since it may read on. */
+  departed(fact: Seen<'departed'>): readonly Claim[] {
+    const { claims = [] } = this.#members.get(memberKey(fact)) ?? {}
+    const isRead = (claim: Claim) => claim.readers.some(({ isOpen }) => isOpen)
+    for (const claim of claims) if (fact.how !== 'disconnected' || !isRead(claim)) withdraw(claim)
+    if (fact.how !== 'disconnected') this.#members.delete(memberKey(fact))
+    else if (claims[0]) claims[0].member!.connection = ''
+    return claims
+  }
+
+  lookedUp(fact: Seen<'looked-up'>): void {
+    const { topic, partition, groupId, offset, atMs } = fact
+    const spot = this.#spotOf(fact)
+    const claim =
+      spot.claims.get(groupId) ??
+      put({ topic, partition, groupId, member: undefined, lookUp: undefined, readers: [], spot })
+    claim.lookUp = { offset, atMs }
+  }
+
+  /** Returns the new reader, and the claims that it may serve as they were before. */
+  began(fact: Seen<'began'>): { readonly reader: Reader; readonly claims: readonly Claim[] } {
+    const former = this.#siblingsOf(fact).get(partitionKey(fact))
+    const reader = this.#open(fact, fact.offset)
+    const claims = candidates(reader, former, fact)
+    const before = claims.map((claim) => ({ ...claim }))
+    for (const claim of claims) claim.readers = [...claim.readers.filter(({ isOpen }) => isOpen), reader]
+    narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
+    for (const claim of reader.spot.claims.values()) if (isTaken(claim, reader.nodeId)) claim.lookUp = undefined
+    return { reader, claims: before }
+  }
+
+  received(fact: Seen<'received'>): Reader {
+    const reader = this.#siblingsOf(fact).get(partitionKey(fact)) ?? this.#open(fact, fact.start)
+    reader.position = fact.end
+    // A member that gets a partition back may read on without a new start.
+    const claim = reader.groupIds.length === 1 ? reader.spot.claims.get(reader.groupIds[0]!) : undefined
+    if (claim?.readers.includes(reader)) claim.lookUp = undefined
+    else if (claim?.readers.length === 0) claim.readers = [reader]
+    return reader
+  }
+
+  /** A group commits what it has received. If only one reader has come that far, it is the group's. */
+  committed(fact: Seen<'committed'>): void {
+    const { groupId, offset } = fact
+    const spot = this.#spotOf(fact)
+    const all = [...spot.readers].filter(({ start, position }) => start < offset && offset <= position)
+    const possible = [...spot.readers].some(({ groupIds }) => groupIds.includes(groupId))
+      ? all.filter(({ groupIds }) => groupIds.includes(groupId))
+      : all.filter(({ groupIds }) => groupIds.length === 0)
+    if (possible.length === 1) narrow(possible[0]!, [groupId])
+  }
+
+  closed(key: string): void {
+    for (const reader of this.#connections.get(key)?.values() ?? []) close(reader)
+    this.#connections.delete(key)
+  }
+
+  /** Ends the connections of a broker that has started again, and so counts them from the beginning. */
+  restarted(nodeId: number): void {
+    for (const key of [...this.#connections.keys()]) if (key.startsWith(`${nodeId} `)) this.closed(key)
+  }
+
+  #open(place: Place, start: number): Reader {
+    const [spot, siblings] = [this.#spotOf(place), this.#siblingsOf(place)]
+    const former = siblings.get(partitionKey(place))
+    if (former !== undefined) close(former)
+    const reader = { nodeId: place.nodeId, groupIds: [], start, position: start, isOpen: true, spot, siblings }
+    siblings.set(partitionKey(place), reader)
+    if (spot.readers.size < MAX_CLAIMS) spot.readers.add(reader)
+    return reader
+  }
+
+  #siblingsOf(place: Place): Map<string, Reader> {
+    const key = connectionKey(place)
+    return this.#connections.get(key) ?? this.#connections.set(key, new Map()).get(key)!
+  }
+
+  #spotOf(place: Omit<Place, 'nodeId'>): Spot {
+    const key = `${partitionKey(place)} ${clientKey(place)}`
+    return this.#spots.get(key) ?? this.#spots.set(key, { claims: new Map(), readers: new Set() }).get(key)!
+  }
+}
+
+function put(claim: Claim): Claim {
+  const { claims } = claim.spot
+  if (!claims.delete(claim.groupId) && claims.size === MAX_CLAIMS) claims.delete(claims.keys().next().value!)
+  claims.set(claim.groupId, claim)
+  return claim
+}
+
+function withdraw(claim: Claim): void {
+  if (claim.spot.claims.get(claim.groupId) === claim) claim.spot.claims.delete(claim.groupId)
+}
+
+function close(reader: Reader): void {
+  reader.isOpen = false
+  reader.spot.readers.delete(reader)
+}
+
+/** Returns the claims of the first of these kinds that has any. */
+function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>): Claim[] {
+  const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.siblings))?.groupIds ?? []
+  const free = [...reader.spot.claims.values()].filter((claim) => !isTaken(claim, reader.nodeId))
+  const own = free.filter(
+    ({ groupId, member }) => ofConnection.includes(groupId) || member?.connection === connectionKey(fact),
+  )
+  const ofMembers = free.filter(({ member }) => member?.connection)
+  const fitting = (claims: Claim[]) => claims.filter((claim) => fitsOffset(claim, fact))
+  const isCurrent = ({ member, lookUp }: Claim) => !member && fact.atMs - (lookUp?.atMs ?? fact.atMs) <= LOOK_UP_MS
+  const kinds = [fitting(own), own, fitting(ofMembers), fitting(free.filter(isCurrent)), ofMembers]
+  return kinds.find((claims) => claims.length > 0) ?? []
+}
+
+function firstOfGroup(readers: Map<string, Reader>): Reader | undefined {
+  for (const reader of readers.values()) if (reader.groupIds.length > 0) return reader
+  return undefined
+}
+
+/** Two readers that may each be of two groups leave room for no third. One on a former leader does not count. */
+function isTaken({ groupId, readers }: Claim, nodeId: number): boolean {
+  const others = readers.filter((one) => one.isOpen && one.nodeId === nodeId && one.groupIds.includes(groupId))
+  return others.some(({ groupIds }) => groupIds.length <= others.length)
+}
+
+function fitsOffset({ lookUp, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
+  if (lookUp === undefined) return readers.some(({ position }) => position === offset)
+  const isValid = logStart <= lookUp.offset && lookUp.offset <= logEnd
+  return isValid ? offset === lookUp.offset : offset === logStart || isEnd
+}
+
+/** A reader's group is also that of its connection's other readers, and not that of a rival for its partition. */
+function narrow(reader: Reader, groupIds: readonly string[]): void {
+  const wasCertain = reader.groupIds.length === 1
+  reader.groupIds = groupIds.toSorted()
+  if (wasCertain || groupIds.length !== 1) return
+  const groupId = groupIds[0]!
+  const isUndecided = (one: Reader) => one.groupIds.length > 1 && one.groupIds.includes(groupId)
+  for (const sibling of reader.siblings.values()) if (isUndecided(sibling)) narrow(sibling, groupIds)
+  const rivals = reader.spot.claims.get(groupId)?.readers ?? []
+  for (const rival of rivals.includes(reader) ? rivals : [])
+    if (rival.nodeId === reader.nodeId && rival.isOpen && isUndecided(rival))
+      narrow(
+        rival,
+        rival.groupIds.filter((id) => id !== groupId),
+      )
+}

@@ -1,0 +1,111 @@
+import type { OfPartition, TopicPartitions } from '../../protocol/journal.ts'
+import { count, listed, offsetRange } from '../base/words.ts'
+import type { ClusterEvent, EventKind } from './events.ts'
+
+const nameOf = ({ topic, partition }: OfPartition): string => `${topic}-${partition}`
+
+const clientOf = ({ clientId }: { clientId: string }): string => clientId || 'a client without an id'
+
+function readerOf(event: ClusterEvent<'began' | 'received'>): string {
+  const { groupIds } = event
+  if (groupIds.length === 0) return `client ${clientOf(event)}`
+  return groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`
+}
+
+function partitionsText(assignment: readonly TopicPartitions[]): string {
+  const names = assignment.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic}-${index}`))
+  if (names.length === 0) return 'no partition'
+  return names.length === 2 ? names.join(' and ') : listed(names)
+}
+
+function beganText(event: ClusterEvent<'began'>): string {
+  const { reason, offset, was, commit, skipped, isEnd, logStart } = event
+  const began = `${readerOf(event)} began ${nameOf(event)} at ${offset}`
+  const since = commit === undefined ? '' : ', since it has no commit'
+  const instead = commit === undefined || commit < 0 ? '' : `, not at its commit ${commit}`
+  const edge = offset === logStart ? ', the start' : isEnd ? ', the end' : ''
+  const text = {
+    commit: `${began}, its commit${isEnd && offset > logStart ? ', which is the end' : ''}`,
+    start: `${began}, the start${since}`,
+    end: `${began}, the end${since}`,
+    'out of range': `${began}${edge}, since the log does not have its commit ${commit}`,
+    seek:
+      was === undefined
+        ? began + edge + instead
+        : `${readerOf(event)} moved in ${nameOf(event)} from ${was} to ${offset}`,
+    continued: `${readerOf(event)} continued ${nameOf(event)} at ${offset}, on a new connection to broker ${event.nodeId}`,
+  }[reason]
+  return skipped ? `${text}. It will not get ${offsetRange(skipped.start, skipped.end)}` : text
+}
+
+function departedText(event: ClusterEvent<'departed'>): string {
+  const { groupId, how, reason, uncommitted } = event
+  const went = how === 'expelled' ? 'was expelled' : how
+  const ranges = uncommitted.map((one) => `${offsetRange(one.start, one.end)} of ${nameOf(one)}`)
+  const rest = ranges.length > 0 ? `, with ${listed(ranges)} not committed` : ''
+  return `${groupId}: client ${clientOf(event)} ${went}${rest}${reason ? `: ${reason}` : ''}`
+}
+
+function refusedText(event: ClusterEvent<'refused'>): string {
+  const { api, error, topic, groupId, transactionalId, message, count: times } = event
+  const subject = topic ?? (groupId && `group ${groupId}`) ?? (transactionalId && `transaction ${transactionalId}`)
+  const often = times > 1 ? `, ${count(times, 'time')}` : ''
+  return `${clientOf(event)} got ${error} for ${api}${subject ? ` of ${subject}` : ''}${often}${message ? `: ${message}` : ''}`
+}
+
+function replicasText(event: ClusterEvent<'replicas'>): string {
+  const { leader, formerLeader, isr } = event
+  if (leader < 0) return `${nameOf(event)} has no leader`
+  if (leader === formerLeader) return `the ISR of ${nameOf(event)} is now ${isr.join(', ')}`
+  return `broker ${leader} leads ${nameOf(event)}${formerLeader < 0 ? '' : ` in place of broker ${formerLeader}`}, with the ISR ${isr.join(', ')}`
+}
+
+const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => string } = {
+  connected: (event) =>
+    event.open > event.count
+      ? `${clientOf(event)} opened ${event.count === 1 ? 'another connection' : `${event.count} more connections`}`
+      : `${clientOf(event)} connected from ${event.host}`,
+  disconnected: (event) =>
+    `${clientOf(event)} ${event.open === 0 ? 'disconnected' : `closed ${event.count} of its ${event.count + event.open} connections`}` +
+    (event.wasUsed ? '' : `, without having written or read${event.open === 0 ? '' : ' there'}`),
+  wrote: (event) =>
+    `${clientOf(event)} ${event.isDuplicate ? 'repeated' : 'wrote'} ${count(event.end - event.start, 'record')} to ${nameOf(event)}, ` +
+    offsetRange(event.start, event.end) +
+    (event.transactionalId === undefined ? '' : `, in transaction ${event.transactionalId}`) +
+    (event.isDuplicate ? ', which the log had already' : '') +
+    (event.isNewConnection ? ', on a new connection' : ''),
+  refused: refusedText,
+  'topic-created': ({ topic, partitions, clientId }) =>
+    `topic ${topic} was created with ${count(partitions, 'partition')}` +
+    (clientId === undefined ? '' : `, because ${clientOf({ clientId })} asked for it`),
+  'topic-grown': ({ topic, partitions }) => `topic ${topic} now has ${count(partitions, 'partition')}`,
+  'topic-deleted': ({ topic }) => `topic ${topic} was deleted`,
+  replicas: replicasText,
+  assigned: (event) =>
+    `${event.groupId}: client ${clientOf(event)} ` +
+    `${{ joined: 'joined, and got', rebalanced: 'now has', returned: 'is connected again, and has' }[event.cause]} ` +
+    partitionsText(event.assignment),
+  departed: departedText,
+  began: beganText,
+  received: (event) => `${readerOf(event)} received ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,
+  committed: (event) =>
+    `${event.groupId} committed ${nameOf(event)} at ${event.offset}` +
+    (event.memberId === '' && event.transactionalId === undefined
+      ? `, by client ${clientOf(event)}, which is no member`
+      : ''),
+  acknowledged: (event) => `${event.groupId} ${event.outcome} ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,
+  transaction: ({ transactionalId, outcome, clientId }) =>
+    clientId === undefined
+      ? `transaction ${transactionalId} ${outcome}, and was aborted`
+      : `${clientOf({ clientId })} ${outcome} transaction ${transactionalId}`,
+  gap: ({ cause, nodeId, message }) =>
+    ({
+      forgotten: `broker ${nodeId} has forgotten some of its events up to here, for lack of room`,
+      restarted: `the journal of broker ${nodeId} begins again, after a restart or a reset`,
+      unreachable: `the events of broker ${nodeId} are missing: ${message}`,
+      'no traffic': `broker ${nodeId} notes no connections, writes, reads or commits; odradek.journal.traffic.enable=true adds them`,
+    })[cause],
+}
+
+/** Says what has happened, in one line. The names in it are the clients' own text, which a terminal must escape. */
+export const textOf = (event: ClusterEvent): string => TEXTS[event.kind](event as never)

@@ -1,0 +1,66 @@
+import { LOGGER_NAME } from '../../api/journal/notebook.ts'
+import { JournalRecorder } from '../../api/journal/recorder.ts'
+import { Observer } from '../../api/observer/observer.ts'
+import { type CurrentOffset, currentOffsetOf } from '../../api/observer/trends.ts'
+import type { Services } from '../../api/services.ts'
+import { Witness } from '../../api/witness/witness.ts'
+import type { System } from '../../base/ports.ts'
+import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
+import type { NodeResources } from '../node-resources.ts'
+import type { BrokerPart } from './broker-part.ts'
+
+type Time = Pick<System, 'clock' | 'timers'>
+
+/** Creates the witness of a broker's requests and its listeners. They use the other parts of `broker` only later. */
+export function createDiagnostics(resources: NodeResources, services: Services, broker: BrokerPart, time: Time) {
+  const { live, logger, quorum, setup, system } = resources
+  const observer = createObserver(resources, broker, time)
+  let journals = 0
+  const journal = new JournalRecorder({
+    nodeId: live.values['node.id'],
+    clock: time.clock,
+    logger: logger.child({}, LOGGER_NAME),
+    newId: () => `${Math.floor(system.clock.wallMs())}-${journals++}`,
+    keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
+    partitionsOf: ({ groupId, memberId }) => broker.groups.partitionsOf(groupId, memberId),
+  })
+  const witness = new Witness({
+    services,
+    listeners: [...observer.listeners, ...journal.listeners],
+    guest: () => setup.hooks?.listener(),
+    image: () => quorum.loader.image,
+    replicas: () => broker.replicas,
+    isInjected: (code) => setup.hooks?.faults.hasInjected(code) ?? false,
+  })
+  return { observer, journal, witness }
+}
+
+function createObserver(resources: NodeResources, broker: BrokerPart, { clock, timers }: Time): Observer {
+  const { live, logger, logs, quorum, setup, system } = resources
+  function* currentOffsets(): Iterable<CurrentOffset> {
+    const { image } = quorum.loader
+    for (const partition of broker.replicas.partitions()) yield currentOffsetOf(partition, image)
+    yield* broker.groups.allOffsets()
+  }
+  return new Observer({
+    clock,
+    timers,
+    logger,
+    image: () => quorum.loader.image,
+    quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
+    replicas: () => broker.replicas,
+    connections: () => broker.server.connections,
+    isListeningOn: (port) => broker.server.listeners.some(({ bound }) => bound[0]?.port === port),
+    earlyAcks: setup.hooks?.earlyAcks,
+    budgets: () =>
+      [broker.groups.budget, broker.transactions.budget, broker.replicas.producerBudget].flatMap(
+        (one) => one.use() ?? [],
+      ),
+    tiering: () => broker.tiering?.status() ?? statusWithoutStore(logs.all(), logs.environment.clock.wallMs()),
+    store: (task) => broker.tiering?.ask(task),
+    setAsideDirs: () => [...logs.environment.setAside.list(), ...logs.strays.reported].map(({ dir }) => dir),
+    keepsReceipts: () => live.values['odradek.findings.repeats.enable'],
+    isCleanerOn: () => live.values['log.cleaner.enable'],
+    trends: { time: system, offsets: currentOffsets, isServing: () => !broker.lifecycle.isFenced },
+  })
+}
