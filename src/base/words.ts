@@ -15,3 +15,13 @@ export function listed(names: Iterable<string | number>): string {
   const all = [...new Set(names)]
   return `${all.slice(0, MAX_LISTED).join(', ')}${all.length > MAX_LISTED ? ` and ${all.length - MAX_LISTED} more` : ''}`
 }
+
+/**
+ * Makes text safe to print on a terminal. Text that clients supply, such as a client id, could otherwise contain
+ * terminal control sequences.
+ */
+export const printable = (text: string): string =>
+  text.replace(
+    /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )

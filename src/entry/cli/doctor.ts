@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
+import { printable } from '../../base/words.ts'
 import { FINDING_KINDS } from '../../tools/findings/finding.ts'
 import type { Report } from '../../tools/findings/report.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
@@ -79,10 +80,3 @@ function reportText({ findings, unchecked, failures, undecided, refused }: Repor
   ]
   return lines.map((line) => `${printable(line)}\n`).join('')
 }
-
-/**
- * Makes text safe to print on a terminal. Text that clients supply, such as a client id, could otherwise contain
- * terminal control sequences.
- */
-const printable = (text: string): string =>
-  text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)

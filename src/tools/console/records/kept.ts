@@ -1,8 +1,9 @@
-import { headersOf, type LazyRecord } from '../../../../protocol/records/lazy-record.ts'
+import { headersOf } from '../../../../protocol/records/lazy-record.ts'
 import type { RecordHeader } from '../../../../protocol/records/record.ts'
 import type { RecordPart } from '../../../registry/records/framing.ts'
 import type { Data, Mark, ShownRecord } from '../answers.ts'
 import type { Registry } from '../registry.ts'
+import type { FoundRecord } from './lookup.ts'
 
 /** A key or value above this size is neither decoded with its schema nor parsed as JSON. */
 export const MAX_DECODED_BYTES = 512 * 1024
@@ -37,6 +38,7 @@ interface Part {
  * freed.
  */
 export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
+  readonly producerId: number | undefined
   readonly key: Part | null
   readonly value: Part | null
   readonly headers: readonly { readonly key: string; readonly value: Part | null }[]
@@ -54,7 +56,7 @@ const partOf = (whole: Buffer | null, maxBytes: number): Part | null =>
   whole && { bytes: whole.length, head: Buffer.from(whole.subarray(0, maxBytes)) }
 
 export function kept(
-  { partition, record, transaction }: Pick<ShownRecord, 'partition' | 'transaction'> & { readonly record: LazyRecord },
+  { partition, record, transaction, batch }: FoundRecord,
   view: View,
   marks: readonly Mark[] = [],
 ): KeptRecord {
@@ -67,7 +69,8 @@ export function kept(
     const name = header.key.toString('utf8', 0, view.headerBytes)
     if (headers.push({ key: name, value: partOf(header.value, view.headerBytes) }) === view.headers) break
   }
-  return { partition, offset, timestamp, transaction, key, value, headerCount, headers, marks }
+  const producerId = batch.producerId < 0 ? undefined : batch.producerId
+  return { partition, offset, timestamp, transaction, producerId, key, value, headerCount, headers, marks }
 }
 
 const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
@@ -103,7 +106,7 @@ async function decoding(
  * @param headerNames the headers to include. If a name occurs more than once in the record, the last header wins.
  */
 export async function shown(
-  record: KeptRecord,
+  { producerId: _, ...record }: KeptRecord,
   registry: Registry | undefined,
   view: View,
   headerNames?: readonly string[],

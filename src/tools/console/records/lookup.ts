@@ -16,7 +16,7 @@ import { RECORDS_PER_STEP } from './pace.ts'
  */
 const WHOLE_RECORD = { bytes: 16 * 1024 * 1024, headers: 50_000 }
 
-export interface FoundRecord extends Pick<ReadBatch, 'transaction'> {
+export interface FoundRecord extends ReadBatch {
   readonly partition: number
   readonly record: LazyRecord
 }
@@ -59,7 +59,7 @@ async function wantedInBatch(
   const { batch, transaction } = read
   let count = 0
   for (const record of lazyRecords(batch, await reader.recordBytes(batch))) {
-    if (wanted.has(record.offset)) found.set(record.offset, { partition: place.partition, record, transaction })
+    if (wanted.has(record.offset)) found.set(record.offset, { partition: place.partition, record, transaction, batch })
     if (found.size === wanted.size) break
     if (++count % RECORDS_PER_STEP === 0) await reader.pace.rest()
   }

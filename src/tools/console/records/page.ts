@@ -45,8 +45,8 @@ export class Page {
     }
   }
 
-  finish(): KeptRecord[] {
+  finish(): readonly Entry[] {
     for (const [scan, { firstDropped }] of this.#ofScans) if (firstDropped !== undefined) scan.putBack(firstDropped)
-    return this.#entries.map(({ record }) => record)
+    return this.#entries
   }
 }

@@ -179,7 +179,7 @@ export class PartitionScan {
   }
 
   *#searchRecords(
-    { transaction, found }: BatchSearch,
+    { batch, transaction, found }: BatchSearch,
     records: Iterable<LazyRecord>,
     test: RecordTest | undefined,
   ): Steps<void> {
@@ -191,7 +191,7 @@ export class PartitionScan {
       if (record.offset < this.low || record.offset >= this.high) continue
       const hits: Hit[] = []
       const verdict = test === undefined || (yield* test(record, hits))
-      if (verdict === true) found.push(kept({ partition, record, transaction }, VIEWS.line, marksOf(hits)))
+      if (verdict === true) found.push(kept({ partition, record, transaction, batch }, VIEWS.line, marksOf(hits)))
       else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
       if (isBackward) this.high = record.offset
       else this.low = record.offset + 1

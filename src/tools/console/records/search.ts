@@ -13,6 +13,7 @@ import { type KeptRecord, shown, VIEWS } from './kept.ts'
 import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
+import { readingOf, runScans } from './scans.ts'
 
 /**
  * A filtered search responds after this long with the matches so far, so that the browser can show progress or cancel.
@@ -31,16 +32,6 @@ const MAX_PROBLEMS = 10
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
-
-/**
- * How many partitions a search reads at once, and how many bytes each Fetch asks for. If the broker runs in this
- * process, the search makes small reads one at a time, so that the broker's clients are not delayed. For remote
- * brokers, reading in parallel hides the network latency.
- */
-const READING = {
-  besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
-  remote: { readers: 8, fetchBytes: 1024 * 1024 },
-}
 
 export interface Search {
   readonly from: 'newest' | 'oldest' | 'offset' | 'time'
@@ -79,7 +70,7 @@ async function searchWith(
   const { from, filter, limit, cursor } = wanted
   const { ranges, ends, problems, leftOut } =
     cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor, partitions)
-  const { readers, fetchBytes } = client.isBesideBroker ? READING.besideBroker : READING.remote
+  const { readers, fetchBytes } = readingOf(client)
   const options = { client, filter, limit, isBackward: from === 'newest', reader, fetchBytes }
   const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
   const scans = ranges.map(([partition, low, high]) => {
@@ -90,27 +81,17 @@ async function searchWith(
   const { clock } = client.system
   const deadlineMs = clock.monotonicMs() + (filter ? FILTERED_MS : UNFILTERED_MS)
   const page = new Page(limit, options.isBackward)
-  const waiting = scans.filter(({ remaining }) => remaining > 0)
   const unread = new Map(scans.map((scan) => [scan, scan.remaining]))
-  // Only a step ends the request, so that a request makes progress however late its thread runs.
-  let isOver = false
-  const read = async () => {
-    while (waiting.length > 0 && !isOver) {
-      const scan = waiting.shift()!
-      if (page.isClosedTo(scan)) continue
-      try {
-        page.add(scan, await scan.step())
-        if (scan.remaining > 0) waiting.push(scan)
-      } catch (error) {
-        problems.push(problemOf(scan.from, error))
-        leftOut.push(scan.from.partition)
-        unread.delete(scan)
-      }
-      isOver = clock.monotonicMs() >= deadlineMs || filter?.isSpent === true
-    }
-  }
-  await Promise.all(Array.from({ length: readers }, read))
-  const records = page.finish()
+  const waiting = await runScans(scans, page, {
+    readers,
+    isOver: () => clock.monotonicMs() >= deadlineMs || filter?.isSpent === true,
+    onFailure(scan, error) {
+      problems.push(problemOf(scan.from, error))
+      leftOut.push(scan.from.partition)
+      unread.delete(scan)
+    },
+  })
+  const records = page.finish().map(({ record }) => record)
   // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
   // request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)

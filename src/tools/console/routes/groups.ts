@@ -1,53 +1,23 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { oneOfTexts, optional, required } from '../../../http/fields.ts'
 import { HttpError } from '../../../http/routes.ts'
-import type { Client, Connection } from '../../client/client.ts'
+import type { Client } from '../../client/client.ts'
 import { alterOffsets, type CommittedOffset, offsetsOfGroups } from '../../client/group-offsets.ts'
-import { GROUP_TYPES, type GroupInfo } from '../../client/group-types.ts'
-import { deleteGroups, describeGroup, describeGroups, listGroupsAt } from '../../client/groups.ts'
-import { inParts, partSize } from '../../client/in-parts.ts'
+import { deleteGroups, describeGroup } from '../../client/groups.ts'
+import { partSize } from '../../client/in-parts.ts'
 import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { checkAll, hasSucceeded } from '../../client/outcomes.ts'
 import { byTopicAndPartition, ledPartitions, namedPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { Done, Group, Groups, NextRecords, Reset } from '../answers.ts'
-import { fromCoordinators } from '../coordinators.ts'
 import { byName, endpoint } from '../endpoint.ts'
+import { allGroups, type FoundGroup } from '../groups.ts'
 import { nextRecords } from '../next-records.ts'
 import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
 const ID = required('string', 'Id of the group.')
 
-interface Found extends Pick<GroupInfo, 'groupId' | 'type' | 'state' | 'assignor' | 'members'> {
-  /** False if the group is known only from ListGroups. Its members are then unknown. */
-  readonly isDescribed: boolean
-  /** False if the coordinator has not returned the offsets of the group. */
-  readonly hasOffsets: boolean
-  readonly offsets: readonly CommittedOffset[]
-}
-
-async function groupsAt(client: Client, broker: Connection): Promise<Found[]> {
-  const listed = await listGroupsAt(broker)
-  const active = listed.filter(({ state }) => state !== 'Empty')
-  const described = await describeGroups(client, broker, active)
-  const offsets = new Map<string, CommittedOffset[]>()
-  for (const [type, ofType] of groupBy(listed, (group) => group.type)) {
-    const groupIds = GROUP_TYPES.has(type) ? ofType.map(({ groupId }) => groupId) : []
-    for await (const part of inParts(client, groupIds))
-      for (const group of await offsetsOfGroups(broker, type, part))
-        if (hasSucceeded(group)) offsets.set(group.groupId, group.offsets)
-  }
-  return listed.map((group) => {
-    const info = described.get(group.groupId)
-    const { assignor = '', members = [] } = info ?? {}
-    const isDescribed = info === undefined ? group.state === 'Empty' : hasSucceeded(info)
-    const hasOffsets = offsets.has(group.groupId) || !GROUP_TYPES.has(group.type)
-    return { ...group, assignor, members, isDescribed, hasOffsets, offsets: offsets.get(group.groupId) ?? [] }
-  })
-}
-
-async function oneGroup(client: Client, id: string): Promise<Found> {
+async function oneGroup(client: Client, id: string): Promise<FoundGroup> {
   const coordinator = await client.coordinator(id)
   const group = await describeGroup(coordinator, id)
   if (group.state === 'Dead') throw new HttpError(404, `There is no group ${id}.`)
@@ -64,7 +34,7 @@ async function oneGroup(client: Client, id: string): Promise<Found> {
  * Returns a group's committed offset for each of its partitions. An assigned partition without a commit is listed with
  * offset -1.
  */
-function partitionsOf({ members, offsets }: Found): CommittedOffset[] {
+function partitionsOf({ members, offsets }: FoundGroup): CommittedOffset[] {
   const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
   return [...new Map([...assigned, ...offsets].map((one) => [partitionKey(one), one])).values()]
 }
@@ -79,7 +49,7 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 
-async function withLag(client: Client, groups: readonly Found[]): Promise<Group[]> {
+async function withLag(client: Client, groups: readonly FoundGroup[]): Promise<Group[]> {
   const ofGroups = groups.map(partitionsOf)
   const led = await withLeaders(client, ofGroups.flat())
   const existing = new Set(led.map(partitionKey))
@@ -147,9 +117,7 @@ export const GROUPS = [
     readsAll: true,
     returns: Groups,
     run: async ({ client }) => {
-      const { items, unchecked: problems } = await fromCoordinators(client, 'groups', (at) => groupsAt(client, at))
-      // Removes duplicates, because two brokers may list the same group while its coordinator moves.
-      const found = [...new Map(items.map((group) => [group.groupId, group])).values()]
+      const { items: found, unchecked: problems } = await allGroups(client)
       const groups = (await withLag(client, found)).map(({ assignor: _, members, partitions, ...group }, at) => {
         const topics = [...new Set(partitions.map(({ topic }) => topic))]
         return { ...group, topics, members: found[at]!.isDescribed ? members.length : null }

@@ -1,5 +1,5 @@
 // Combines the criteria of a search. A record matches if it meets all criteria.
-import type { LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
+import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
 import { ValueError } from '../../../../registry/formats/schema.ts'
 import { FieldSearch, type Verdict } from './by-field.ts'
 import { TextSearch } from './by-text.ts'
@@ -8,10 +8,16 @@ import type { Hit } from './marks.ts'
 import { parseFilter } from './parse.ts'
 
 const UNREAD: Content = { bytes: null }
+/** Limits the time of a scan of a whole batch. */
+const MAX_SOUGHT_BYTES = 256
 
 export interface Criteria {
   /** A record matches if its whole key, either as stored or as shown on the page, equals this text. */
   readonly key?: string | undefined
+  /** A record matches if its key has exactly these bytes. */
+  readonly keyBytes?: Buffer | undefined
+  /** A record matches if it has a header with this name and exactly this value. */
+  readonly header?: { readonly name: string; readonly value: string } | undefined
   /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined
   /** A filter expression that compares fields of the record, such as `status = SHIPPED`. */
@@ -22,25 +28,48 @@ export interface Criteria {
 export type RecordTest = (record: LazyRecord, hits: Hit[]) => Steps<Verdict>
 
 /** Returns a filter for records, or undefined if no criterion is given. @throws HttpError for an invalid criterion */
-export function filterOf({ key, text, where }: Criteria, contents: Contents): Filter | undefined {
+export function filterOf({ key, text, where, ...rest }: Criteria, contents: Contents): Filter | undefined {
+  const exact = exactOf(rest)
   const byText = text ? new TextSearch(text) : undefined
   const byField = where?.trim() ? new FieldSearch(parseFilter(where)) : undefined
-  return key === undefined && !byText && !byField ? undefined : new Filter(key, byText, byField, contents)
+  return key === undefined && !exact && !byText && !byField
+    ? undefined
+    : new Filter(key, exact, byText, byField, contents)
+}
+
+/** The criteria that compare stored bytes. A batch that lacks `bytes` has no match. */
+interface Exact {
+  readonly bytes: Buffer
+  test(record: LazyRecord): boolean
+}
+
+function exactOf({ keyBytes, header }: Criteria): Exact | undefined {
+  const hasKey = ({ key }: LazyRecord) => keyBytes === undefined || key?.equals(keyBytes) === true
+  if (header === undefined) return keyBytes && { bytes: keyBytes, test: hasKey }
+  const [name, value] = [Buffer.from(header.name), Buffer.from(header.value)]
+  const hasHeader = (record: LazyRecord) => {
+    for (const one of headersOf(record)) if (one.key.equals(name) && one.value?.equals(value)) return true
+    return false
+  }
+  return { bytes: value, test: (record) => hasKey(record) && hasHeader(record) }
 }
 
 export class Filter {
   readonly #key: { readonly text: string; readonly bytes: Buffer } | undefined
+  readonly #exact: Exact | undefined
   readonly #byText: TextSearch | undefined
   readonly #byField: FieldSearch | undefined
   readonly #contents: Contents
 
   constructor(
     key: string | undefined,
+    exact: Exact | undefined,
     byText: TextSearch | undefined,
     byField: FieldSearch | undefined,
     contents: Contents,
   ) {
     this.#key = key === undefined ? undefined : { text: key, bytes: Buffer.from(key) }
+    this.#exact = exact
     this.#byText = byText
     this.#byField = byField
     this.#contents = contents
@@ -63,8 +92,9 @@ export class Filter {
   *testOf(records: Buffer): Steps<RecordTest | undefined> {
     const [key, byText] = [this.#key, this.#byText]
     const { hasSchemas } = this.#contents
-    const isKeyStored = key && !hasSchemas && !/^-?\d+$/.test(key.text) && key.bytes.length <= 256
+    const isKeyStored = key && !hasSchemas && !/^-?\d+$/.test(key.text) && key.bytes.length <= MAX_SOUGHT_BYTES
     if (isKeyStored && !records.includes(key.bytes)) return undefined
+    if (this.#exact && !records.includes(this.#exact.bytes.subarray(0, MAX_SOUGHT_BYTES))) return undefined
     const isInBatch = byText !== undefined && (yield* byText.inBytes(records)) !== undefined
     if (byText && !isInBatch && !hasSchemas && !byText.readsBinary) return undefined
     return (record, hits) => this.#test(record, hits, isInBatch)
@@ -72,6 +102,7 @@ export class Filter {
 
   *#test(record: LazyRecord, hits: Hit[], isInBatch: boolean): Steps<Verdict> {
     const [byText, byField] = [this.#byText, this.#byField]
+    if (this.#exact?.test(record) === false) return false
     try {
       const needsKey = this.#key || byText || byField?.sources.has('key')
       const key = needsKey ? yield* this.#contents.read(record, 'key') : UNREAD

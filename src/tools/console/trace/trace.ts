@@ -1,0 +1,156 @@
+// Finds the records with one key or header in all topics, for `odradek trace` and the console.
+import { ExpectedError } from '../../../../protocol/expected-error.ts'
+import type { Fate } from '../../../journal/state.ts'
+import type { Client } from '../../client/client.ts'
+import { isInternal } from '../../client/internal-topics.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { type LedPartition, ledPartitions, namedPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { count, listed, offsetRange, sentence } from '../../findings/words.ts'
+import type { ShownRecord } from '../answers.ts'
+import { knownOffsets } from '../partitions.ts'
+import { BatchReader } from '../records/batch-reader.ts'
+import { Contents } from '../records/filter/contents.ts'
+import { type Criteria, filterOf } from '../records/filter/filter.ts'
+import { type KeptRecord, kept, shown, VIEWS } from '../records/kept.ts'
+import { recordsAt } from '../records/lookup.ts'
+import { paceOf } from '../records/pace.ts'
+import { Page } from '../records/page.ts'
+import { PartitionScan } from '../records/partition-scan.ts'
+import { readingOf, runScans } from '../records/scans.ts'
+import type { Registry } from '../registry.ts'
+import { fatesOf } from './fates.ts'
+
+const DEFAULT_LIMIT = 100
+const MAX_PROBLEMS = 10
+
+interface Place {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** A place stands for its record, and for all records with the same key. */
+export type Wanted = { readonly key: string } | { readonly header: NonNullable<Criteria['header']> } | Place
+
+export interface TraceOptions {
+  /** Decodes keys and values that have a schema. */
+  readonly registry?: Registry | undefined
+  /** Topics or partitions, such as `orders:0,2`. The default is all topics but the internal ones. */
+  readonly topics?: readonly string[] | undefined
+  /** The newest matches are kept. */
+  readonly limit?: number | undefined
+  readonly maxMs?: number | undefined
+  /** Ends the search, which then returns what it has found. */
+  readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
+  readonly onProgress?: ((searched: number, total: number) => void) | undefined
+}
+
+export type TracedRecord = ShownRecord & Fate & { readonly topic: string }
+
+export interface Trace {
+  /** Oldest first. */
+  readonly records: readonly TracedRecord[]
+  /** Both count offsets. */
+  readonly searched: number
+  readonly remaining: number
+  /** Sentences that say what was not searched, and why. */
+  readonly unread: readonly string[]
+  /** Sentences that say what is not known of writers and groups. */
+  readonly unknown: readonly string[]
+}
+
+type Match = KeptRecord & { readonly topic: string }
+type Matches = Omit<Trace, 'records' | 'unknown'> & { readonly matches: readonly Match[] }
+
+/** Searches from the newest records back. Throws HttpError with status 404 if a wanted place has no record. */
+export async function trace(client: Client, wanted: Wanted, options: TraceOptions = {}): Promise<Trace> {
+  const { matches, ...searched } = await BatchReader.use(paceOf(client.system, false), (reader) =>
+    'topic' in wanted ? searchFrom(client, reader, wanted, options) : searchAll(client, reader, wanted, options),
+  )
+  const { fates, unknown } = await fatesOf(client, matches)
+  const records: TracedRecord[] = []
+  for (const [at, match] of matches.entries())
+    records.push({ topic: match.topic, ...(await shown(match, options.registry, VIEWS.line)), ...fates[at]! })
+  records.sort((one, other) => one.atMs - other.atMs || one.timestamp - other.timestamp || one.offset - other.offset)
+  return { records, ...searched, unknown }
+}
+
+async function searchFrom(client: Client, reader: BatchReader, place: Place, options: TraceOptions): Promise<Matches> {
+  const { topic, partition, offset } = place
+  const [led] = await namedPartitions(client, [`${topic}:${partition}`])
+  const { value: found } = await recordsAt(client, reader, [{ ...led!, offset }]).next()
+  const origin = { ...kept(found, VIEWS.line), topic }
+  if (found.record.key === null) return { matches: [origin], searched: 1, remaining: 0, unread: [] }
+  const result = await searchAll(client, reader, { keyBytes: Buffer.from(found.record.key) }, options)
+  const others = result.matches.filter((one) => partitionKey(one) !== partitionKey(place) || one.offset !== offset)
+  return { ...result, matches: [origin, ...others] }
+}
+
+async function searchAll(
+  client: Client,
+  reader: BatchReader,
+  criteria: Criteria,
+  { registry, topics, limit = DEFAULT_LIMIT, maxMs = Number.POSITIVE_INFINITY, signal, onProgress }: TraceOptions,
+): Promise<Matches> {
+  const { clock } = client.system
+  const deadlineMs = clock.monotonicMs() + maxMs
+  const { ranges, problems } = await rangesOf(client, topics)
+  const { readers, fetchBytes } = readingOf(client)
+  const codec = criteria.key === undefined ? undefined : registry?.codec
+  const newFilter = () => filterOf(criteria, new Contents(codec, clock))!
+  const scanOptions = { client, filter: newFilter(), limit, isBackward: true, reader, fetchBytes }
+  const scans = ranges.map(({ led, start, end }) => new PartitionScan(led, start, end, scanOptions))
+  const left = () => scans.reduce((all, { remaining }) => all + remaining, 0)
+  const total = left()
+  const page = new Page(limit, true)
+  const failed = new Set<PartitionScan>()
+  const waiting = await runScans(scans, page, {
+    readers,
+    isOver() {
+      onProgress?.(total - left(), total)
+      // A filter's budget is that of one request to the console. Here `maxMs` is the limit.
+      if (scanOptions.filter.isSpent) scanOptions.filter = newFilter()
+      return signal?.aborted === true || clock.monotonicMs() >= deadlineMs
+    },
+    onFailure(scan, error) {
+      if (!(error instanceof ExpectedError)) throw error
+      problems.push(`Not searched: ${restOf(scan)}. ${sentence(error.message)}`)
+      failed.add(scan)
+    },
+  })
+  const matches = page.finish().map(({ record, scan }) => ({ ...record, topic: scan.from.topic }))
+  const rest = scans.filter((scan) => scan.remaining > 0 && !failed.has(scan))
+  const why = waiting.length > 0 ? 'The search has ended early' : `Only the newest ${count(limit, 'record')} are listed`
+  const unread = [
+    ...(rest.length > 0 ? [`${why}. Not searched: ${listed(rest.map(restOf))}.`] : []),
+    ...undecodedOf(scans),
+    ...problems.slice(0, MAX_PROBLEMS),
+    ...(problems.length > MAX_PROBLEMS ? [`And ${count(problems.length - MAX_PROBLEMS, 'more partition')}.`] : []),
+  ]
+  return { matches, searched: total - left(), remaining: left(), unread }
+}
+
+const restOf = ({ from, low, high }: PartitionScan): string => `${offsetRange(low, high)} of ${partitionKey(from)}`
+
+function undecodedOf(scans: readonly PartitionScan[]): string[] {
+  const all = scans.flatMap((scan) => scan.undecoded().map(([offset, reason]) => ({ scan, offset, reason })))
+  if (all[0] === undefined) return []
+  const { scan, offset, reason } = all[0]
+  const example = `offset ${offset} of ${partitionKey(scan.from)}`
+  return [sentence(`${count(all.length, 'key')} could not be decoded, as at ${example}: ${reason}`)]
+}
+
+async function rangesOf(client: Client, topics: readonly string[] = []) {
+  const partitions: LedPartition[] =
+    topics.length > 0
+      ? await namedPartitions(client, topics)
+      : ledPartitions((await client.topics(null)).filter((topic) => !isInternal(topic)))
+  const ends = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+  const written = partitions.filter((led) => ends.offsets.get(partitionKey(led)))
+  const starts = await knownOffsets(client, written, OFFSET_OF.EARLIEST)
+  const ranges = written.flatMap((led) => {
+    const [start, end] = [starts, ends].map(({ offsets }) => offsets.get(partitionKey(led)))
+    return start === undefined ? [] : { led, start, end: end! }
+  })
+  return { ranges, problems: [...ends.problems, ...starts.problems].map((problem) => `Not searched: ${problem}`) }
+}

@@ -1,0 +1,100 @@
+import t from 'tap'
+import type { ClusterEvent } from '../../src/journal/events.ts'
+import { Ledger, type PlacedRecord } from '../../src/journal/state.ts'
+
+const COMMON = { nodeId: 1, clientId: 'app', host: '127.0.0.1', connection: 1, topic: 'orders', partition: 0 }
+const AT_5 = { start: 5, end: 6 }
+
+const wrote = (more = {}) => ({ kind: 'wrote', clientId: 'shop', start: 0, end: 10, ...more })
+const received = (groupIds: string[], more = {}) => ({ kind: 'received', groupIds, ...AT_5, ...more })
+const began = (offset: number, groupIds = ['a'], more = {}) => ({ kind: 'began', offset, groupIds, ...more })
+const skips = (groupIds = ['a'], more = {}) => began(10, groupIds, { skipped: { start: 0, end: 10 }, ...more })
+const committed = (offset: number, more = {}) => ({ kind: 'committed', groupId: 'a', memberId: 'm', offset, ...more })
+const reset = (offset: number) => committed(offset, { memberId: '', clientId: 'admin' })
+const acknowledged = (outcome: string) => ({ kind: 'acknowledged', groupId: 'a', outcome, ...AT_5 })
+
+/** Returns the fate of offset 5. The events are a second apart. */
+function fateOf(
+  facts: object[],
+  commits: Record<string, number> = {},
+  sinceMs = 0,
+  record: Partial<PlacedRecord> = {},
+) {
+  const events = facts.map((fact, at) => ({ ...COMMON, atMs: 1000 * at, lastMs: 1000 * at + 500, ...fact }))
+  const groups = Object.entries(commits).map(([groupId, offset]) => ({
+    groupId,
+    topics: ['orders'],
+    offsets: offset < 0 ? [] : [{ ...COMMON, offset }],
+  }))
+  const ledger = new Ledger(events as unknown as ClusterEvent[], groups, { sinceMs, lack: 'a gap' })
+  return ledger.fateOf({ ...COMMON, offset: 5, timestamp: 100, ...record })
+}
+
+const statesOf = (...args: Parameters<typeof fateOf>) =>
+  fateOf(...args)
+    .groups.map(({ groupId, state, note }) => `${groupId}: ${state}${note ? ` (${note})` : ''}`)
+    .join(', ')
+
+t.test('a group waits for a record, receives it, and commits it', async (t) => {
+  t.equal(statesOf([wrote()]), '')
+  t.equal(statesOf([wrote()], { a: -1, b: 5 }), 'a: waiting, b: waiting')
+  t.equal(statesOf([wrote(), received(['a']), committed(3)], { a: 3 }), 'a: received')
+  t.equal(statesOf([wrote(), received(['a']), committed(6)], { a: 6 }), 'a: committed')
+  t.equal(statesOf([wrote(), received(['a'])]), 'a: received', 'a consumer that is no member has no group yet')
+  t.equal(statesOf([wrote(), received(['a']), committed(6)]), '', 'a deleted group is left out')
+  t.equal(statesOf([wrote(), received(['a']), committed(6), reset(0)], { a: 0 }), 'a: waiting', 'after a rewind')
+})
+
+t.test('a start or a commit beyond a record skips it, until the group goes back', async (t) => {
+  t.equal(statesOf([wrote(), skips()], { a: -1 }), 'a: skipped (it began at 10)')
+  t.equal(statesOf([skips(), committed(11)], { a: 11 }, 9000), 'a: skipped (it began at 10)')
+  t.equal(statesOf([wrote(), reset(10)], { a: 10 }), 'a: skipped (client admin committed 10)')
+  t.equal(statesOf([wrote(), skips(), began(0)], { a: -1 }), 'a: waiting')
+  t.equal(statesOf([wrote(), skips(), reset(5)], { a: 5 }), 'a: waiting')
+  t.equal(statesOf([wrote(), skips(), began(0), received(['a']), committed(6)], { a: 6 }), 'a: committed')
+  t.equal(statesOf([wrote(), received(['a']), skips()], { a: -1 }), 'a: received', 'what it has had is not skipped')
+})
+
+t.test('a commit counts as a skip only if no read can be missing', async (t) => {
+  t.equal(statesOf([committed(10)], { a: 10 }), 'a: committed', 'the record is older than the journal')
+  t.equal(statesOf([wrote(), committed(10)], { a: 10 }, 1), 'a: committed', 'events are missing')
+  t.equal(statesOf([wrote(), received([]), committed(10)], { a: 10 }), 'a: committed', 'the same client has read it')
+  const skipped = 'a: skipped (client app committed 10)'
+  t.equal(statesOf([wrote(), received([], { clientId: 'kcat' }), committed(10)], { a: 10 }), skipped)
+  t.equal(statesOf([wrote(), received([], { isTool: true }), committed(10)], { a: 10 }), skipped)
+  t.equal(statesOf([wrote(), received([]), { kind: 'disconnected', open: 0 }, committed(10)], { a: 10 }), skipped)
+  t.same(fateOf([received([], { clientId: 'kcat' }), received([], { isTool: true })]).readers, ['kcat'])
+})
+
+t.test('an event of one of several groups counts once each of them has had it', async (t) => {
+  const [both, commits] = [['a', 'b'], { a: -1, b: -1 }]
+  const doubt = 'a: waiting (one of a, b has received it), b: waiting (one of a, b has received it)'
+  t.equal(statesOf([wrote(), received(both), received(both)], commits), doubt)
+  t.equal(statesOf([wrote(), received(both), received(both, { nodeId: 2, connection: 2 })], commits), doubt)
+  t.equal(statesOf([wrote(), received(both), received(both, { connection: 2 })], commits), 'a: received, b: received')
+  t.match(statesOf([wrote(), received(both), committed(6)], { a: 6 }), /^a: committed, b: waiting \(one of/)
+  t.match(statesOf([wrote(), skips(both)], commits), /^a: waiting \(one of a, b has skipped it\)/)
+  t.match(statesOf([wrote(), skips(both), skips(both, { connection: 2 })], commits), /^a: skipped .* b: skipped/)
+})
+
+t.test('a share group acknowledges single records', async (t) => {
+  const after = (outcome: string) => statesOf([wrote(), received(['a']), acknowledged(outcome)], { a: 0 })
+  t.same(['accepted', 'released', 'rejected'].map(after), [
+    'a: committed',
+    'a: waiting (released)',
+    'a: committed (rejected)',
+  ])
+  t.equal(statesOf([wrote()], { a: 10 }), 'a: skipped (it stands at 10)')
+})
+
+t.test('the writer is known from the write, or from another write of the same producer', async (t) => {
+  const shop = { clientId: 'shop', host: '127.0.0.1' }
+  t.has(fateOf([wrote()]), { writer: shop, writerNote: null, atMs: 100 })
+  t.equal(fateOf([wrote()], {}, 0, { timestamp: 9e9 }).atMs, 500, 'a timestamp cannot move a record out of its time')
+  const elsewhere = wrote({ topic: 'other', producerId: 7 })
+  t.same(fateOf([elsewhere], {}, 0, { producerId: 7 }).writer, shop)
+  t.has(fateOf([elsewhere], {}, 0, { producerId: 8 }), { writer: null, writerNote: 'a gap' })
+  t.equal(fateOf([wrote({ producerId: 7 })], {}, 0, { producerId: 8 }).writer, null, 'that write was truncated')
+  t.equal(fateOf([wrote(), wrote({ clientId: 'later' })]).writer?.clientId, 'later')
+  t.has(fateOf([wrote(), received(['a']), { kind: 'topic-deleted' }]), { writer: null, groups: { length: 0 } })
+})
