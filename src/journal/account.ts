@@ -166,6 +166,7 @@ function startOf(
   if (lookUp === undefined) return { reason: readers.length > 0 ? 'continued' : 'seek' }
   const commit = lookUp.offset
   if (commit === offset) return { reason: 'commit', commit }
+  if (was === undefined && readers.some(({ position }) => position === offset)) return { reason: 'continued' }
   if (commit < 0) {
     const reached = former?.groupIds.includes(groupId) ? former.position : logStart
     return { reason: placeOf(fact), commit, ...from(reached) }

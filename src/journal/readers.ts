@@ -7,7 +7,7 @@ import type { Seen } from './merge.ts'
 
 /** Limits the partitions that are claimed or read, and the members and connections. */
 const MAX_TRACKED = 100_000
-const MAX_CLAIMS = 100
+const MAX_CLAIMS = 50
 /** A consumer that is no member fetches within this time after it has looked its commit up. */
 const LOOK_UP_MS = 10_000
 
@@ -106,7 +106,8 @@ export class Readers {
     const before = claims.map((claim) => ({ ...claim }))
     for (const claim of claims) claim.readers = [...claim.readers.filter(({ isOpen }) => isOpen), reader]
     narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
-    for (const claim of reader.spot.claims.values()) if (isTaken(claim, reader.nodeId)) claim.lookUp = undefined
+    const free = freeClaims(reader.spot, reader.nodeId)
+    for (const claim of reader.spot.claims.values()) if (!free.includes(claim)) claim.lookUp = undefined
     return { reader, claims: before }
   }
 
@@ -124,11 +125,18 @@ export class Readers {
   committed(fact: Seen<'committed'>): void {
     const { groupId, offset } = fact
     const spot = this.#spotOf(fact)
-    const all = [...spot.readers].filter(({ start, position }) => start < offset && offset <= position)
-    const possible = [...spot.readers].some(({ groupIds }) => groupIds.includes(groupId))
-      ? all.filter(({ groupIds }) => groupIds.includes(groupId))
-      : all.filter(({ groupIds }) => groupIds.length === 0)
-    if (possible.length === 1) narrow(possible[0]!, [groupId])
+    const readers = [...spot.readers]
+    const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
+    const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))
+    if (ofGroup.length > 0 && ofGroup.every(({ groupIds }) => groupIds.length === 1)) return
+    // The journal may have forgotten the assignment of a reader that seems to be in no group.
+    const [only, other] = (ofGroup.length > 0 ? ofGroup : readers.filter(({ groupIds }) => !groupIds[0])).filter(
+      hasCome,
+    )
+    if (only === undefined || other !== undefined || only.start === offset) return
+    // A group can commit its first position before it has a reader.
+    if (freeClaims(spot, only.nodeId).every((claim) => claim.groupId !== groupId || !claim.member))
+      narrow(only, [groupId])
   }
 
   closed(key: string): void {
@@ -181,7 +189,7 @@ function close(reader: Reader): void {
 /** Returns the claims of the first of these kinds that has any. */
 function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>): Claim[] {
   const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.siblings))?.groupIds ?? []
-  const free = [...reader.spot.claims.values()].filter((claim) => !isTaken(claim, reader.nodeId))
+  const free = freeClaims(reader.spot, reader.nodeId)
   const own = free.filter(
     ({ groupId, member }) => ofConnection.includes(groupId) || member?.connection === connectionKey(fact),
   )
@@ -197,14 +205,26 @@ function firstOfGroup(readers: Map<string, Reader>): Reader | undefined {
   return undefined
 }
 
-/** Two readers that may each be of two groups leave room for no third. One on a former leader does not count. */
-function isTaken({ groupId, readers }: Claim, nodeId: number): boolean {
-  const others = readers.filter((one) => one.isOpen && one.nodeId === nodeId && one.groupIds.includes(groupId))
-  return others.some(({ groupIds }) => groupIds.length <= others.length)
+/**
+ * Returns the claims that still lack a reader. Two readers that may each serve the same two claims leave room for no
+ * third. One on a former leader does not count.
+ */
+function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
+  const mayServe = (reader: Reader, claim: Claim | undefined) =>
+    claim?.member?.connection !== '' && claim?.readers.includes(reader)
+  const choices = [...readers]
+    .filter((one) => one.nodeId === nodeId)
+    .map((one) => one.groupIds.filter((id) => mayServe(one, claims.get(id))))
+    .filter((ids) => ids.length > 0)
+  const isFull = (ids: Set<string>) => choices.filter((other) => other.every((id) => ids.has(id))).length >= ids.size
+  const sets = [...choices, choices.flat()].map((ids) => new Set(ids))
+  const taken = new Set(sets.filter(isFull).flatMap((ids) => [...ids]))
+  return [...claims.values()].filter(({ groupId }) => !taken.has(groupId))
 }
 
 function fitsOffset({ lookUp, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
-  if (lookUp === undefined) return readers.some(({ position }) => position === offset)
+  if (readers.some(({ position }) => position === offset)) return true
+  if (lookUp === undefined) return false
   const isValid = logStart <= lookUp.offset && lookUp.offset <= logEnd
   return isValid ? offset === lookUp.offset : offset === logStart || isEnd
 }

@@ -79,14 +79,17 @@ export class RecordNotes implements Facts {
     this.#toldEnds.set(`${topicId} ${index}`, ends)
   }
 
-  fetching(link: Link, cursor: Cursor, { hasRack }: { hasRack: boolean }): void {
-    const { offset, replica, topic, topicId, index: partition } = cursor
+  /** A follower may serve a consumer or send it away, so there a reading begins only with its first records. */
+  fetching(link: Link, cursor: Cursor): void {
+    const { offset, replica } = cursor
     const known = this.#readings.get(cursor)
-    if (known !== undefined && known.from <= offset && offset <= known.to) {
-      known.from = known.position = offset
-      return
-    }
-    if (replica === undefined || !(replica.isLeader || hasRack)) return
+    if (known !== undefined && known.from <= offset && offset <= known.to) known.from = known.position = offset
+    else if (replica !== undefined && (replica.isLeader || known !== undefined)) this.#begin(link, cursor, replica)
+  }
+
+  #begin(link: Link, cursor: Cursor, replica: Partition): void {
+    const { offset, topic, topicId, index: partition } = cursor
+    const known = this.#readings.get(cursor)
     const { logStartOffset: logStart, logEndOffset: logEnd } = replica.log
     if (offset < logStart || offset > logEnd) return
     this.#readings.set(cursor, { from: offset, to: offset, position: offset })
@@ -106,6 +109,7 @@ export class RecordNotes implements Facts {
 
   delivered(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void {
     const { offset: start, replica, topic, index: partition } = cursor
+    if (replica !== undefined && !this.#readings.has(cursor)) this.#begin(link, cursor, replica)
     const reading = this.#readings.get(cursor)
     if (reading === undefined || replica === undefined) return
     const notebook = this.#notebook

@@ -1,7 +1,6 @@
 // This file implements log reads that return a position and a length in a segment file instead of the bytes. The socket
 // then sends that range straight from the page cache, with sendfile (ADR 21).
 
-import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import type { AcceptsRange } from '../../base/chunks.ts'
 import { DiskError, type DiskFile } from '../../base/disk.ts'
 import type { LogState } from '../log-state.ts'
@@ -71,11 +70,12 @@ export function offsetAfterRange(
   const end = position + length
   let next: number | undefined
   try {
-    const from = Math.max(position, segment.offsetIndex.lastPositionUpTo(end - BATCH_OVERHEAD))
-    const search = findBatch(from, end, (batch, at) => {
-      const isCutOff = at + batch.sizeInBytes > end
-      next = isCutOff ? batch.baseOffset : batch.nextOffset
-      return isCutOff
+    // The last indexed batch may be the one that is cut off.
+    const { offsetIndex } = segment
+    const from = Math.max(position, offsetIndex.lastPositionUpTo(offsetIndex.lastPositionUpTo(end) - 1))
+    const search = findBatch(from, end, (batch) => {
+      next = batch.nextOffset
+      return false
     })
     runSync(file, search)
   } catch (error) {

@@ -1,0 +1,175 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { Account } from '../../src/journal/account.ts'
+import type { ClusterEvent } from '../../src/journal/events.ts'
+import { textOf } from '../../src/journal/text.ts'
+
+const COORDINATOR = 9
+const PLACE = { topic: 'orders', partition: 0 }
+
+/** Consumers that all have one client id, on one partition. It notes facts as brokers do, and knows the truth. */
+class Scene {
+  readonly account = new Account()
+  readonly events: ClusterEvent[] = []
+  readonly groupOf = new Map<number, string | undefined>()
+  readonly commits = new Map<string, number>()
+  leader = 1
+  end = 3
+  #facts: object[] = []
+  #count = 0
+
+  note(nodeId: number, kind: string, fields: object) {
+    const id = ++this.#count
+    this.#facts.push({ kind, nodeId, id, revision: id, atMs: id, clientId: 'app', host: '::1', ...fields })
+  }
+
+  tell() {
+    this.events.push(...this.account.tell(this.#facts.splice(0) as never))
+    return this.events.map(textOf)
+  }
+
+  connect(groupId?: string) {
+    return this.groupOf.set(++this.#count, groupId) && this.#count
+  }
+
+  begin(connection: number, offset: number, more = {}) {
+    const ends = { logStart: 0, logEnd: this.end, isEnd: offset === this.end }
+    this.note(this.leader, 'began', { ...PLACE, connection, offset, ...ends, ...more })
+  }
+
+  /** Returns the steps of one consumer. Each does nothing where it does not fit. */
+  consumer(groupId: string, fromStart = true) {
+    let member: { groupId: string; memberId: string; connection: number } | undefined
+    let reader: { nodeId: number; connection: number } | undefined
+    let position = -1
+    const close = () => {
+      if (reader) this.note(reader.nodeId, 'disconnected', { connection: reader.connection, wasUsed: true })
+      reader = undefined
+    }
+    const steps = {
+      isStarting: () => member !== undefined && reader?.nodeId !== this.leader,
+      join: () => {
+        if (member) return
+        member = { groupId, memberId: `m${this.#count}`, connection: this.connect(groupId) }
+        this.note(COORDINATOR, 'assigned', {
+          ...member,
+          cause: 'joined',
+          assignment: [{ topic: 'orders', partitions: [0] }],
+        })
+        position = this.commits.get(groupId) ?? -1
+        this.note(COORDINATOR, 'looked-up', { ...member, ...PLACE, offset: position })
+      },
+      fetch: () => {
+        if (!member) return
+        if (reader?.nodeId !== this.leader) {
+          close()
+          reader = { nodeId: this.leader, connection: this.connect(groupId) }
+          if (position < 0) position = fromStart ? 0 : this.end
+          return this.begin(reader.connection, position)
+        }
+        if (position < this.end)
+          this.note(this.leader, 'received', { ...PLACE, ...reader, start: position, end: this.end })
+        position = this.end
+      },
+      commit: (more = {}) => {
+        if (!member || position < 0) return
+        this.commits.set(groupId, position)
+        this.note(COORDINATOR, 'committed', { ...member, ...PLACE, offset: position, ...more })
+      },
+      die: () => {
+        if (member) this.note(COORDINATOR, 'departed', { ...member, how: 'disconnected' })
+        close()
+        member = undefined
+      },
+    }
+    return steps
+  }
+
+  look(offset: number) {
+    const connection = this.connect()
+    this.begin(connection, offset)
+    if (offset < this.end) this.note(this.leader, 'received', { ...PLACE, connection, start: offset, end: this.end })
+    this.note(this.leader, 'disconnected', { connection, wasUsed: true })
+  }
+}
+
+t.test('groups that share a client id are never mistaken for each other, or for a look', async (t) => {
+  const actions = ['join', 'fetch', 'fetch', 'fetch', 'commit', 'die', 'write', 'look', 'move', 'tell'] as const
+  const steps = fc.array(fc.tuple(fc.constantFrom(...actions), fc.nat(2)), { minLength: 20, maxLength: 120 })
+  const counts = { certain: 0, all: 0 }
+  const property = fc.property(steps, (steps) => {
+    const scene = new Scene()
+    const consumers = [scene.consumer('a'), scene.consumer('b'), scene.consumer('c', false)]
+    for (const [action, at] of steps) {
+      if (action === 'write') scene.end += 1 + at
+      else if (action === 'move') scene.leader++
+      else if (action === 'tell') scene.tell()
+      else if (action !== 'look') consumers[at]![action]()
+      // Nothing tells a look from a member that is about to begin at the same offset.
+      else if (!consumers.some((one) => one.isStarting())) scene.look([0, 1, scene.end][at]!)
+    }
+    scene.tell()
+    return scene.events.every((event) => {
+      if (event.kind !== 'began' && event.kind !== 'received') return true
+      const groupId = scene.groupOf.get(event.connection)
+      counts.all++
+      if (event.groupIds.length <= 1) counts.certain++
+      return groupId === undefined ? event.groupIds.length === 0 : event.groupIds.includes(groupId)
+    })
+  })
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 600 }))
+  t.ok(counts.certain > counts.all / 2, `${counts.certain} of ${counts.all} readers have a single name`)
+})
+
+t.test('two groups that begin together are "one of", until a commit tells them apart', async (t) => {
+  const scene = new Scene()
+  const [audit, billing] = [scene.consumer('audit'), scene.consumer('billing')]
+  for (const step of [audit.join, billing.join, audit.fetch, billing.fetch, billing.fetch]) step()
+  t.equal(scene.tell().at(-1), 'one of audit, billing received orders-0, offsets 0 to 2')
+  billing.commit()
+  audit.fetch()
+  t.equal(scene.tell().at(-1), 'audit received orders-0, offsets 0 to 2')
+})
+
+t.test('a start says why it is where it is', async (t) => {
+  const startAfter = (commit: number, offset: number, more = {}) => {
+    const scene = new Scene()
+    scene.end = 10
+    scene.commits.set('billing', commit)
+    scene.consumer('billing').join()
+    scene.begin(scene.connect(), offset, more)
+    return scene.tell().at(-1)
+  }
+  t.equal(startAfter(4, 4), 'billing began orders-0 at 4, its commit')
+  t.equal(startAfter(10, 10), 'billing began orders-0 at 10, its commit, which is the end')
+  t.equal(startAfter(-1, 0), 'billing began orders-0 at 0, the start, since it has no commit')
+  t.equal(startAfter(4, 7), 'billing began orders-0 at 7, not at its commit 4. It will not get offsets 4 to 6')
+  t.equal(
+    startAfter(2, 10, { logStart: 5 }),
+    'billing began orders-0 at 10, the end, since the log does not have its commit 2. It will not get offsets 5 to 9',
+  )
+})
+
+t.test('a change of leader is no new start', async (t) => {
+  const scene = new Scene()
+  const billing = scene.consumer('billing')
+  for (const step of [billing.join, billing.fetch, billing.fetch, () => scene.leader++, billing.fetch]) step()
+  t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
+})
+
+t.test('a commit in a transaction counts when the transaction commits', async (t) => {
+  for (const outcome of ['committed', 'aborted']) {
+    const scene = new Scene()
+    const billing = scene.consumer('billing')
+    for (const step of [billing.join, billing.fetch, billing.fetch]) step()
+    billing.commit({ transactionalId: 'tx' })
+    scene.note(1, 'transaction', { transactionalId: 'tx', outcome })
+    billing.die()
+    const lines = scene.tell()
+    t.equal(lines.includes('billing committed orders-0 at 3'), outcome === 'committed')
+    t.equal(
+      lines.includes('billing: client app disconnected, with offsets 0 to 2 of orders-0 not committed'),
+      outcome === 'aborted',
+    )
+  }
+})
