@@ -18,7 +18,7 @@ import { createTopic, produceRequest } from './workload.ts'
 const BIG = 'big'
 const AVRO = 'avro'
 const PARTITIONS = 4
-const RECORDS = 1_000_000
+export const RECORDS = 1_000_000
 const BATCH_RECORDS = 100
 const TOPICS = 2000
 const WARM_UP_REQUESTS = 10_000
@@ -153,7 +153,7 @@ function searchWorks(call: Call, names: readonly SearchName[]): Works {
   return { idle, ...Object.fromEntries(names.map((name) => [name, repeating(name)])) }
 }
 
-async function timesOf(rounds: number, work: () => Promise<unknown>): Promise<number[]> {
+export async function timesOf(rounds: number, work: () => Promise<unknown>): Promise<number[]> {
   const times: number[] = []
   while (times.length < rounds) times.push(await timeOf(work))
   return times
@@ -271,7 +271,7 @@ async function filledWithRecords({ address, output }: StartedBroker): Promise<Ca
   return call
 }
 
-async function fill(address: string, topic: string, valueFor: (id: number) => Promise<Buffer>): Promise<void> {
+export async function fill(address: string, topic: string, valueFor: (id: number) => Promise<Buffer>): Promise<void> {
   await createTopic(address, topic, PARTITIONS)
   const connection = await Connection.open(address)
   for (let first = 0; first < RECORDS / PARTITIONS; first += BATCH_RECORDS) {

@@ -17,10 +17,11 @@ import { scrub } from './scrub.ts'
 import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
+import { trace } from './trace.ts'
 import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|registry|transactions|tls-crowd|console|chaos|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|registry|transactions|tls-crowd|console|trace|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start, the idle memory and a small test under Jest with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -94,6 +95,7 @@ const VERBS = {
   'tls-crowd': tlsCrowd,
   cost,
   console: consoleBench,
+  trace,
   chaos,
   guard,
   compare,

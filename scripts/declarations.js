@@ -2,31 +2,35 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { dirname, join, posix } from 'node:path'
 import { isFresh } from './freshness.js'
 
 /**
  * tsc writes the declarations of all modules that src/index.ts imports to this folder. The package needs few of them.
  */
 const EMITTED = 'dist/declarations'
-const RELATIVE_IMPORT = /(from '\.[^']*)\.ts'/g
+const RELATIVE_IMPORT = /from '(\.[^']*)\.ts'/g
+
+/** `src` is the root of the package's types, and `protocol` a folder in it. */
+const targetOf = (file) => posix.join('dist/types', file.replace(/^src\//, ''))
 
 /** Copies the type declarations of a module and its imports, for ES modules and for CommonJS. */
 function copyTypes(file, done = new Set()) {
   if (done.has(file)) return
   done.add(file)
-  const text = readFileSync(join(EMITTED, 'src', `${file}.d.ts`), 'utf8')
-  const target = join('dist/types', file)
+  const text = readFileSync(join(EMITTED, `${file}.d.ts`), 'utf8')
+  const target = targetOf(file)
+  const imported = (specifier) => posix.join(posix.dirname(file), specifier)
+  const pathTo = (specifier) => posix.relative(posix.dirname(target), targetOf(imported(specifier)))
   mkdirSync(dirname(target), { recursive: true })
   for (const [declaration, module] of [
     ['d.ts', 'js'],
     ['d.cts', 'cjs'],
   ]) {
-    writeFileSync(`${target}.${declaration}`, text.replace(RELATIVE_IMPORT, `$1.${module}'`))
+    const moved = (_, specifier) => `from '${pathTo(specifier).replace(/^(?!\.)/, './')}.${module}'`
+    writeFileSync(`${target}.${declaration}`, text.replace(RELATIVE_IMPORT, moved))
   }
-  for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) {
-    copyTypes(join(dirname(file), specifier.slice(specifier.indexOf("'") + 1)), done)
-  }
+  for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) copyTypes(imported(specifier), done)
 }
 
 /**
@@ -53,7 +57,7 @@ export function declarations() {
   if (status !== 0) process.exit(status ?? 1)
   rmSync('dist/types', { recursive: true, force: true })
   listNames()
-  copyTypes('index')
+  copyTypes('src/index')
   // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
   for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])
     writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)

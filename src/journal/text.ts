@@ -107,5 +107,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
     })[cause],
 }
 
+export const EVENT_KINDS = Object.keys(TEXTS) as readonly EventKind[]
+
 /** Says what has happened, in one line. The names in it are the clients' own text, which a terminal must escape. */
 export const textOf = (event: ClusterEvent): string => TEXTS[event.kind](event as never)

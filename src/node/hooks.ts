@@ -1,5 +1,6 @@
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { InjectedFaults } from '../api/faults/faults.ts'
+import type { JournalRecorder } from '../api/journal/recorder.ts'
 import type { EarlyAcks } from '../api/observer/early-acks.ts'
 import type { Facts } from '../api/witness/facts.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
@@ -40,6 +41,8 @@ export interface NodeHooks {
   /** Returns the listener of a chaos run, while one records. */
   listener(): Facts | undefined
   onGroupEvent(event: GroupEvent): void
+  /** Called at each start of a broker. */
+  onJournal(nodeId: number, journal: JournalRecorder): void
   /**
    * Loads the HTTP routes through which a test controls the node. Each request must carry the given token, unless
    * `token` is null.

@@ -72,7 +72,7 @@ export function toRecordJson(
   }
 }
 
-function bytesJson<Name extends string>(name: Name, bytes: Buffer | null): Record<Name, string | null> {
+export function bytesJson<Name extends string>(name: Name, bytes: Buffer | null): Record<Name, string | null> {
   const fields =
     bytes === null || isUtf8(bytes)
       ? { [name]: bytes?.toString() ?? null }

@@ -27,6 +27,8 @@ import { storageCommand } from './storage.ts'
 import { topicsCommand } from './topics/topics.ts'
 import { transactionsCommand } from './transactions/transactions.ts'
 import { usersCommand } from './users.ts'
+import { traceCommand } from './watch/trace.ts'
+import { watchCommand } from './watch/watch.ts'
 
 /** Registers all commands except `start` with the command-line parser. */
 export function addTools(program: Argv, words: readonly string[]): void {
@@ -41,6 +43,8 @@ export function addTools(program: Argv, words: readonly string[]): void {
     .command(quotasCommand)
     .command(produceCommand)
     .command(consumeCommand)
+    .command(watchCommand)
+    .command(traceCommand)
     .command(schemasCommand)
     .command(clusterCommand)
     .command(quorumCommand)

@@ -24,6 +24,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
     partitionsOf: ({ groupId, memberId }) => broker.groups.partitionsOf(groupId, memberId),
   })
+  setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
     services,
     listeners: [...observer.listeners, ...journal.listeners],

@@ -306,6 +306,11 @@ export class Client {
     return topics.map((topic) => ({ ...topic, name: topic.name ?? '' }))
   }
 
+  /** Lets the next Metadata response be that of another cluster, for a caller that keeps no offsets. */
+  acceptOtherCluster(): void {
+    this.#clusterId = null
+  }
+
   /** A broker without a data directory restarts as a new cluster, in which the old offsets mean other records. */
   #ensureSameCluster(clusterId: string | null): void {
     this.#clusterId ??= clusterId

@@ -3,11 +3,17 @@ import type { Clock } from '../../base/time.ts'
 import { Account } from '../../journal/account.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
 import { JournalMerge } from '../../journal/merge.ts'
-import type { Client } from './client.ts'
+import type { Client, TopicMetadata } from './client.ts'
 import { observationsOf } from './observations.ts'
 
 /** A journal has about 8 pages. The limit ends a look at a broker that writes faster than it is read. */
 const MAX_PAGES = 16
+
+/** Returns the live brokers, and those that are down but have a replica of one of the topics, and so may have led it. */
+export function journalHolders(client: Client, topics: readonly TopicMetadata[]): Set<number> {
+  const replicas = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicaNodes }) => replicaNodes))
+  return new Set([...client.brokers.keys(), ...replicas])
+}
 
 /** Reads the journals of all brokers, and follows them. A broker that does not answer gives an event `gap`. */
 export class JournalReader {

@@ -5,13 +5,23 @@ import type { TransactionDescription } from '../../coordinator/transaction/ports
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import { transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
-import type { Activity, ConnectedClient, SeenGroupEvent, SeenProducer, SeenTransaction } from './controls.ts'
+import type { Subject } from '../initial-data/local-cluster/waits.ts'
+import type {
+  Activity,
+  ConnectedClient,
+  EventSelection,
+  SeenGroupEvent,
+  SeenProducer,
+  SeenTransaction,
+} from './controls.ts'
+import { Journals } from './journals.ts'
 
 const MAX_EVENTS = 1000
 
 /** Records the requests and group events of a broker or a cluster, and lists its clients. */
 export class ActivityLog {
   readonly requestLog = new RequestLog()
+  readonly journals = new Journals()
   readonly #brokers: () => readonly BrokerPart[]
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
@@ -28,6 +38,10 @@ export class ActivityLog {
   }
 
   readonly activity: Activity = {
+    events: (async (filter?: EventSelection) => {
+      const journals = this.journals.read()
+      return (await import('./events.ts')).eventsOf(journals, filter)
+    }) as Activity['events'],
     requests: (filter) => {
       if (filter?.api !== undefined) apiKeyOf(filter.api)
       return this.requestLog.list(filter)
@@ -47,9 +61,15 @@ export class ActivityLog {
     if (this.#events.length === 2 * MAX_EVENTS) this.#events = this.#events.slice(-MAX_EVENTS)
   }
 
+  readonly historyOf = async (subject: Subject): Promise<string[]> => {
+    const journals = this.journals.read()
+    return (await import('./events.ts')).lastEvents(journals, subject, this.#wallMs())
+  }
+
   clear(): void {
     this.requestLog.clear()
-    for (const { observer, journal } of this.#brokers()) for (const part of [observer, journal]) part.clear()
+    for (const { observer } of this.#brokers()) observer.clear()
+    this.journals.clear()
     this.#events = []
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
   }

@@ -1,6 +1,7 @@
 import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request.ts'
 import type { Faults } from '../../api/faults/fault.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
+import type { ClusterEvent, EventKind } from '../../journal/events.ts'
 import type { Finding, FindingKind } from '../findings/finding.ts'
 import type {
   DecodedMessage,
@@ -16,6 +17,7 @@ import type {
 
 export type {
   DecodedMessage,
+  EventKind,
   GroupState,
   Message,
   ProducedRecord,
@@ -57,11 +59,26 @@ export interface SeenTransaction {
   readonly partitions: readonly string[]
 }
 
+/** An event as `odradek watch --json` prints it. `text` is its line without the time. */
+export type SeenEvent<Kind extends EventKind = EventKind> = ClusterEvent<Kind> & { readonly text: string }
+
+/** An event must fit every field that is given. A `gap` fits every topic, group and client. */
+export interface EventSelection<Kind extends EventKind = EventKind> {
+  readonly topic?: string | undefined
+  readonly groupId?: string | undefined
+  readonly clientId?: string | undefined
+  readonly kind?: Kind | undefined
+  /** Includes the console and the commands that only look. */
+  readonly withTools?: boolean | undefined
+}
+
 /**
  * Lets a test query which clients are connected, and what clients have done since the broker started or since `reset()`
  * was last called.
  */
 export interface Activity {
+  /** Resolves with what has happened until the call, oldest first, also on nodes that have been stopped or killed. */
+  events<Kind extends EventKind = EventKind>(filter?: EventSelection<Kind>): Promise<SeenEvent<Kind>[]>
   /** Returns the last 100 requests for each combination of client id and API, oldest first. */
   requests<Api extends string = string>(filter?: RequestFilter<Api>): SeenRequest[]
   clients(): ConnectedClient[]

@@ -24,7 +24,7 @@ export async function waitForGroup(view: ClusterView, groupId: string, options: 
     return state === 'Stable' && joined.length >= members && cause === undefined ? last : undefined
   }
   const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
-  return view.waits.until(look, () => [state(), withRefusal(view, cause)], options)
+  return view.waits.until(look, () => [state(), withRefusal(view, cause)], options, { groupId })
 }
 
 async function describeMissing(view: ClusterView, groupId: string): Promise<string> {
@@ -51,7 +51,9 @@ export async function waitForNoLag(view: ClusterView, groupId: string, options: 
     cause = found
     return undefined
   }
-  return view.waits.until(look, () => [`group ${groupId} has not caught up`, withRefusal(view, cause)], options)
+  return view.waits.until(look, () => [`group ${groupId} has not caught up`, withRefusal(view, cause)], options, {
+    groupId,
+  })
 }
 
 /**

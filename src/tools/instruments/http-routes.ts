@@ -13,6 +13,7 @@ import { DEFAULT_TIMEOUT_MS } from '../initial-data/local-cluster/waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
 import type {
+  EventSelection,
   MessageWaitOptions,
   RecordFields,
   RecordToProduce,
@@ -350,6 +351,21 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     },
     returns: list(ref('Request')),
     run: ({ controls: { activity } }, filter) => activity.requests(filter),
+  }),
+  command({
+    command: 'events',
+    method: 'GET',
+    path: '/events',
+    doc: 'Returns what has happened, as odradek watch --json prints it.',
+    fields: {
+      topic: optional('string', 'Only the events of this topic.'),
+      groupId: optional('string', 'Only the events of this group.'),
+      clientId: optional('string', 'Only the events of this client id.'),
+      kind: optional('string', 'Only the events of this kind, such as wrote.'),
+      withTools: optional('boolean', 'Includes the console and the commands that only look.'),
+    },
+    returns: list(ref('Event')),
+    run: ({ controls: { activity } }, filter) => activity.events(filter as EventSelection),
   }),
   command({
     command: 'findings',

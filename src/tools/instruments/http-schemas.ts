@@ -96,6 +96,10 @@ export const SCHEMAS = {
     },
     { nodeId: integer, topic: text, partition: integer, groupId: text, clientId: text, transactionalId: text },
   ),
+  Event: doc(
+    object({ kind: text, atMs: number, nodeId: integer, text }),
+    'Each kind has further fields, such as topic, partition, start and end.',
+  ),
   GroupEvent: object({ at: TIME, groupId: text, event: oneOf('join', 'rebalance'), reason: text }),
   Producer: object({
     topic: text,

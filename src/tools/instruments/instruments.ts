@@ -71,7 +71,9 @@ export class Instruments {
     const { logger, nodes } = options
     this.#system = system
     this.#options = options
-    const waits = new Waits(system.timers, (text) => logger.warn(`a test is still waiting: ${text}`))
+    const waits = new Waits(system.timers, (text, history = []) => {
+      for (const line of [`a test is still waiting: ${text}`, ...history]) logger.warn(line)
+    })
     this.#view = new ClusterView(nodes, waits)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
@@ -82,6 +84,7 @@ export class Instruments {
     })
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
+    waits.historyOf = this.#activity.historyOf
     this.observed = { view: this.#view, system, requests: this.#activity.requestLog, recording: undefined }
     this.controls = this.#createControls()
   }
@@ -110,6 +113,7 @@ export class Instruments {
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
       listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
+      onJournal: this.#activity.journals.add,
       loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),
     }
   }

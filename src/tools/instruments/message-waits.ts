@@ -66,7 +66,7 @@ function waitForCount(view: ClusterView, requests: RequestLog, topic: string, co
     return found >= count && !isEnding && reader.hasLeaders ? reader.partitions : undefined
   }
   const state = () => `topic ${topic} has ${found} of ${count} records`
-  return view.waits.until(look, () => [state(), reader.cause(requests, found)], options)
+  return view.waits.until(look, () => [state(), reader.cause(requests, found)], options, { topic })
 }
 
 /**
@@ -106,7 +106,7 @@ export async function waitForMessages(
   }
   const state = () =>
     `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
-  return view.waits.until(look, () => [state(), reader.cause(requests, all.length)], options)
+  return view.waits.until(look, () => [state(), reader.cause(requests, all.length)], options, { topic })
 }
 
 function passes(test: MessageTest, message: StoredMessage): boolean {

@@ -29,7 +29,7 @@ export async function waitForPartition(
     if (view.nodes().length === 0) return 'no node is running'
     return view.findTopic(topic) ? `there is no partition ${topic}-${index}` : view.describeMissing(topic)
   }
-  const { leader, leaderEpoch, replicas, isr } = await view.waits.until(look, progress, options)
+  const { leader, leaderEpoch, replicas, isr } = await view.waits.until(look, progress, options, { topic })
   return { topic, partition: index, leader, leaderEpoch, replicas: [...replicas], isr: ascending(isr) }
 }
 

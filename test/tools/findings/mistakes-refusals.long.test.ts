@@ -34,7 +34,7 @@ t.test(
     await t.rejects(broker.waitForNoLag('billing', briefly), { message })
     await send(await login('secret'), 'orders')
     t.same(await kindsOf(broker), [])
-    await t.rejects(broker.waitForMessages('orders', 2, briefly), { message: /of 2 records after 1 ms$/ })
+    await t.rejects(broker.waitForMessages('orders', 2, briefly), { message: /of 2 records after 1 ms$/m })
   },
 )
 

@@ -28,9 +28,9 @@ t.test(
 
 t.test('when waitForMessages or waitForGroup times out, the error names the likely cause', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1 })
-  await t.rejects(broker.waitForMessages('ordres', 1, SOON), { message: /did you mean orders\?$/ })
-  await t.rejects(broker.waitForMessages('orders', 1, SOON), { message: /no client has sent a Produce request$/ })
-  await t.rejects(broker.waitForGroup('g', SOON), { message: /no consumer has joined it$/ })
+  await t.rejects(broker.waitForMessages('ordres', 1, SOON), { message: /did you mean orders\?$/m })
+  await t.rejects(broker.waitForMessages('orders', 1, SOON), { message: /no client has sent a Produce request$/m })
+  await t.rejects(broker.waitForGroup('g', SOON), { message: /no consumer has joined it$/m })
   const fault = broker.faults.delay('Produce', 1, { topic: 'other' })
   const producer = kafka.producer(TRANSACTIONAL)
   await producer.connect()

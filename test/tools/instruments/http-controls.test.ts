@@ -50,9 +50,9 @@ t.test('the HTTP control API injects faults, sets the clock, and shows and reset
   t.match((await ask('GET /faults/1?hits=2')).json, { hits: 2 })
   await sending
   t.match((await ask('GET /topics/orders/messages?count=1')).json, [{ offset: 0, key: 'k', value: 'a', headers: {} }])
-  t.same(await ask('GET /topics/orders/messages?count=2&timeoutMs=1'), {
+  t.match(await ask('GET /topics/orders/messages?count=2&timeoutMs=1'), {
     status: 504,
-    json: { error: 'topic orders has 1 of 2 records after 1 ms' },
+    json: { error: /^topic orders has 1 of 2 records after 1 ms\nThe last events of topic orders:/ },
   })
 
   const before = Date.parse((await ask('GET /clock')).json.now)

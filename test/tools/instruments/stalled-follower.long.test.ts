@@ -40,7 +40,7 @@ t.test('the clock takes a stalled follower out of the ISR once it has lacked a r
   await clock.advance('20m')
   t.strictSame((await isrIs(2, 1)).isr, [1, 2])
   t.strictSame(await consume(port, 'ledger'), ['a', 'b'])
-  await t.rejects(waitForPartition('ledger', 0, { isr: [1, 2, 3], timeoutMs: 0 }), { message: /broker 3 is stalled$/ })
+  await t.rejects(waitForPartition('ledger', 0, { isr: [1, 2, 3], timeoutMs: 0 }), { message: /broker 3 is stalled$/m })
   await node(3).release()
   t.match(await isrIs(1, 2, 3), { topic: 'ledger', partition: 0, leader: 1 })
 })

@@ -2,7 +2,7 @@ import type { ClusterEvent } from '../../../journal/events.ts'
 import { type Coverage, type Fate, Ledger, type PlacedRecord } from '../../../journal/state.ts'
 import { textOf } from '../../../journal/text.ts'
 import type { Client } from '../../client/client.ts'
-import { JournalReader } from '../../client/journal.ts'
+import { JournalReader, journalHolders } from '../../client/journal.ts'
 import { listed, sentence } from '../../findings/words.ts'
 import { allGroups } from '../groups.ts'
 
@@ -25,7 +25,9 @@ export async function fatesOf(client: Client, records: readonly PlacedRecord[]):
   }))
   const silent = items.flatMap(({ groupId, hasOffsets }) => (hasOffsets ? [] : groupId))
   const reader = new JournalReader(client, client.system.clock)
-  const events = await reader.read(true, await brokersFor(client, records))
+  const names = new Set(records.map(({ topic }) => topic))
+  const topics = (await client.topics(null)).filter(({ name }) => names.has(name))
+  const events = await reader.read(true, journalHolders(client, topics))
   const gaps = events.filter((event) => event.kind === 'gap')
   const coverage = coverageOf(gaps, reader.sinceMs)
   const ledger = new Ledger(events, groups, coverage)
@@ -39,14 +41,6 @@ export async function fatesOf(client: Client, records: readonly PlacedRecord[]):
   return { fates, unknown }
 }
 
-/** A broker that is down is in no list of brokers, but may have led one of the partitions. */
-async function brokersFor(client: Client, records: readonly PlacedRecord[]): Promise<Set<number>> {
-  const names = new Set(records.map(({ topic }) => topic))
-  const topics = (await client.topics(null)).filter(({ name }) => names.has(name))
-  const replicas = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicaNodes }) => replicaNodes))
-  return new Set([...client.brokers.keys(), ...replicas])
-}
-
 function coverageOf(gaps: readonly ClusterEvent<'gap'>[], starts: ReadonlyMap<number, number>): Coverage {
   const lasting = gaps.find(({ cause }) => cause === 'no traffic') ?? gaps.find(({ cause }) => cause === 'unreachable')
   if (lasting !== undefined) {
@@ -54,7 +48,10 @@ function coverageOf(gaps: readonly ClusterEvent<'gap'>[], starts: ReadonlyMap<nu
     return { sinceMs: Number.POSITIVE_INFINITY, lack }
   }
   const edges = [
-    ...Array.from(starts, ([id, sinceMs]) => ({ sinceMs, lack: `the journal of broker ${id} began after a write` })),
+    ...Array.from(starts, ([id, sinceMs]) => ({
+      sinceMs,
+      lack: `the journal of broker ${id} is younger than a record`,
+    })),
     ...gaps.map(({ nodeId, atMs }) => ({
       sinceMs: atMs + 1,
       lack: `broker ${nodeId} has forgotten its oldest events`,

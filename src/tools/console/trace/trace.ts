@@ -120,7 +120,7 @@ async function searchAll(
   })
   const matches = page.finish().map(({ record, scan }) => ({ ...record, topic: scan.from.topic }))
   const rest = scans.filter((scan) => scan.remaining > 0 && !failed.has(scan))
-  const why = waiting.length > 0 ? 'The search has ended early' : `Only the newest ${count(limit, 'record')} are listed`
+  const why = waiting.length > 0 ? 'The search has ended early' : `The limit of ${count(limit, 'record')} is reached`
   const unread = [
     ...(rest.length > 0 ? [`${why}. Not searched: ${listed(rest.map(restOf))}.`] : []),
     ...undecodedOf(scans),

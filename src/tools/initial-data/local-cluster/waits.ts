@@ -28,6 +28,10 @@ const LOOK_AGAIN_MS = 5
  */
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
+export type Subject = { readonly topic: string } | { readonly groupId: string }
+
+type Tell = (text: string, history?: readonly string[]) => void
+
 interface PendingWait {
   report(): void
   abort(): void
@@ -38,8 +42,10 @@ interface PendingWait {
  * Without the warning, a test that hits the test runner's timeout would give no clue about what it was waiting for.
  */
 export class Waits {
+  /** Returns the lines that end the message of a wait that is slow or has timed out. */
+  historyOf: (subject: Subject) => Promise<string[]> = async () => []
   readonly #timers: Timers
-  readonly #report: (text: string) => void
+  readonly #report: Tell
   readonly #untilMs: number
   readonly #pending = new Set<PendingWait>()
 
@@ -48,14 +54,19 @@ export class Waits {
    *   a broker reset or stop. Each call gets at most one warning.
    * @param untilMs the default time limit of `until`
    */
-  constructor(timers: Timers, report: (text: string) => void, untilMs = DEFAULT_TIMEOUT_MS) {
+  constructor(timers: Timers, report: Tell, untilMs = DEFAULT_TIMEOUT_MS) {
     this.#untilMs = untilMs
     this.#timers = timers
     this.#report = report
   }
 
   /** Calls `look` until it returns a value. Rejects with WaitTimeout, by default after 10 seconds. */
-  async until<T>(look: () => T | undefined | Promise<T | undefined>, progress: Progress, options: WaitOptions = {}) {
+  async until<T>(
+    look: () => T | undefined | Promise<T | undefined>,
+    progress: Progress,
+    options: WaitOptions = {},
+    subject?: Subject,
+  ) {
     let hasEnded = false
     const poll = async (): Promise<T> => {
       for (;;) {
@@ -68,7 +79,7 @@ export class Waits {
     const first = await look()
     if (first !== undefined) return first as T
     try {
-      return await this.for(poll(), progress, options, this.#untilMs)
+      return await this.for(poll(), progress, options, this.#untilMs, subject)
     } finally {
       hasEnded = true
     }
@@ -83,24 +94,40 @@ export class Waits {
   /**
    * Returns the outcome of `result`, but rejects if the time limit expires or the broker stops before `result` settles.
    */
-  for<T>(result: Promise<T>, progress: Progress, options: WaitOptions, defaultMs = Infinity): Promise<T> {
+  for<T>(
+    result: Promise<T>,
+    progress: Progress,
+    options: WaitOptions,
+    defaultMs = Infinity,
+    subject?: Subject,
+  ): Promise<T> {
     const { timeoutMs = defaultMs } = options
     const describe = (when: string) => {
       const [state, cause] = [progress()].flat()
       return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
     }
+    const tell = (when: string, use: Tell) => {
+      const text = describe(when)
+      if (subject === undefined) return use(text)
+      this.historyOf(subject).then(
+        (history) => use(text, history),
+        () => use(text),
+      )
+    }
     return new Promise<T>((resolve, reject) => {
       let isReported = false
+      const report: Tell = (...told) => {
+        if (!isReported) this.#report(...told)
+        isReported = true
+      }
       const wait: PendingWait = {
-        report: () => {
-          if (!isReported) this.#report(describe(''))
-          isReported = true
-        },
+        report: () => report(describe('')),
         abort: () => end(reject)(new Error(describe(' at the stop of the broker'))),
       }
-      const timeOut = () => end(reject)(new WaitTimeout(describe(` after ${timeoutMs} ms`)))
+      const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
+      const timeOut = () => end((when: string) => tell(when, fail))(` after ${timeoutMs} ms`)
       const timers = [this.#timers.after(timeoutMs, timeOut)]
-      if (options.timeoutMs === undefined) timers.push(this.#timers.after(REPORT_AFTER_MS, wait.report))
+      if (options.timeoutMs === undefined) timers.push(this.#timers.after(REPORT_AFTER_MS, () => tell('', report)))
       const end =
         <Outcome>(settle: (outcome: Outcome) => void) =>
         (outcome: Outcome) => {
