@@ -74,7 +74,12 @@ export interface FactFields {
   }
   /** A member has `returned` if it is heard on a new connection or by a new coordinator, without having joined again. */
   assigned: OfClient &
-    OfMember & { readonly cause: 'joined' | 'rebalanced' | 'returned'; readonly assignment: readonly TopicPartitions[] }
+    OfMember & {
+      readonly cause: 'joined' | 'rebalanced' | 'returned'
+      readonly assignment: readonly TopicPartitions[]
+      /** The number of further partitions of a very large assignment. */
+      readonly omitted?: number | undefined
+    }
   /** A member that has `disconnected` stays in its group until it is `expelled`. */
   departed: OfMember & {
     readonly clientId: string
@@ -104,7 +109,8 @@ export interface FactFields {
     Run & { readonly groupId: string; readonly outcome: 'accepted' | 'released' | 'rejected' }
   transaction: {
     readonly transactionalId: string
-    readonly outcome: 'committed' | 'aborted' | 'timed out'
+    /** A producer that has `initialized` the id has aborted the transaction that was open. */
+    readonly outcome: 'initialized' | 'committed' | 'aborted' | 'timed out'
     readonly clientId?: string | undefined
   }
 }

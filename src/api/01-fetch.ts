@@ -16,7 +16,7 @@
  *   v18 adds the replica's high watermark (KIP-1166).
  */
 
-import { ANY_REPLICA_ID, FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
+import { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { toBigInt64 } from '../../protocol/records/integers.ts'
 import { giveBack } from '../base/slabs.ts'
@@ -26,6 +26,7 @@ import { EVERYTHING, mayOnCluster, type Right, rightTo, split } from './authoriz
 import { fetchDigest, wantsDigest } from './fetch-digests.ts'
 import { sessionRequest } from './fetch-session-request.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
+import { fetcherOf } from './of-cluster.ts'
 import type { Services } from './services.ts'
 import { nodeEndpoints } from './topics.ts'
 
@@ -42,9 +43,7 @@ export const fetch = (services: Services) =>
     waitsForClients: true,
 
     async handle(request, context) {
-      const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId
-      const isRepair = replicaId === ANY_REPLICA_ID && request.replicaState.replicaEpoch >= 0
-      const isBroker = replicaId >= 0 || isRepair
+      const { replicaId, isRepair, isBroker } = fetcherOf(request)
       if (wantsDigest(services, request, context)) return fetchDigest(services, request)
       const byTopicId = context.apiVersion >= TOPIC_IDS_SINCE
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))

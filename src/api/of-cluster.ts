@@ -1,4 +1,4 @@
-import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import { ANY_REPLICA_ID, type FetchRequest } from '../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { type ClientConnection, isFromNode } from '../base/request.ts'
 import { mayOnCluster } from './authorize.ts'
@@ -52,6 +52,13 @@ export function mayBeOfNode(
     return !OF_CLIENTS.includes(handler.key) && isOfCluster(services, handler, context, kind)
   const isNamedClient = kind === 'broker' && connection.softwareName !== undefined && !isFromNode(connection)
   return !isNamedClient && mayOnCluster(services, context, 'CLUSTER_ACTION')
+}
+
+/** Tells who a Fetch says that it is from. Its version has only one of the two replica ids. */
+export function fetcherOf({ replicaId: ofOldVersions, replicaState }: FetchRequest) {
+  const replicaId = ofOldVersions === -1 ? replicaState.replicaId : ofOldVersions
+  const isRepair = replicaId === ANY_REPLICA_ID && replicaState.replicaEpoch >= 0
+  return { replicaId, isRepair, isBroker: replicaId >= 0 || isRepair }
 }
 
 /** Returns whether the request is a Fetch from a follower, which may be an Odradek or an Apache Kafka broker. */

@@ -2,7 +2,7 @@ import type { OfPartition } from '../../protocol/journal.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import { Connections } from './connections.ts'
 import type { ClusterEvent, StartReason } from './events.ts'
-import type { Seen } from './merge.ts'
+import { fieldsOf, type Seen } from './merge.ts'
 import { type Claim, connectionKey, type Reader, Readers } from './readers.ts'
 
 const MAX_REMEMBERED = 100_000
@@ -15,8 +15,6 @@ interface Progress {
 }
 
 type Began = ClusterEvent<'began'>
-
-const fieldsOf = <Fact extends Seen>({ id: _, revision: __, ...fields }: Fact) => fields
 
 /** Turns the facts of all brokers, in their order, into the events of the cluster. It judges nothing. */
 export class Account {
@@ -49,7 +47,7 @@ export class Account {
       case 'connected':
       case 'disconnected':
         if (fact.kind === 'disconnected') this.#readers.closed(connectionKey(fact))
-        return this.#add(this.#connections.changed(fact, (event) => this.#untold.has(event)))
+        return fact.hasTraffic && this.#add(this.#connections.changed(fact, (event) => this.#untold.has(event)))
       case 'wrote':
         return this.#add({ ...fieldsOf(fact), ...(this.#connections.wrote(fact) && { isNewConnection: true }) })
       case 'topic-created':
@@ -116,7 +114,7 @@ export class Account {
     for (const claim of claims) this.#progressOf(claim).reader = reader
     const isAgreed = starts.every((start) => JSON.stringify(start) === JSON.stringify(starts[0]))
     const start = (isAgreed && starts[0]) || { reason: fact.was === undefined ? placeOf(fact) : 'seek' }
-    this.#add({ ...fieldsOf(fact), groupIds: [], ...start }, reader)
+    this.#add({ ...fieldsOf(fact), was: fact.hasTraffic ? fact.was : undefined, groupIds: [], ...start }, reader)
   }
 
   #committed(fact: Seen<'committed'>): void {
@@ -157,11 +155,14 @@ function startOf(
   { lookUp, readers, groupId }: Claim,
   former: Reader | undefined,
 ): Pick<Began, 'reason' | 'commit' | 'skipped'> {
-  const { offset, was, logStart, logEnd } = fact
+  const { offset, was, logStart, logEnd, hasTraffic } = fact
   const from = (start: number) => {
     const skipped = { start: Math.max(start, logStart), end: offset }
     return skipped.start < skipped.end ? { skipped } : {}
   }
+  // Without traffic, nothing shows how far a reader has come since its start.
+  if (!hasTraffic && readers.length > 0 && lookUp?.offset !== offset)
+    return { reason: was === undefined ? 'continued' : 'seek' }
   if (lookUp === undefined && was !== undefined) return { reason: 'seek', ...from(was) }
   if (lookUp === undefined) return { reason: readers.length > 0 ? 'continued' : 'seek' }
   const commit = lookUp.offset

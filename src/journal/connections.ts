@@ -1,6 +1,6 @@
 import { BoundedMap } from '../base/bounded.ts'
 import type { ClusterEvent } from './events.ts'
-import type { Seen } from './merge.ts'
+import { fieldsOf, type Seen } from './merge.ts'
 import { clientKey, connectionKey } from './readers.ts'
 
 const TOGETHER_MS = 1000
@@ -25,7 +25,6 @@ export class Connections {
    * @param isUntold whether an event can still be changed
    */
   changed(fact: Seen<'connected' | 'disconnected'>, isUntold: (event: Change) => boolean): Change | undefined {
-    const { id: _, revision: __, ...fields } = fact
     const client = this.#clientOf(fact)
     const { open, last } = client
     const key = connectionKey(fact)
@@ -37,7 +36,10 @@ export class Connections {
     }
     const isTogether = last?.kind === fact.kind && fact.atMs - last.atMs <= TOGETHER_MS
     const joined = isTogether && isUntold(last) ? last : undefined
-    const event = Object.assign(joined ?? fields, { count: (joined?.count ?? 0) + 1, open: open.size }) as Change
+    const event = Object.assign(joined ?? fieldsOf(fact), {
+      count: (joined?.count ?? 0) + 1,
+      open: open.size,
+    }) as Change
     if (fact.kind === 'disconnected') {
       const wasUsed = open.size === 0 ? client.wasUsed : fact.wasUsed || ('wasUsed' in event && event.wasUsed)
       Object.assign(event, { wasUsed })

@@ -1,8 +1,8 @@
 import type { Entry, Fact, JournalPage } from '../../protocol/journal.ts'
 import type { Clock } from '../base/time.ts'
 
-/** Each shelf forgets by itself, so that neither traffic nor a look with a tool displaces a rare event. */
-const SHELF_BYTES = { rare: 3 << 20, traffic: 4 << 20, tools: 1 << 20 }
+/** Each shelf forgets by itself, so that no traffic, start of a reader or look with a tool displaces a rare event. */
+const SHELF_BYTES = { rare: 2 << 20, starts: 2 << 20, traffic: 7 << 19, tools: 1 << 19 }
 export type ShelfName = keyof typeof SHELF_BYTES
 
 const MAX_PAGE_BYTES = 1 << 20
@@ -32,7 +32,7 @@ export class Journal {
   readonly id: string
   readonly #clock: Clock
   readonly #sinceMs: number
-  readonly #shelves = { rare: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
+  readonly #shelves = { rare: new Shelf(), starts: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
   readonly #forgotten = { count: 0, untilMs: 0, revision: 0 }
   #revision = 0
 
@@ -57,6 +57,12 @@ export class Journal {
   /** Makes readers get an entry again, whose numbers the caller has changed. */
   revise(entry: { revision: number }): void {
     entry.revision = ++this.#revision
+  }
+
+  /** Counts a fact as forgotten that was never noted. */
+  missed(): void {
+    const forgotten = this.#forgotten
+    Object.assign(forgotten, { count: forgotten.count + 1, untilMs: this.#clock.wallMs(), revision: ++this.#revision })
   }
 
   /** Drops all entries, so that none of them is extended. */

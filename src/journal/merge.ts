@@ -4,7 +4,10 @@ import type { ClusterEvent } from './events.ts'
 /** An entry stops growing after this pause, or at this age. */
 export const RUN = { pauseMs: 1000, ageMs: 60_000 }
 
-export type Seen<Kind extends Entry['kind'] = Entry['kind']> = Entry<Kind> & { readonly nodeId: number }
+export type Seen<Kind extends Entry['kind'] = Entry['kind']> = Entry<Kind> & {
+  readonly nodeId: number
+  readonly hasTraffic: boolean
+}
 type Item = Seen | ClusterEvent<'gap'>
 
 /** Orders the facts of different brokers within one millisecond by cause and effect. */
@@ -48,13 +51,13 @@ export class JournalMerge {
 
   add(nodeId: number, page: JournalPage): void {
     const source = this.#sourceOf(nodeId)
-    const { journalId, forgotten, nowMs } = page
+    const { journalId, forgotten, nowMs, hasTraffic } = page
     const gap = (cause: ClusterEvent<'gap'>['cause'], atMs: number) =>
       source.items.push({ kind: 'gap', atMs, nodeId, cause })
     if (source.journalId !== journalId) {
       if (source.journalId !== undefined) gap('restarted', page.sinceMs)
-      if (!page.hasTraffic && !this.#hasToldOfTraffic) gap('no traffic', page.sinceMs)
-      this.#hasToldOfTraffic ||= !page.hasTraffic
+      if (!hasTraffic && !this.#hasToldOfTraffic) gap('no traffic', page.sinceMs)
+      this.#hasToldOfTraffic ||= !hasTraffic
       source.revision = 0
       source.runs.clear()
     }
@@ -65,7 +68,12 @@ export class JournalMerge {
     for (const entry of page.entries) {
       const before = source.runs.get(entry.id)
       if ('lastMs' in entry) source.runs.set(entry.id, entry)
-      source.items.push({ ...entry, ...(before && growthOf(before, entry as typeof before)), nodeId } as Seen)
+      source.items.push({
+        ...entry,
+        ...(before && growthOf(before, entry as typeof before)),
+        nodeId,
+        hasTraffic,
+      } as Seen)
     }
     if (page.hasMore) return
     for (const { id, atMs } of source.runs.values()) if (nowMs - atMs > RUN.ageMs) source.runs.delete(id)
@@ -120,3 +128,6 @@ function growthOf<Run extends Entry & { lastMs: number }>(before: Run, now: Run)
   if ('end' in before) return { atMs: before.lastMs, start: before.end }
   return { atMs: now.lastMs, count: (now as Entry<'refused'>).count - (before as Entry<'refused'>).count }
 }
+
+/** Returns what an event takes over from a fact. */
+export const fieldsOf = <Fact extends Seen>({ id, revision, hasTraffic, ...fields }: Fact) => fields

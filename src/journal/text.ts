@@ -1,4 +1,4 @@
-import type { OfPartition, TopicPartitions } from '../../protocol/journal.ts'
+import type { OfPartition } from '../../protocol/journal.ts'
 import { count, listed, offsetRange } from '../base/words.ts'
 import type { ClusterEvent, EventKind } from './events.ts'
 
@@ -12,9 +12,10 @@ function readerOf(event: ClusterEvent<'began' | 'received'>): string {
   return groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`
 }
 
-function partitionsText(assignment: readonly TopicPartitions[]): string {
+function partitionsText({ assignment, omitted }: ClusterEvent<'assigned'>): string {
   const names = assignment.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic}-${index}`))
   if (names.length === 0) return 'no partition'
+  if (omitted !== undefined) return count(names.length + omitted, 'partition')
   return names.length === 2 ? names.join(' and ') : listed(names)
 }
 
@@ -83,8 +84,8 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   replicas: replicasText,
   assigned: (event) =>
     `${event.groupId}: client ${clientOf(event)} ` +
-    `${{ joined: 'joined, and got', rebalanced: 'now has', returned: 'is connected again, and has' }[event.cause]} ` +
-    partitionsText(event.assignment),
+    `${{ joined: 'joined, and got', rebalanced: 'now has', returned: 'is connected, and has' }[event.cause]} ` +
+    partitionsText(event),
   departed: departedText,
   began: beganText,
   received: (event) => `${readerOf(event)} received ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,
@@ -97,7 +98,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   transaction: ({ transactionalId, outcome, clientId }) =>
     clientId === undefined
       ? `transaction ${transactionalId} ${outcome}, and was aborted`
-      : `${clientOf({ clientId })} ${outcome} transaction ${transactionalId}`,
+      : `${clientOf({ clientId })} ${outcome} ${outcome === 'initialized' ? 'the transactional id' : 'transaction'} ${transactionalId}`,
   gap: ({ cause, nodeId, message }) =>
     ({
       forgotten: `broker ${nodeId} has forgotten some of its events up to here, for lack of room`,

@@ -14,13 +14,24 @@ class Scene {
   readonly groupOf = new Map<number, string | undefined>()
   readonly commits = new Map<string, number>()
   leader = 1
+  hasTraffic = true
   end = 3
   #facts: object[] = []
   #count = 0
 
   note(nodeId: number, kind: string, fields: object) {
     const id = ++this.#count
-    this.#facts.push({ kind, nodeId, id, revision: id, atMs: id, clientId: 'app', host: '::1', ...fields })
+    this.#facts.push({
+      kind,
+      nodeId,
+      id,
+      revision: id,
+      hasTraffic: this.hasTraffic,
+      atMs: id,
+      clientId: 'app',
+      host: '::1',
+      ...fields,
+    })
   }
 
   tell() {
@@ -157,19 +168,31 @@ t.test('a change of leader is no new start', async (t) => {
   t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
 })
 
+t.test('without traffic, a member that has read on from its commit has skipped nothing', async (t) => {
+  const scene = new Scene()
+  scene.hasTraffic = false
+  const billing = scene.consumer('billing')
+  for (const step of [billing.join, billing.fetch]) step()
+  scene.note(COORDINATOR, 'looked-up', { groupId: 'billing', ...PLACE, offset: 1 })
+  scene.leader++
+  scene.begin(scene.connect(), 3)
+  t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
+})
+
 t.test('a commit in a transaction counts when the transaction commits', async (t) => {
-  for (const outcome of ['committed', 'aborted']) {
+  for (const outcome of ['committed', 'aborted', 'initialized']) {
     const scene = new Scene()
     const billing = scene.consumer('billing')
     for (const step of [billing.join, billing.fetch, billing.fetch]) step()
     billing.commit({ transactionalId: 'tx' })
     scene.note(1, 'transaction', { transactionalId: 'tx', outcome })
+    scene.note(1, 'transaction', { transactionalId: 'tx', outcome: 'committed' })
     billing.die()
     const lines = scene.tell()
     t.equal(lines.includes('billing committed orders-0 at 3'), outcome === 'committed')
     t.equal(
       lines.includes('billing: client app disconnected, with offsets 0 to 2 of orders-0 not committed'),
-      outcome === 'aborted',
+      outcome !== 'committed',
     )
   }
 })

@@ -50,7 +50,7 @@ t.test('a journal stays within 8 MiB, whatever the names', async (t) => {
     const before = heapBytes()
     const journal = new Journal(new ManualTime(), 'a')
     const name = (at: number) => Buffer.from(`${at}`.padEnd(length, '€')).toString()
-    for (const shelf of ['rare', 'traffic', 'tools'] as const)
+    for (const shelf of ['rare', 'starts', 'traffic', 'tools'] as const)
       for (let at = 0; at < 15_000; at++) journal.add(shelf, wrote(2 ** 40 + at, name(at)))
     t.ok(heapBytes() - before < 8 << 20 && journal.id, `names of ${length} characters`)
   }

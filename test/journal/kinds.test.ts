@@ -31,6 +31,23 @@ t.test('in development', async (t) => {
     await journal.sees('client test received orders-0, offsets 0 to 1')
   })
 
+  t.test('a Fetch cannot hide by a broker epoch, or flood the journal by naming a partition again', async (t) => {
+    const topicId = await test.createTopic('twice')
+    await test.produce('twice', 0, batchOf(['a', 'b']))
+    const partitions = [0, 2, 0, 2, 1].map((fetchOffset) => ({ partition: 0, fetchOffset, partitionMaxBytes: 999 }))
+    const fetch = {
+      replicaState: { replicaId: -1, replicaEpoch: 0n },
+      maxWaitMs: 0,
+      minBytes: 0,
+      forgottenTopicsData: [],
+    }
+    await test.send(API_KEY.FETCH, 16, { ...fetch, topics: [{ topicId, partitions }] })
+    t.same(
+      (await journal.past()).filter((line) => /^client test .* twice-0/.test(line)),
+      ['client test began twice-0 at 1', 'client test received twice-0, offset 1'],
+    )
+  })
+
   t.test('refusals merge', async (t) => {
     for (const _ of [1, 2, 3]) await test.produce('orders', 7, batchOf(['v']))
     t.ok((await journal.past()).includes('test got UNKNOWN_TOPIC_OR_PARTITION for Produce of orders, 3 times'))
@@ -58,6 +75,7 @@ t.test('in development', async (t) => {
     }
     await (await begin()).commit()
     await journal.sees('adder wrote 1 record to sums-0, offset 0, in transaction tx')
+    await journal.sees('adder initialized the transactional id tx')
     await journal.sees('adder committed transaction tx')
     await begin()
     await test.fetch('sums', 0, 0, { isolationLevel: 1, minBytes: 1, maxWaitMs: 30_000 })

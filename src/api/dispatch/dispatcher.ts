@@ -145,12 +145,11 @@ export class Dispatcher {
 
   #noteAnswer(incoming: IncomingRequest, request: unknown, response: unknown, startedMs: number): void {
     const { requests, clock } = this.#services
-    const witness = this.#witness
-    if (requests === undefined && witness === undefined) return
     const { header, bytes } = incoming
-    const outcome = response instanceof CloseConnection ? response.message : firstError(header.apiKey, response)
-    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, outcome)
-    if (typeof outcome === 'number') witness?.answered(incoming, request, response, outcome)
+    const closing = response instanceof CloseConnection ? response.message : undefined
+    const error = requests && closing === undefined ? firstError(header.apiKey, response) : undefined
+    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, closing ?? error!)
+    if (closing === undefined) this.#witness?.answered(incoming, request, response, error)
   }
 
   get #witness(): Services['witness'] {
@@ -171,7 +170,7 @@ export class Dispatcher {
     const reply = await this.#forwarding!.forward(handler, incoming, context)
     if (reply?.kind !== 'reply') return reply ?? this.#notServed(incoming, versions)
     const response = smallResponse(handler, context.apiVersion, reply.chunks)
-    this.#witness?.answered(incoming, undefined, response, firstError(handler.key, response))
+    this.#witness?.answered(incoming, undefined, response)
     this.onResponse?.(handler.key, response)
     return reply
   }

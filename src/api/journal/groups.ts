@@ -19,8 +19,11 @@ interface KnownMember {
   isNew: boolean
 }
 
+/** A member id ends with its random part. The result is a copy, because a slice would keep the whole id in memory. */
+const tailOf = (id: string): string => (id.length <= MAX_TEXT ? id : Buffer.from(id.slice(-MAX_TEXT)).toString())
+
 /** Long ids are not kept whole, so that the budget holds. */
-const keyOf = ({ groupId, memberId }: Member): string => JSON.stringify([shortened(groupId), memberId.slice(-MAX_TEXT)])
+const keyOf = ({ groupId, memberId }: Member): string => JSON.stringify([shortened(groupId), tailOf(memberId)])
 
 /** Notes the members of groups with their partitions, and the commits that they look up and make. */
 export class GroupNotes implements Facts {
@@ -49,7 +52,9 @@ export class GroupNotes implements Facts {
   }
 
   heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
-    if (!isAccepted) return
+    // In a full table, an unknown member may only have been dropped from it.
+    const isLost = step === 'heartbeat' && this.#members.size === MAX_MEMBERS && !this.#members.has(keyOf(member))
+    if (!isAccepted || isLost) return
     const known = this.#meet(link, member, step === 'join')
     if (step === 'heartbeat' && known.noted === undefined && !known.isNew)
       this.#noteAssignment(link, member, known, 'returned')
@@ -60,8 +65,9 @@ export class GroupNotes implements Facts {
     this.#noteAssignment(link, member, known, known.isNew ? 'joined' : 'rebalanced')
   }
 
+  /** An administrator who removes a static member gives no member id. The coordinator tells of that one. */
   left(link: Link, member: Member): void {
-    this.#departed(member, link.clientId, 'left')
+    if (member.memberId !== '') this.#departed(member, link.clientId, 'left')
   }
 
   expelled(member: Member, clientId: string, reason: string): void {
@@ -82,7 +88,7 @@ export class GroupNotes implements Facts {
     const isOfMember = this.#clients.has(`${link.clientId} ${shortened(groupId)}`)
     if (link.isTool || !(isOfMember || this.#notebook.hasTraffic)) return
     const fact = { kind: 'looked-up', ...clientOf(link), groupId, topic, partition, offset } as const
-    this.#notebook.note(isOfMember ? 'rare' : 'traffic', fact)
+    this.#notebook.note(isOfMember ? 'starts' : 'traffic', fact)
   }
 
   committed(link: Link, { topic, topicId, index: partition }: Place, commit: Commit): void {
@@ -100,14 +106,13 @@ export class GroupNotes implements Facts {
       }
     }
     this.#onUse(link)
-    const fields = { ...commit, memberId: commit.memberId.slice(-MAX_TEXT), topic, partition }
+    const fields = { ...commit, memberId: tailOf(commit.memberId), topic, partition }
     const entry = notebook.note('traffic', { kind: 'committed', ...clientOf(link), ...fields, isTool: undefined })
     if (groupId.length <= MAX_TEXT && transactionalId === undefined) this.#commits.set(key, entry)
     else this.#commits.delete(key)
   }
 
-  endedTransaction({ clientId }: Link, transactionalId: string, isCommitted: boolean): void {
-    const outcome = isCommitted ? 'committed' : 'aborted'
+  transaction({ clientId }: Link, transactionalId: string, outcome: 'initialized' | 'committed' | 'aborted'): void {
     if (this.#notebook.hasTraffic)
       this.#notebook.note('traffic', { kind: 'transaction', transactionalId, outcome, clientId })
   }
@@ -118,7 +123,7 @@ export class GroupNotes implements Facts {
     if (known?.connection === link.number) return known
     const member = { noted: undefined, isNew, ...known, connection: link.number }
     const ofLink = this.#ofLink.get(link) ?? new BoundedMap<string, Member>(MAX_MEMBERS_OF_CONNECTION)
-    this.#ofLink.set(link, ofLink.set(key, { groupId, memberId: memberId.slice(-MAX_TEXT) }))
+    this.#ofLink.set(link, ofLink.set(key, { groupId, memberId: tailOf(memberId) }))
     this.#members.set(key, member)
     this.#clients.set(`${link.clientId} ${shortened(groupId)}`, true)
     this.#onUse(link)
@@ -127,16 +132,17 @@ export class GroupNotes implements Facts {
 
   #noteAssignment(link: Link, member: Member, known: KnownMember, cause: FactFields['assigned']['cause']): void {
     const { groupId, memberId } = member
-    let room = MAX_PARTITIONS
+    let [room, omitted] = [MAX_PARTITIONS, 0]
     const assignment = (this.#partitionsOf(member) ?? []).flatMap(({ topic, partitions }) => {
       const kept = partitions.slice(0, room)
       room -= kept.length
+      omitted += partitions.length - kept.length
       return kept.length > 0 ? { topic, partitions: kept.sort((one, other) => one - other) } : []
     })
     const noted = javaHash(JSON.stringify(assignment))
     if (noted === known.noted) return
     Object.assign(known, { noted, isNew: false })
-    const fields = { groupId, memberId: memberId.slice(-MAX_TEXT), cause, assignment }
+    const fields = { groupId, memberId: tailOf(memberId), cause, assignment, omitted: omitted || undefined }
     this.#notebook.note('rare', { kind: 'assigned', ...clientOf(link), ...fields, isTool: undefined })
   }
 
@@ -145,7 +151,7 @@ export class GroupNotes implements Facts {
     this.#notebook.note('rare', {
       kind: 'departed',
       groupId,
-      memberId: memberId.slice(-MAX_TEXT),
+      memberId: tailOf(memberId),
       clientId,
       how,
       reason,

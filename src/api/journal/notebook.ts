@@ -1,7 +1,7 @@
 import type { Fact, OfClient } from '../../../protocol/journal.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
-import { Journal, type OpenEntry } from '../../journal/journal.ts'
+import { Journal, type OpenEntry, type ShelfName } from '../../journal/journal.ts'
 import { RUN } from '../../journal/merge.ts'
 import type { Link } from '../witness/facts.ts'
 
@@ -44,7 +44,10 @@ export class Notebook {
     return this.#options.keepsTraffic() || this.isTracing
   }
 
-  note<Kind extends Fact['kind']>(shelf: 'rare' | 'traffic', fact: Fact<Kind> & { kind: Kind }): OpenEntry<Kind> {
+  note<Kind extends Fact['kind']>(
+    shelf: Exclude<ShelfName, 'tools'>,
+    fact: Fact<Kind> & { kind: Kind },
+  ): OpenEntry<Kind> {
     const isTool = 'isTool' in fact && fact.isTool === true
     if (!isTool && this.isTracing)
       this.#options.logger.trace(fact.kind, { ...fact, kind: undefined, lastMs: undefined })

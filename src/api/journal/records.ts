@@ -84,11 +84,11 @@ export class RecordNotes implements Facts {
     const { offset, replica } = cursor
     const known = this.#readings.get(cursor)
     if (known !== undefined && known.from <= offset && offset <= known.to) known.from = known.position = offset
-    else if (replica !== undefined && (replica.isLeader || known !== undefined)) this.#begin(link, cursor, replica)
+    else if (replica.isLeader || known !== undefined) this.#begin(link, cursor)
   }
 
-  #begin(link: Link, cursor: Cursor, replica: Partition): void {
-    const { offset, topic, topicId, index: partition } = cursor
+  #begin(link: Link, cursor: Cursor): void {
+    const { offset, replica, topic, topicId, index: partition } = cursor
     const known = this.#readings.get(cursor)
     const { logStartOffset: logStart, logEndOffset: logEnd } = replica.log
     if (offset < logStart || offset > logEnd) return
@@ -99,19 +99,23 @@ export class RecordNotes implements Facts {
     const wasTold = this.#toldEnds.get(`${topicId} ${partition}`)?.includes(`${offset} ${link.clientId}`)
     const isEnd = wasTold || offset >= replica.highWatermark
     const start = { offset, was: known?.position, logStart, logEnd, isEnd }
-    this.#notebook.note('rare', { kind: 'began', ...clientOf(link), topic, partition, ...start })
+    this.#notebook.note('starts', { kind: 'began', ...clientOf(link), topic, partition, ...start })
+  }
+
+  overlooked(): void {
+    this.#notebook.journal.missed()
   }
 
   /** A broker that does not serve the partition sees no reading, and may later see it at any offset. */
   fetchFailed(_: Link, cursor: Cursor): void {
-    if (!cursor.replica?.isLeader) this.#readings.delete(cursor)
+    if (!cursor.replica.isLeader) this.#readings.delete(cursor)
   }
 
   delivered(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void {
     const { offset: start, replica, topic, index: partition } = cursor
-    if (replica !== undefined && !this.#readings.has(cursor)) this.#begin(link, cursor, replica)
+    if (!this.#readings.has(cursor)) this.#begin(link, cursor)
     const reading = this.#readings.get(cursor)
-    if (reading === undefined || replica === undefined) return
+    if (reading === undefined) return
     const notebook = this.#notebook
     const sent = notebook.hasTraffic ? sentOffsets(records) : undefined
     reading.to = Math.max(reading.to, sent?.next ?? replica.log.logEndOffset)

@@ -149,9 +149,9 @@ export class Observer implements Facts {
     this.#clients.of(shortened(header.clientId ?? ''), connection, nowMs).throttled(header.apiKey, forMs, nowMs)
   }
 
-  turnedAway({ clientId, connection }: Link, refusal: LoginRefusal): void {
+  turnedAway(link: Link, refusal: LoginRefusal): void {
     const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(clientId, connection, nowMs).loginFailed(refusal, nowMs)
+    this.#clientOf(link, nowMs).loginFailed(refusal, nowMs)
   }
 
   /** Notes that a topic was created automatically because this client asked for the topic's metadata. */

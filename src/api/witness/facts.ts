@@ -26,8 +26,8 @@ export interface Place {
 export interface Cursor extends Place {
   /** The offset of the last Fetch. */
   offset: number
-  /** This broker's replica at that time, if it has one. */
-  replica: Partition | undefined
+  /** This broker's replica at that time. */
+  replica: Partition
 }
 
 /** A request with its response. */
@@ -67,6 +67,8 @@ export interface Facts {
   listed?(link: Link, place: Place, offset: number, isEnd: boolean): void
   /** A consumer asks for records at the cursor. */
   fetching?(link: Link, cursor: Cursor, options: { readonly isCommitted: boolean; readonly hasRack: boolean }): void
+  /** So many partitions are being read that another one goes unnoticed. */
+  overlooked?(): void
   fetchFailed?(link: Link, cursor: Cursor): void
   /** The first batch may begin before the cursor, and the last one may be cut off. */
   delivered?(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void
@@ -83,13 +85,23 @@ export interface Facts {
   /** @param offset -1 without a commit */
   lookedUp?(link: Link, groupId: string, place: Place, offset: number): void
   committed?(link: Link, place: Place, commit: Commit): void
-  endedTransaction?(link: Link, transactionalId: string, isCommitted: boolean): void
+  /** A producer that has `initialized` its id has aborted the open transaction of its predecessor. */
+  transaction?(link: Link, transactionalId: string, outcome: 'initialized' | 'committed' | 'aborted'): void
 }
 
 const NAMES = [
   ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered'] as const),
-  ...(['listed', 'fetching', 'fetchFailed', 'delivered', 'shareFetching', 'acquired', 'acknowledged'] as const),
-  ...(['heard', 'assigned', 'left', 'lookedUp', 'committed', 'endedTransaction'] as const),
+  ...([
+    'listed',
+    'fetching',
+    'overlooked',
+    'fetchFailed',
+    'delivered',
+    'shareFetching',
+    'acquired',
+    'acknowledged',
+  ] as const),
+  ...(['heard', 'assigned', 'left', 'lookedUp', 'committed', 'transaction'] as const),
 ]
 
 /** Returns a listener that passes each fact on to all that want it, in their order, and then to a guest. */
@@ -98,10 +110,11 @@ export function allOf(listeners: readonly Facts[], guest: () => Facts | undefine
   const all = {} as Record<(typeof NAMES)[number], Listen>
   for (const name of NAMES) {
     const wanting = listeners.flatMap((one) => (one[name] as Listen | undefined)?.bind(one) ?? [])
-    all[name] = (...args) => {
-      for (const listen of wanting) listen(...args)
+    // Rest parameters would cost an array for each fact.
+    all[name] = (a, b, c, d, e) => {
+      for (const listen of wanting) listen(a, b, c, d, e)
       const visitor = guest() as Partial<typeof all> | undefined
-      visitor?.[name]?.(...args)
+      visitor?.[name]?.(a, b, c, d, e)
     }
   }
   return all

@@ -1,8 +1,9 @@
 import type { FetchRequest, FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { FileRange } from '../../base/chunks.ts'
-import type { TopicImage } from '../../metadata/image.ts'
+import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { fetcherOf } from '../of-cluster.ts'
 import type { Cursor, Link } from './facts.ts'
 import { placeIn, reading, type Scene } from './reading.ts'
 
@@ -11,14 +12,10 @@ const LATEST = -1n
 /** Of all connections together. The reads beyond it go unnoticed until others disconnect. */
 const MAX_CURSORS = 100_000
 
-/** A follower, or a broker that repairs its log, gives a replica id or a broker epoch. */
-const isOfConsumer = ({ replicaId, replicaState }: FetchRequest): boolean =>
-  replicaId < 0 && replicaState.replicaId < 0 && replicaState.replicaEpoch < 0
-
 const piecesOf = (records: unknown): readonly (Buffer | FileRange)[] =>
   Array.isArray(records) ? records : [records as Buffer]
 
-/** Follows where the connections of consumers read. It runs for each Fetch, so it allocates nothing for a partition. */
+/** Follows where the connections of consumers read. */
 export class Fetches {
   readonly #replicas: () => Pick<ReplicaManager, 'partition'>
   readonly #mayRead: (link: Link, topic: string) => boolean
@@ -32,26 +29,30 @@ export class Fetches {
   }
 
   requested(request: FetchRequest, { link, tell, topicOf }: Scene): void {
-    if (!isOfConsumer(request)) return
-    const options = { isCommitted: request.isolationLevel === READ_COMMITTED, hasRack: Boolean(request.rackId) }
+    if (request.topics.length === 0 || fetcherOf(request).isBroker) return
+    // Of a partition that is named twice, the last entry counts.
+    const named = new Set<Cursor>()
     for (const { topic: name, topicId, partitions } of request.topics) {
       const topic = topicOf(name, topicId)
       const cursors = topic && this.#cursorsOf(link, topic.name)
       if (cursors === undefined) continue
       for (const { partition: index, fetchOffset } of partitions) {
+        const replica = this.#replicas().partition(topic!.name, index)
         const known = cursors.get(index)
-        const cursor = known?.topicId === topic!.id ? known : this.#add(cursors, topic!, index)
+        const cursor = replica && (known?.topicId === topic!.id ? known : this.#add(cursors, replica, tell))
         if (cursor === undefined) continue
         cursor.offset = fetchOffset
-        cursor.replica = this.#replicas().partition(cursor.topic, index)
-        tell.fetching(link, cursor, options)
+        cursor.replica = replica!
+        named.add(cursor)
       }
     }
+    const options = { isCommitted: request.isolationLevel === READ_COMMITTED, hasRack: Boolean(request.rackId) }
+    for (const cursor of named) tell.fetching(link, cursor, options)
   }
 
   readonly readings = [
     reading(API_KEY.FETCH, (request, response, scene) => {
-      if (isOfConsumer(request)) this.#answered(response, scene)
+      if (!fetcherOf(request).isBroker) this.#answered(response, scene)
     }),
     reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell, topicOf }) => {
       const ends = new Set<string>()
@@ -97,16 +98,16 @@ export class Fetches {
   /** Returns undefined if the client has gone, or may not read the topic. */
   #cursorsOf(link: Link, topic: string): Map<number, Cursor> | undefined {
     const known = this.#cursors.get(link)?.get(topic)
-    if (known !== undefined || !link.connection.isOpen || this.#count >= MAX_CURSORS) return known
+    if (known !== undefined || !link.connection.isOpen) return known
     if (!this.#mayRead(link, topic)) return undefined
     const ofLink = this.#cursors.get(link) ?? this.#cursors.set(link, new Map()).get(link)!
     return ofLink.set(topic, new Map()).get(topic)
   }
 
-  #add(cursors: Map<number, Cursor>, topic: TopicImage, index: number): Cursor | undefined {
-    const place = this.#count < MAX_CURSORS ? placeIn(topic, index) : undefined
-    if (place === undefined) return undefined
+  #add(cursors: Map<number, Cursor>, replica: Partition, tell: Scene['tell']): Cursor | undefined {
+    const { topic, topicId, index } = replica
+    if (this.#count >= MAX_CURSORS) return void tell.overlooked()
     if (!cursors.has(index)) this.#count++
-    return cursors.set(index, { ...place, offset: -1, replica: undefined }).get(index)
+    return cursors.set(index, { topic, topicId, index, offset: -1, replica }).get(index)
   }
 }

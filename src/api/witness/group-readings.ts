@@ -88,6 +88,9 @@ export const GROUP_READINGS = [
   reading(API_KEY.OFFSET_COMMIT, readCommit),
   reading(API_KEY.TXN_OFFSET_COMMIT, readCommit),
   reading(API_KEY.END_TXN, ({ transactionalId, committed }, { errorCode }, { link, tell }) => {
-    if (!errorCode) tell.endedTransaction(link, transactionalId, committed)
+    if (!errorCode) tell.transaction(link, transactionalId, committed ? 'committed' : 'aborted')
+  }),
+  reading(API_KEY.INIT_PRODUCER_ID, ({ transactionalId }, { errorCode }, { link, tell }) => {
+    if (!errorCode && transactionalId !== null) tell.transaction(link, transactionalId, 'initialized')
   }),
 ]

@@ -26,14 +26,15 @@ function readAcknowledgements(request: Request, answer: Answer, errorField: stri
     ),
   )
   tell.shareFetching(link, member, undefined)
-  for (const { topicId, partitions } of request.topics) {
-    for (const { partitionIndex, acknowledgementBatches } of partitions) {
-      const place = placeIn(topicOf(undefined, topicId), partitionIndex)
-      if (place === undefined) continue
-      tell.shareFetching(link, member, place)
-      if (!refused.has(`${topicId} ${partitionIndex}`))
-        for (const batch of acknowledgementBatches) readBatch(batch, member, place, scene)
-    }
+  // Of a partition that is named twice, the last entry counts.
+  const entries = request.topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((one) => [`${topicId} ${one.partitionIndex}`, { topicId, ...one }] as const),
+  )
+  for (const [key, { topicId, partitionIndex, acknowledgementBatches }] of new Map(entries)) {
+    const place = placeIn(topicOf(undefined, topicId), partitionIndex)
+    if (place === undefined) continue
+    tell.shareFetching(link, member, place)
+    if (!refused.has(key)) for (const batch of acknowledgementBatches) readBatch(batch, member, place, scene)
   }
 }
 

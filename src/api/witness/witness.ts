@@ -11,6 +11,7 @@ import type { Services } from '../services.ts'
 import { allOf, type Facts, type Link } from './facts.ts'
 import { type Failure, isNormalStep, subjectOf } from './failure.ts'
 import { Fetches } from './fetches.ts'
+import { firstError } from './first-error.ts'
 import { GROUP_READINGS } from './group-readings.ts'
 import type { Reading, Scene } from './reading.ts'
 import { SHARE_READINGS } from './share-readings.ts'
@@ -61,11 +62,15 @@ export class Witness {
     if (apiKey === API_KEY.FETCH) this.#fetches.requested(request as never, scene)
   }
 
-  /** @param response null if the client gets none */
-  answered(incoming: IncomingRequest, request: unknown, response: unknown, error: number): void {
+  /**
+   * @param response null if the client gets none
+   * @param knownError its first error code, if the caller has searched for that
+   */
+  answered(incoming: IncomingRequest, request: unknown, response: unknown, knownError?: number): void {
     const scene = this.#sceneOf(incoming)
     if (scene === undefined) return
     const { apiKey } = incoming.header
+    const error = knownError ?? firstError(apiKey, response)
     const failure = error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error)
     const exchange = { incoming, request, response, error, failure }
     scene.tell.answered(scene.link, exchange)

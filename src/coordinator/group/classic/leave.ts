@@ -37,7 +37,11 @@ function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMe
   const known = memberId === '' && groupInstanceId !== null ? group.memberIdOf(groupInstanceId) : memberId
   if (known === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
   const code = group.pendingJoin.has(known) ? ErrorCode.NONE : group.checkMember(known, groupInstanceId)
-  if (code === ErrorCode.NONE) forget(env, group, known)
+  if (code !== ErrorCode.NONE) return code
+  const { clientId = '' } = group.members.get(known) ?? {}
+  if (memberId === '')
+    env.expelled({ groupId: group.groupId, memberId: known, clientId, reason: 'was removed by its instance id' })
+  forget(env, group, known)
   return code
 }
 
