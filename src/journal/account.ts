@@ -27,6 +27,7 @@ export class Account {
   readonly #pending = new BoundedMap<string, Map<string, Seen<'committed'>>>(MAX_REMEMBERED)
   /** The changes of the metadata, which several brokers report. */
   readonly #changes = new BoundedMap<string, ClusterEvent>(MAX_REMEMBERED)
+  readonly #newLeaders = new BoundedMap<string, number>(MAX_REMEMBERED)
   /** The events of the current call, each with its reader if it has one. */
   #untold = new Map<ClusterEvent, Reader | undefined>()
 
@@ -97,6 +98,8 @@ export class Account {
       fact.kind === 'replicas' ? [fact.partition, fact.partitionEpoch] : 'partitions' in fact && fact.partitions
     const key = `${kind} ${topicId} ${version}`
     const known = this.#changes.get(key)
+    if (fact.kind === 'replicas' && fact.leader !== fact.formerLeader)
+      this.#newLeaders.set(`${topic} ${fact.partition}`, fact.atMs)
     // The broker that has created a topic for a client says so a moment after the creation.
     const isNews = 'clientId' in fact && known !== undefined && !('clientId' in known)
     if (isNews && this.#untold.has(known)) Object.assign(known, { clientId: fact.clientId })
@@ -110,7 +113,8 @@ export class Account {
 
   #began(fact: Seen<'began'>): void {
     const { reader, claims } = this.#readers.began(fact)
-    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim).reader))
+    const newLeaderMs = this.#newLeaders.get(`${fact.topic} ${fact.partition}`) ?? 0
+    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim).reader, newLeaderMs))
     for (const claim of claims) this.#progressOf(claim).reader = reader
     const isAgreed = starts.every((start) => JSON.stringify(start) === JSON.stringify(starts[0]))
     const start = (isAgreed && starts[0]) || { reason: fact.was === undefined ? placeOf(fact) : 'seek' }
@@ -149,11 +153,15 @@ export class Account {
 const placeOf = ({ offset, logStart, isEnd }: Seen<'began'>): StartReason =>
   offset === logStart ? 'start' : isEnd ? 'end' : 'seek'
 
-/** @param former the last reader of the group, which may have been of another member */
+/**
+ * @param former the last reader of the group, which may have been of another member
+ * @param newLeaderMs when the partition's leader last changed
+ */
 function startOf(
   fact: Seen<'began'>,
   { lookUp, readers, groupId }: Claim,
   former: Reader | undefined,
+  newLeaderMs: number,
 ): Pick<Began, 'reason' | 'commit' | 'skipped'> {
   const { offset, was, logStart, logEnd, hasTraffic } = fact
   const from = (start: number) => {
@@ -167,7 +175,9 @@ function startOf(
   if (lookUp === undefined) return { reason: readers.length > 0 ? 'continued' : 'seek' }
   const commit = lookUp.offset
   if (commit === offset) return { reason: 'commit', commit }
-  if (was === undefined && readers.some(({ position }) => position === offset)) return { reason: 'continued' }
+  const hasMoved = ({ position, isOpen, nodeId }: Reader) => position === offset && !(isOpen && nodeId === fact.nodeId)
+  // The former leader may have taken the first start with it.
+  if (was === undefined && (readers.some(hasMoved) || lookUp.atMs <= newLeaderMs)) return { reason: 'continued' }
   if (commit < 0) {
     const reached = former?.groupIds.includes(groupId) ? former.position : logStart
     return { reason: placeOf(fact), commit, ...from(reached) }

@@ -43,10 +43,10 @@ export class JournalMerge {
   readonly #sources = new Map<number, Source>()
   #hasToldOfTraffic = false
 
-  /** Returns the argument with which to ask a broker for its next page. */
-  cursorOf(nodeId: number): string {
-    const { journalId, revision } = this.#sourceOf(nodeId)
-    return journalId === undefined ? '' : `${journalId}/${revision}`
+  /** Returns how far a broker's journal has been read. */
+  cursorOf(nodeId: number): Pick<JournalPage, 'journalId' | 'revision'> {
+    const { journalId = '', revision } = this.#sourceOf(nodeId)
+    return { journalId, revision }
   }
 
   add(nodeId: number, page: JournalPage): void {

@@ -136,7 +136,8 @@ t.test('two groups that begin together are "one of", until a commit tells them a
   const scene = new Scene()
   const [audit, billing] = [scene.consumer('audit'), scene.consumer('billing')]
   for (const step of [audit.join, billing.join, audit.fetch, billing.fetch, billing.fetch]) step()
-  t.equal(scene.tell().at(-1), 'one of audit, billing received orders-0, offsets 0 to 2')
+  const began = 'one of audit, billing began orders-0 at 0, the start, since it has no commit'
+  t.same(scene.tell().slice(-3), [began, began, 'one of audit, billing received orders-0, offsets 0 to 2'])
   billing.commit()
   audit.fetch()
   t.equal(scene.tell().at(-1), 'audit received orders-0, offsets 0 to 2')
@@ -165,6 +166,15 @@ t.test('a change of leader is no new start', async (t) => {
   const scene = new Scene()
   const billing = scene.consumer('billing')
   for (const step of [billing.join, billing.fetch, billing.fetch, () => scene.leader++, billing.fetch]) step()
+  t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
+})
+
+t.test('a reader that began at a leader whose journal is lost has skipped nothing', async (t) => {
+  const scene = new Scene()
+  scene.consumer('billing').join()
+  scene.note(2, 'replicas', { ...PLACE, topicId: 'id', partitionEpoch: 1, leader: 2, formerLeader: 1, isr: [2] })
+  scene.leader = 2
+  scene.begin(scene.connect(), 3)
   t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
 })
 

@@ -20,8 +20,8 @@ const wrote = (start: number, clientId = 'shop') =>
 
 function readInto(merge: JournalMerge, nodeId: number, journal: Journal): number {
   for (let pages = 1; ; pages++) {
-    const [id, revision] = merge.cursorOf(nodeId).split('/')
-    const page = journal.page(id === journal.id ? Number(revision) : 0, (entry) => entry)
+    const { journalId, revision } = merge.cursorOf(nodeId)
+    const page = journal.page(journalId === journal.id ? revision : 0, (entry) => entry)
     merge.add(nodeId, { ...page, hasTraffic: true })
     if (!page.hasMore) return pages
   }

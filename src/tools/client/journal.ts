@@ -42,7 +42,8 @@ export class JournalReader {
   async #readBroker(nodeId: number): Promise<void> {
     try {
       for (let pages = 0, hasMore = true; hasMore && pages < MAX_PAGES; pages++) {
-        const page = await observationsOf(this.#client, nodeId, 'journal', this.#merge.cursorOf(nodeId))
+        const { journalId, revision } = this.#merge.cursorOf(nodeId)
+        const page = await observationsOf(this.#client, nodeId, 'journal', journalId && `${journalId}/${revision}`)
         this.#merge.add(nodeId, page)
         this.sinceMs.set(nodeId, page.sinceMs)
         hasMore = page.hasMore

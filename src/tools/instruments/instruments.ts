@@ -85,7 +85,13 @@ export class Instruments {
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
     waits.historyOf = this.#activity.historyOf
-    this.observed = { view: this.#view, system, requests: this.#activity.requestLog, recording: undefined }
+    this.observed = {
+      view: this.#view,
+      system,
+      requests: this.#activity.requestLog,
+      journals: this.#activity.journals,
+      recording: undefined,
+    }
     this.controls = this.#createControls()
   }
 

@@ -6,6 +6,9 @@ import { pushBounded } from '../../base/bounded.ts'
 const MAX_FORMER = 8
 const EVERYTHING = { group: () => true, topic: () => true, transactionalId: () => true }
 
+type Cursor = Pick<JournalPage, 'journalId' | 'revision'>
+const START: Cursor = { journalId: '', revision: 0 }
+
 export interface NodePages {
   readonly nodeId: number
   readonly pages: readonly JournalPage[]
@@ -25,10 +28,12 @@ export class Journals {
 
   /** The journals of one node come in the order of its runs. */
   read(): NodePages[] {
-    return [
-      ...this.#former,
-      ...Array.from(this.#latest, ([nodeId, recorder]) => ({ nodeId, pages: pagesOf(recorder) })),
-    ]
+    return [...this.#former, ...this.readAfter(() => START)]
+  }
+
+  /** Returns what the latest run of each node has noted after a cursor. */
+  readAfter(cursorOf: (nodeId: number) => Cursor): NodePages[] {
+    return Array.from(this.#latest, ([nodeId, recorder]) => ({ nodeId, pages: pagesOf(recorder, cursorOf(nodeId)) }))
   }
 
   clear(): void {
@@ -37,8 +42,8 @@ export class Journals {
   }
 }
 
-function pagesOf(recorder: JournalRecorder): JournalPage[] {
-  const pages = [recorder.page({ journalId: '', revision: 0 }, EVERYTHING)]
+function pagesOf(recorder: JournalRecorder, cursor = START): JournalPage[] {
+  const pages = [recorder.page(cursor, EVERYTHING)]
   while (pages.at(-1)!.hasMore) pages.push(recorder.page(pages.at(-1)!, EVERYTHING))
   return pages
 }

@@ -4,6 +4,7 @@ import type { System } from '../../base/ports.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
+import type { Journals } from './journals.ts'
 
 /**
  * The interface through which the nodes report to the recorder of a chaos run (a test that injects failures).
@@ -23,6 +24,7 @@ export interface ObservedCluster {
   readonly view: ClusterView
   readonly system: System
   readonly requests: RequestLog
+  readonly journals: Journals
   /**
    * The recorder that is notified whenever a partition leader appends records. This field is set only during a chaos
    * run (a test that injects failures).

@@ -239,3 +239,20 @@ t.test(
     t.equal((await recorder.judge()).counts.processed, 5, 'a call with an invalid effect adds nothing')
   },
 )
+
+t.test(
+  'groups with one client id are told apart by their topics, so that the report has no doubt of them',
+  async (t) => {
+    const scene = await Scene.open(t)
+    const groups = { billing: scene.topic, mailer: scene.output }
+    for (const [groupId, topic] of Object.entries(groups)) {
+      await consume(t, scene.kafkajs('shared'), topic, { groupId })
+      await scene.send(['a'], { topic })
+      await scene.controls.waitForNoLag(groupId)
+    }
+    t.same(await scene.summary(), [])
+    t.notMatch(JSON.stringify(await scene.recorder.judge()), /names no group/)
+    const { history } = scene.recorder
+    t.same(history.groupsReading(scene.output, history.clients.get('shared')!), ['mailer'])
+  },
+)

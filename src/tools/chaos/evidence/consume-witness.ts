@@ -19,7 +19,8 @@ export class ConsumeWitness {
 
   fetching(partition: PartitionHistory, client: Client, offset: number, isCommitted: boolean): void {
     const { nowMs, groups } = this.#history
-    const group = client.groupIds.size === 1 ? groups.get([...client.groupIds][0]!) : undefined
+    const groupIds = partition.groupIdsOf(client)
+    const group = groupIds.length === 1 ? groups.get(groupIds[0]!) : undefined
     group?.fetches(partition, client, offset, nowMs)
     const reader = this.#readerOf(partition, client, offset)
     reader.lastFetchMs = nowMs
@@ -42,8 +43,9 @@ export class ConsumeWitness {
 
   #count(partition: PartitionHistory, reader: Reader, range: Range, count: number): void {
     const { counts, failures } = this.#history
+    const groupIds = partition.groupIdsOf(reader.client)
     const ofGroups = [...partition.readers.values()]
-      .filter((other) => other === reader || [...reader.client.groupIds].some((id) => other.client.groupIds.has(id)))
+      .filter((other) => other === reader || partition.groupIdsOf(other.client).some((id) => groupIds.includes(id)))
       .map(({ delivered }) => delivered)
     const fresh = Math.min(sizeOf(gapsInAll(range, ofGroups)), count)
     counts.delivered += count

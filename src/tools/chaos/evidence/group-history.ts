@@ -69,8 +69,8 @@ export class GroupHistory {
     if (this.#joinedMs.size < MAX_MEMBERS) this.#joinedMs.set(memberId, atMs)
   }
 
-  readersIn({ readers }: PartitionHistory): Reader[] {
-    return [...readers.values()].filter(({ client }) => this.clients.has(client))
+  readersIn(partition: PartitionHistory): Reader[] {
+    return partition.readersFor(this.groupId).filter(({ client }) => this.clients.has(client))
   }
 
   /** Notes the offset of a member's Fetch, which shows a skip that no commit would reveal. */

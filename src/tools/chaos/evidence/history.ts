@@ -136,16 +136,10 @@ export class History {
     return this.partitions.flatMap((partition) => (partition.topic === topic ? [...partition.readers.values()] : []))
   }
 
-  /**
-   * Returns the groups for which a client may have read a topic. A Fetch names no group, so if several groups share the
-   * client's id, those count that have offsets in the topic.
-   */
-  groupsReading(topic: string, { groupIds }: Client): string[] {
-    const withOffsets = [...groupIds].filter((groupId) => {
-      const { positions, committed } = this.groups.get(groupId)!
-      return [...positions.keys(), ...committed.keys()].some((partition) => partition.topic === topic)
-    })
-    return withOffsets.length > 0 ? withOffsets : [...groupIds]
+  /** Returns the groups for which a client may have read a topic. */
+  groupsReading(topic: string, client: Client): string[] {
+    const read = this.partitions.filter((one) => one.topic === topic && one.readers.has(client))
+    return [...new Set(read.flatMap((partition) => partition.groupIdsOf(client)))]
   }
 
   /** Counts a newly recorded object, such as a client or a group, towards the limit MAX_OBJECTS. */

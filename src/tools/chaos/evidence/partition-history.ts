@@ -89,6 +89,8 @@ export class PartitionHistory {
   #epochs: readonly EpochEntry[] = []
   #leaderEpoch = -1
   readonly #listedOffsets: number[] = []
+  /** By client id, the groups of its readers. Null if the journals know none for one of them. */
+  readonly #groupIds = new Map<string, Set<string> | null>()
 
   constructor(topic: string, topicId: string, index: number) {
     this.topic = topic
@@ -160,12 +162,26 @@ export class PartitionHistory {
     return this.#listedOffsets.includes(position) ? position : 0
   }
 
+  readBy(clientId: string, groupIds: readonly string[]): void {
+    const known = this.#groupIds.get(clientId)
+    if (known !== null)
+      this.#groupIds.set(clientId, groupIds.length > 0 ? new Set([...(known ?? []), ...groupIds]) : null)
+  }
+
+  /** Returns the groups for which a client may have read here: those that the journals name, or else all of its own. */
+  groupIdsOf({ clientId, groupIds }: Client): string[] {
+    const named = [...groupIds].filter((id) => this.#groupIds.get(clientId)?.has(id))
+    return named.length > 0 ? named : [...groupIds]
+  }
+
   /**
    * Returns the readers of this partition that may belong to the given group. These are the group's known members, plus
    * any client whose group is unknown.
    */
   readersFor(groupId: string): Reader[] {
-    return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))
+    return [...this.readers.values()].filter(
+      ({ client }) => client.groupIds.size === 0 || this.groupIdsOf(client).includes(groupId),
+    )
   }
 }
 

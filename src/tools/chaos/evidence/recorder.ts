@@ -15,6 +15,7 @@ import { addEffects, type Effect } from './effects.ts'
 import type { FailureNotice } from './failures.ts'
 import type { GroupHistory } from './group-history.ts'
 import { type Exit, History } from './history.ts'
+import { readerGroups } from './reader-groups.ts'
 import { ReplicaSamples } from './replica-samples.ts'
 import { RequestWitness } from './request-witness.ts'
 
@@ -73,6 +74,7 @@ export class Recorder implements Recording {
   readonly #catchUp: CatchUp
   readonly #samples = new OrderedTasks<'sample'>()
   readonly #replicas: ReplicaSamples
+  readonly #learnGroups: () => void
   /**
    * The timeline of the chaos run, as computed by the most recent call of `judge`. The web console shows this timeline.
    */
@@ -84,7 +86,8 @@ export class Recorder implements Recording {
   constructor(cluster: ObservedCluster, options: RecorderOptions = {}) {
     const { maxRecords = DEFAULT_MAX_RECORDS, ...rules } = options
     const history = new History(cluster.view, cluster.system.clock, maxRecords, rules.match)
-    const witness = new RequestWitness(history)
+    this.#learnGroups = readerGroups(history, cluster.journals)
+    const witness = new RequestWitness(history, this.#learnGroups)
     this.#cluster = cluster
     this.history = history
     this.#rules = { expect: [], exactlyOnce: false, allow: [], fed: [], stallMs: DEFAULT_STALL_MS, ...rules }
@@ -279,6 +282,7 @@ export class Recorder implements Recording {
   #sample(withOffsets: boolean): Promise<void> {
     const history = this.history
     return this.#samples.run('sample', async () => {
+      this.#learnGroups()
       if (withOffsets) this.#followLeaders()
       for (const partition of history.partitions) {
         const leader = partition.earlierReadTo < (partition.earlierEnd ?? 0) && history.leaderOf(partition)

@@ -15,8 +15,11 @@ export class RequestWitness implements Facts {
   readonly #history: History
   readonly #consumes: ConsumeWitness
   readonly #links = new WeakMap<Connection, Link>()
+  readonly #cursors = new WeakSet<Cursor>()
+  readonly #learnGroups: () => void
 
-  constructor(history: History) {
+  constructor(history: History, learnGroups: () => void) {
+    this.#learnGroups = learnGroups
     this.#history = history
     this.produces = new ProduceWitness(history)
     this.#consumes = new ConsumeWitness(history)
@@ -47,6 +50,8 @@ export class RequestWitness implements Facts {
   }
 
   fetching(from: Connection, cursor: Cursor, { isCommitted }: { isCommitted: boolean }): void {
+    if (!this.#cursors.has(cursor)) this.#learnGroups()
+    this.#cursors.add(cursor)
     this.#at(from, cursor, (partition, client) =>
       this.#consumes.fetching(partition, client, cursor.offset, isCommitted),
     )

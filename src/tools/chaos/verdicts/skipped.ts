@@ -29,7 +29,7 @@ function checkPosition(
 ): void {
   const readers = partition.readersFor(groupId)
   for (const { client, delivered } of readers) {
-    if (client.groupIds.size > 1)
+    if (partition.groupIdsOf(client).length > 1)
       report.caveat(
         `A Fetch names no group, and ${nameOf(client)} is in several groups. Each of those groups is assumed to have received all records that the client fetched, so a skipped record may go unnoticed. Give each consumer its own client id.`,
       )

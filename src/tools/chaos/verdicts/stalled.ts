@@ -46,13 +46,13 @@ function backlogIn(
   group: GroupHistory,
   partition: PartitionHistory,
 ): Backlog | undefined {
-  const readers = [...partition.readers.values()].filter(({ client }) => group.clients.has(client))
+  const readers = group.readersIn(partition)
   if (!readers.some(({ client }) => history.failures.hadBegunBy(client.lastFetchMs))) return undefined
   const { client } = readers.reduce((one, other) => (other.lastFetchMs > one.lastFetchMs ? other : one))
   const commit = group.committed.get(partition)
   // Skip the partition if it is unclear whether this group reads it. Fetch requests do not name a group, so when
   // several groups share a client id, a committed offset is the only evidence.
-  if (commit === undefined && client.groupIds.size > 1) return undefined
+  if (commit === undefined && partition.groupIdsOf(client).length > 1) return undefined
   const deliveredTo = Math.max(...readers.map(({ delivered, firstOffset }) => Math.max(delivered.end, firstOffset)))
   const { log, lastStableOffset } = history.leaderOf(partition)!
   const from = Math.max(commit?.offset ?? group.positions.get(partition)?.start ?? deliveredTo, log.logStartOffset)

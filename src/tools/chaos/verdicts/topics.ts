@@ -114,7 +114,7 @@ export class Topics {
     const groups = [...this.history.groups.values()].filter(
       (group) =>
         (group.positions.has(partition) && group.clients.size > 0) ||
-        group.readersIn(partition).some(({ client }) => client.groupIds.size === 1),
+        group.readersIn(partition).some(({ client }) => partition.groupIdsOf(client).length === 1),
     )
     const readers = [...partition.readers.keys()]
     if (groups.length !== 1) return { client: readers.length === 1 ? readers[0] : undefined }
