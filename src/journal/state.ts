@@ -21,7 +21,7 @@ export interface GroupStanding {
   readonly offsets: readonly (OfPartition & { readonly offset: number })[]
 }
 
-export interface GroupState {
+interface GroupState {
   readonly groupId: string
   /** `received` means that a broker has sent the record to a client of the group. */
   readonly state: 'waiting' | 'received' | 'committed' | 'skipped'

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { CompressionTypes } from 'kafkajs'
 import t from 'tap'
 import { trace } from '../../../../src/tools/console/trace/trace.ts'
+import { TestBroker } from '../../../api/harness.ts'
+import { ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from '../../../api/share-harness.ts'
 import { connect, consume } from '../../../tools/findings/setup.ts'
 import { clientOf, start } from '../../../tools/instruments/setup.ts'
 import { until } from '../../../until.ts'
@@ -82,6 +84,34 @@ t.test('a trace marks the records of aborted and open transactions', async (t) =
     (await look(broker, 'trace', 'k')).lines.map((line) => line.split('  ')[0]),
     ['orders-0, offset 0, aborted', 'orders-0, offset 2', 'orders-0, offset 4, held back by an open transaction'],
   )
+})
+
+t.test('a share group has a state for each record', async (t) => {
+  const test = await TestBroker.start(t, { topics: { [TOPIC]: 1 }, config: SMALL_STATE })
+  await test.broker.produce(
+    TOPIC,
+    Array.from({ length: 4 }, () => ({ key: 'k', value: 'v' })),
+  )
+  await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
+  const member = await new ShareConsumer(await test.connect('kgo'), 'one').join()
+  await until(async () => (await member.heartbeat()) && (await member.fetch()) === '0-3x1')
+  await member.acknowledge('0-2:1,2,3')
+  t.same(
+    (await look(test.broker, 'trace', 'k')).lines.map((line) => line.split('workers: ')[1]),
+    ['committed', 'waiting (released)', 'committed (rejected)', 'received'],
+  )
+})
+
+t.test('the commits that a snapshot brings back do not count as skips', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  await broker.produce('orders', [{ key: 'k', value: 'v' }])
+  const consumer = await consume(t, kafka, 'orders')
+  await broker.waitForNoLag('billing')
+  await consumer.disconnect()
+  await broker.snapshot()
+  await broker.produce('orders', [{ key: 'k', value: 'later' }])
+  await broker.restore()
+  t.match((await look(broker, 'trace', 'k')).lines, { length: 1, 0: /billing: committed$/ })
 })
 
 t.test('a trace says what it has not searched', async (t) => {
