@@ -5,7 +5,6 @@ const acl = (what: string): string => `Use "odradek acls add" to allow the clien
 export const FENCED =
   'Another producer has started with the same transactional.id, or a transaction took longer than ' +
   'transaction.timeout.ms. Give each running producer its own transactional.id, and replace a producer that is fenced.'
-const SAME_INSTANCE = 'Two running consumers have the same group.instance.id. Give each consumer its own.'
 
 /** The errors that a retry cannot fix, each with advice for the user on how to fix it. */
 export const REMEDIES: Readonly<Record<string, string>> = {
@@ -42,7 +41,7 @@ export const REMEDIES: Readonly<Record<string, string>> = {
   INCONSISTENT_GROUP_PROTOCOL:
     'Give all members of the group a partition assignor in common, or give this application its own group id.',
   UNSUPPORTED_ASSIGNOR: "Set group.remote.assignor to one of the broker's group.consumer.assignors.",
-  FENCED_INSTANCE_ID: SAME_INSTANCE,
+  FENCED_INSTANCE_ID: 'Two running consumers have the same group.instance.id. Give each consumer its own.',
   GROUP_MAX_SIZE_REACHED: "Run fewer consumers, or raise the broker's group.max.size or group.consumer.max.size.",
   OFFSET_METADATA_TOO_LARGE: "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
   INVALID_REPLICATION_FACTOR: 'Ask for no more replicas than the cluster has brokers.',
@@ -58,7 +57,9 @@ const IF_LASTING: Readonly<Record<string, string>> = {
   COORDINATOR_NOT_AVAILABLE:
     "The coordinator's internal topic cannot be created, or lacks a leader or replicas in sync. Start the missing " +
     'brokers, or lower odradek.internal.topics.min.replicas.',
-  UNRELEASED_INSTANCE_ID: SAME_INSTANCE,
+  UNRELEASED_INSTANCE_ID:
+    'Another consumer holds this group.instance.id. If it runs, give each consumer its own. If it was killed, start again ' +
+    'when its session has ended, by default after 45 s.',
 }
 
 /** Matches the APIs whose errors answer a question, or cost the client nothing. */

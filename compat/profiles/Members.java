@@ -95,6 +95,7 @@ public record Members(String id, String library, String protocol, String bootstr
         config.put("group.protocol", protocol);
         config.put("auto.offset.reset", "earliest");
         config.put("enable.auto.commit", !commits && !mode.equals("holds"));
+        if (mode.equals("static")) config.put("group.instance.id", "pod-1");
         if (mode.equals("watches")) config.put("metadata.max.age.ms", 2000);
         if (mode.equals("idle")) config.putAll(Map.of("connections.max.idle.ms", 5000, "heartbeat.interval.ms", 10_000));
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
@@ -110,6 +111,7 @@ public record Members(String id, String library, String protocol, String bootstr
         while (true) {
             var records = consumer.poll(POLL);
             records.forEach(record -> handle(record.value()));
+            if (mode.equals("asks")) consumer.endOffsets(consumer.assignment());
             if (commits && !records.isEmpty()) consumer.commitSync();
         }
     }

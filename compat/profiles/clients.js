@@ -10,6 +10,8 @@
 //   slow     takes 5 s for each record
 //   idle     closes a connection that is idle for 5 s, and sends a heartbeat every 10 s
 //   watches  refreshes its metadata every 2 s
+//   static   has the instance id pod-1
+//   asks     asks for the end offsets of its partitions after each poll
 //   once     joins no group. It prints `ID waits`, makes one call that waits up to 10 s, and prints `ID done`
 import { spawnSync } from 'node:child_process'
 import { getPriority, setPriority } from 'node:os'
@@ -36,19 +38,19 @@ export const CLIENTS = {
   'platformatic/consumer': client(NODE, 'consumer', GROUP),
   kcat: client(NODE, 'classic', ['plain', 'watches']),
   odradek: client(NODE, 'classic', ['plain']),
-  java: client(JAVA, 'classic', [...GROUP, 'idle', 'once']),
-  'java/consumer': client(JAVA, 'consumer', GROUP),
+  java: client(JAVA, 'classic', [...GROUP, 'idle', 'once', 'asks']),
+  'java/consumer': client(JAVA, 'consumer', [...GROUP, 'static', 'asks']),
   'java/share': client(JAVA, 'share', [...BASIC, 'commits']),
   streams: client(JAVA, 'classic', BASIC),
   'streams/streams': client(JAVA, 'streams', BASIC),
   // In the mode idle librdkafka misses heartbeats, and loses its partitions in production too.
-  confluent: client(PYTHON, 'classic', [...GROUP, 'once']),
-  'confluent/consumer': client(PYTHON, 'consumer', GROUP),
+  confluent: client(PYTHON, 'classic', [...GROUP, 'once', 'asks']),
+  'confluent/consumer': client(PYTHON, 'consumer', [...GROUP, 'static']),
   'confluent/share': client(PYTHON, 'share', BASIC),
-  aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once']),
-  'kafka-python': client(PYTHON, 'classic', [...GROUP, 'once']),
+  aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once', 'asks']),
+  'kafka-python': client(PYTHON, 'classic', [...GROUP, 'once', 'asks']),
   'franz-go': client(GO, 'classic', [...GROUP, 'idle', 'once']),
-  'franz-go/consumer': client(GO, 'consumer', GROUP),
+  'franz-go/consumer': client(GO, 'consumer', [...GROUP, 'static']),
   'franz-go/share': client(GO, 'share', BASIC),
   sarama: client(GO, 'classic', [...GROUP, 'once']),
   'kafka-go': client(GO, 'classic', [...GROUP, 'once']),
@@ -88,6 +90,10 @@ export class Host {
   /** The last lines of the process if it has ended by itself. */
   get crash() {
     return this.#program.exit?.signal === null ? this.#program.stderr.slice(-2000) : undefined
+  }
+
+  signal(name) {
+    this.#program.signal(name)
   }
 
   async kill() {

@@ -3,7 +3,7 @@ import { buildBatch } from '../../dist/protocol/records/build.js'
 import { RESOURCE } from '../../dist/src/metadata/image.js'
 import { alterConfigs } from '../../dist/src/tools/client/configs.js'
 import { offsetsOfGroup } from '../../dist/src/tools/client/group-offsets.js'
-import { describeGroup } from '../../dist/src/tools/client/groups.js'
+import { deleteGroups, describeGroup } from '../../dist/src/tools/client/groups.js'
 import { checkAll } from '../../dist/src/tools/client/outcomes.js'
 import { produceBatch } from '../../dist/src/tools/client/produce.js'
 import { addPartitions, createTopics, deleteTopics } from '../../dist/src/tools/client/topics.js'
@@ -42,6 +42,14 @@ export class Group {
 
   async deleteTopic() {
     checkAll(await deleteTopics(this.#world.admin, [this.#name]))
+  }
+
+  /** Asks until the coordinator deletes the group. */
+  untilDeleted() {
+    return this.until('the group is deleted', async () => {
+      const [{ errorCode }] = await deleteGroups(await this.#coordinator(), [this.#name])
+      return errorCode === 0
+    })
   }
 
   async addPartition() {

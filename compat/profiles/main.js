@@ -18,7 +18,7 @@ const { values, positionals } = parseArgs({
 })
 const queue = SCENARIOS.filter(({ name }) => positionals.length === 0 || positionals.some((one) => name.includes(one)))
   .flatMap((scenario) => values.on.map((target) => ({ scenario, target, clients: clientsOf(scenario, values.client) })))
-  .filter(({ clients }) => clients.length > 0)
+  .filter(({ scenario, target, clients }) => clients.length > 0 && (target !== 'apache' || !scenario.isOurs))
 const counts = { passed: 0, failed: 0 }
 
 async function work(_, place) {

@@ -49,6 +49,12 @@ class Member:
             for records in consumer.poll(10_000).values():
                 self.handle(records[0].value)
             return self.say("done")
+        while self.mode == "asks":
+            for records in consumer.poll(100).values():
+                for record in records:
+                    self.handle(record.value)
+            if consumer.assignment():
+                consumer.end_offsets(list(consumer.assignment()))
         for record in consumer:
             self.handle(record.value)
             if self.mode == "commits":
@@ -62,6 +68,11 @@ class Member:
                     for records in (await consumer.getmany(timeout_ms=10_000)).values():
                         self.handle(records[0].value)
                     return self.say("done")
+                while self.mode == "asks":
+                    for records in (await consumer.getmany(timeout_ms=100)).values():
+                        for record in records:
+                            self.handle(record.value)
+                    await consumer.end_offsets(list(consumer.assignment()))
                 async for record in consumer:
                     self.say("read", record.value.decode())
                     await asyncio.sleep(self.handler_seconds)
@@ -82,6 +93,8 @@ class Member:
         }
         if self.mode == "watches":
             config["topic.metadata.refresh.interval.ms"] = 2000
+        if self.mode == "static":
+            config["group.instance.id"] = "pod-1"
         consumer = confluent_kafka.Consumer(config)
         if self.mode == "once":
             consumer.assign([confluent_kafka.TopicPartition(self.name, 0, 0)])
@@ -92,6 +105,8 @@ class Member:
         while True:
             if self.take(consumer.poll(1)) and self.mode == "commits":
                 consumer.commit(asynchronous=False)
+            for partition in consumer.assignment() if self.mode == "asks" else []:
+                consumer.get_watermark_offsets(partition)
 
     def confluent_share(self, config):
         consumer = confluent_kafka.ShareConsumer(config)

@@ -50,12 +50,13 @@ export async function play(scenario, { target, clients }) {
   const meeting = new Meeting(clients.length)
   const differencesOf = async (client) => {
     const group = new Group(world, client)
-    const stuck = await scenario.play(group, { world, together: meeting.together }).then(
+    const stuck = await scenario.play(group, { world, target, together: meeting.together }).then(
       () => [],
       (error) => [error.message],
     )
     meeting.leave()
     const { outcome } = group
+    outcome.errors = outcome.errors.filter((text) => !scenario.harmless?.test(text))
     const wrong = Object.entries(scenario.expected)
       .filter(([key, value]) => !isDeepStrictEqual(outcome[key], value))
       .map(([key, value]) => `${key}: ${JSON.stringify(outcome[key])}, expected ${JSON.stringify(value)}`)

@@ -1,5 +1,5 @@
 // A scenario runs once for each client that has its mode, all at the same time on one broker. `expected` has the parts
-// of the outcome that do not depend on timing; they are what Apache Kafka 4.4.0 gives.
+// of the outcome that do not depend on timing; they are what Apache Kafka 4.4.0 gives, unless the scenario `isOurs`.
 //
 // A pause here is part of the scenario: a fault that lasts, or the time in which a wrong rebalance would show.
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -29,7 +29,45 @@ async function secondMember(group, mode, meanwhile = (join) => join()) {
   await group.untilOwned(1, 1)
 }
 
+/** Starts a slow member, and stops its process, with all the others, while it handles a record. */
+async function stopInHandler(group, { world, together }) {
+  await group.createTopic(1)
+  const member = group.start('slow')
+  await group.pass()
+  await together()
+  await group.write()
+  await group.until('the handler has begun', () => member.said('read').length > 1)
+  await together(() => world.signalMembers('SIGSTOP'))
+}
+
 export const SCENARIOS = [
+  {
+    name: 'with --breakpoints, a member stands still for 60 s in its handler',
+    mode: 'slow',
+    isOurs: true,
+    config: { 'odradek.breakpoints': 'on' },
+    // These have timers of their own, which docs/groups.md lists.
+    clients: ({ client, protocol }) =>
+      client !== 'confluent' && !client.startsWith('platformatic') && protocol !== 'share',
+    // Sarama reports the timeout of its open Fetch, and goes on.
+    harmless: /^kafka: error while consuming .* i\/o timeout$/,
+    async play(group, stage) {
+      await stopInHandler(group, stage)
+      await stage.together(() => sleep(60_000).then(() => stage.world.signalMembers('SIGCONT')))
+      await group.pass()
+      await group.untilOwned(1)
+    },
+    expected: { ...CLEAN, owners: [1] },
+  },
+  {
+    name: 'a member that stands still in its handler is expelled',
+    mode: 'slow',
+    async play(group, stage) {
+      await stopInHandler(group, stage)
+      await group.untilOwned()
+    },
+    expected: { owners: [] },
+  },
   {
     name: 'a member is killed and started again',
     async play(group) {
@@ -38,6 +76,60 @@ export const SCENARIOS = [
       await group.pass()
       await first.host.kill()
       group.start()
+      await group.pass()
+      await group.untilOwned(2)
+    },
+    expected: ALONE,
+  },
+  {
+    name: 'one of two members dies, and the survivor takes over',
+    async play(group) {
+      await group.createTopic(2)
+      const first = group.start('plain', { isAlone: true })
+      group.start()
+      await untilShared(group)
+      await group.pass()
+      await first.host.kill()
+      await group.untilOwned(2)
+      await group.pass()
+    },
+    expected: ALONE,
+  },
+  {
+    name: 'the only member dies, and its group is deleted',
+    async play(group) {
+      await group.createTopic(1)
+      const member = group.start('plain', { isAlone: true })
+      await group.pass()
+      await member.host.kill()
+      await group.untilDeleted()
+    },
+    expected: CLEAN,
+  },
+  {
+    name: 'a static member dies, and its successor takes its id',
+    mode: 'static',
+    async play(group, { target }) {
+      await group.createTopic(2)
+      const first = group.start('static', { isAlone: true })
+      await group.pass()
+      await first.host.kill()
+      // Elsewhere the id is free only after the session.
+      if (target !== 'development') await group.untilOwned()
+      group.start('static')
+      await group.pass()
+      await group.untilOwned(2)
+    },
+    expected: ALONE,
+  },
+  {
+    name: 'a member asks for end offsets between its polls',
+    mode: 'asks',
+    async play(group) {
+      await group.createTopic(2)
+      group.start('asks')
+      await group.pass()
+      await sleep(4000)
       await group.pass()
       await group.untilOwned(2)
     },

@@ -58,6 +58,11 @@ export class World {
     this.#node.signal('SIGCONT')
   }
 
+  /** Sends a signal to the processes of all members. */
+  signalMembers(name) {
+    for (const host of this.#hosts) host.signal(name)
+  }
+
   recentLog() {
     return this.#node?.recentLog() ?? ''
   }

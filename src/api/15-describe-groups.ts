@@ -12,7 +12,7 @@
 import { DescribeGroupsRequest, DescribeGroupsResponse } from '../../protocol/api/15-describe-groups.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { authorizedOperations, rightTo, split } from './authorize.ts'
-import { groupContext } from './group-context.ts'
+import { groupContext, removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -23,6 +23,7 @@ export const describeGroups = (services: Services) =>
     async handle(request, context) {
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'GROUP')
       const [asked, refused] = split(request.groups, mayDescribe, (groupId) => groupId)
+      await removeGoneMembers(services, context, 'description', asked)
       const { groups } = await services.groups.admin.describeGroups(
         { ...request, groups: asked },
         groupContext(services, context),

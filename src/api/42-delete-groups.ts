@@ -12,6 +12,7 @@
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../protocol/api/42-delete-groups.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { rightTo, split } from './authorize.ts'
+import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -22,6 +23,7 @@ export const deleteGroups = (services: Services) =>
     async handle(request, context) {
       const mayDelete = rightTo(services, context, 'DELETE', 'GROUP')
       const [groupsNames, refused] = split([...new Set(request.groupsNames)], mayDelete, (groupId) => groupId)
+      await removeGoneMembers(services, context, 'change', groupsNames)
       const deleted = await services.groups.admin.deleteGroups({ ...request, groupsNames })
       const errorCode = ErrorCode.GROUP_AUTHORIZATION_FAILED
       return { ...deleted, results: [...deleted.results, ...refused.map((groupId) => ({ groupId, errorCode }))] }

@@ -9,6 +9,7 @@
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../protocol/api/47-offset-delete.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { demand, rightTo, split } from './authorize.ts'
+import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -20,6 +21,7 @@ export const offsetDelete = (services: Services) =>
       demand(services, context, 'DELETE', 'GROUP', request.groupId)
       const mayRead = rightTo(services, context, 'READ', 'TOPIC')
       const [topics, refused] = split(request.topics, mayRead, ({ name }) => name)
+      await removeGoneMembers(services, context, 'change', [request.groupId])
       const deleted = await services.groups.offsets.deleteOffsets({ ...request, topics })
       if (deleted.errorCode !== ErrorCode.NONE) return deleted
       return { ...deleted, topics: [...deleted.topics, ...refused.map(forbidden)] }

@@ -33,7 +33,7 @@ export const streamsGroupDescribe = (services: Services) =>
   handlerFor(StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, {
     versions: [0, 1],
     requiredClusterAccess: 'per resource',
-    handle(request, context) {
+    async handle(request, context) {
       if (whyNoGroups(services, 'streams') !== undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
       const describe = (groupId: string) => {
         const group = services.groups.streams.describe(groupId)
@@ -42,7 +42,7 @@ export const streamsGroupDescribe = (services: Services) =>
       }
       const topicsOf = ({ topology }: ReturnType<typeof describe>) =>
         topicsOfTopology(topology).map((topicName) => ({ topicName }))
-      return withoutAssignors(describeModernGroups(services, context, request, describe, topicsOf, HIDDEN_TOPICS))
+      return withoutAssignors(await describeModernGroups(services, context, request, describe, topicsOf, HIDDEN_TOPICS))
     },
     refuse: (request, errorCode) => withoutAssignors(refuseModernGroups(request, errorCode)),
   })

@@ -15,6 +15,7 @@ import { idOf } from '../../protocol/share/state.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { demand, rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
+import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 import { demandShareGroups, errorFields, offsetsFailed } from './share-requests.ts'
@@ -51,6 +52,7 @@ export const alterShareGroupOffsets = (services: Services) =>
         idOf,
       ).map((start) => ({ groupId, ...start }))
       const client = { clientId: context.clientId, host: context.connection.remote.host }
+      await removeGoneMembers(services, context, 'change', [groupId])
       const altered = await services.groups.shares.offsets.alter(groupId, valid, client)
       if (!Array.isArray(altered)) return offsetsFailed(altered.errorCode, altered.errorMessage)
       const codes = new Map(altered.map((result) => [idOf(result), result.errorCode]))

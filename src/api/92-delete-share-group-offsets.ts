@@ -13,6 +13,7 @@ import {
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { demand, rightTo } from './authorize.ts'
+import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 import { demandShareGroups, errorFields, offsetsFailed } from './share-requests.ts'
@@ -28,6 +29,7 @@ export const deleteShareGroupOffsets = (services: Services) =>
       const { byName } = services.image().topics
       const names = [...new Set(topics.map(({ topicName }) => topicName))]
       const topicIds = names.filter(mayRead).flatMap((name) => byName.get(name)?.id ?? [])
+      await removeGoneMembers(services, context, 'change', [groupId])
       const deleted = await services.groups.shares.offsets.delete(groupId, topicIds)
       if (!(deleted instanceof Map)) return offsetsFailed(deleted.errorCode, deleted.errorMessage)
       const responses = names.map((topicName) => {

@@ -15,6 +15,9 @@ interface NewTopic {
 export const errorOfMissing = (name: string): ErrorCode =>
   isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
 
+/** The topic that each client has created last. Its Metadata and JoinGroup requests may go to different nodes. */
+const createdTopics = new WeakMap<object, { readonly topic: string; readonly produceRequests: number }>()
+
 /**
  * Auto-creates missing topics, and returns a map from topic name to error code (NONE on success). Existing topics are
  * skipped, and so are topics that the client is not authorized to describe.
@@ -34,7 +37,8 @@ export async function createMissingTopics(
       services.observer?.autoCreated(name, context.clientId)
       const topic = services.image().topics.byName.get(name)
       if (topic !== undefined) services.journal?.autoCreated(topic, context.clientId)
-      services.clients?.noteCreatedTopic(context.connection, name)
+      const client = services.clients?.clientOf(context.connection)
+      if (client !== undefined) createdTopics.set(client, { topic: name, produceRequests: client.produceRequests })
     }
     return outcome
   }
@@ -52,13 +56,16 @@ export function subscriptionWarning(services: Services): (context: RequestContex
   let hasWarned = false
   return ({ connection, clientId }) => {
     if (hasWarned || connection.library !== 'kafkajs') return
-    const topic = services.clients?.createdTopicOf(connection)
-    if (topic === undefined || services.config['odradek.auto.create.topics.answer'] !== 'warn') return
+    const client = services.clients?.clientOf(connection)
+    const created = client && createdTopics.get(client)
+    // A client that has written since has created the topic as a producer.
+    if (created === undefined || created.produceRequests !== client!.produceRequests) return
+    if (services.config['odradek.auto.create.topics.answer'] !== 'warn') return
     hasWarned = true
     services.logger.warn(
       'a kafkajs consumer has subscribed to a topic that did not exist. On Apache Kafka subscribe() fails there with ' +
         'UNKNOWN_TOPIC_OR_PARTITION, so create the topic first. odradek.auto.create.topics.answer=unknown gives that answer',
-      { topic, client: clientId },
+      { topic: created.topic, client: clientId },
     )
   }
 }

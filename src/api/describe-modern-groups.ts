@@ -1,6 +1,7 @@
 import { undescribedGroup } from '../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { authorizedOperations, rightTo, split } from './authorize.ts'
+import { removeGoneMembers } from './group-context.ts'
 import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -17,7 +18,7 @@ const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not a
  * @param topicsOf returns the topics that appear in a group's description
  * @param hiddenTopics the error message for a group with a topic that the client may not describe
  */
-export function describeModernGroups<Group extends { readonly errorCode: number }>(
+export async function describeModernGroups<Group extends { readonly errorCode: number }>(
   services: Services,
   context: RequestContext,
   { groupIds, includeAuthorizedOperations }: DescribeRequest,
@@ -36,6 +37,7 @@ export function describeModernGroups<Group extends { readonly errorCode: number 
   }
   // Each group is described once, so that the size of the response does not grow with repeated ids.
   const [asked, refused] = split([...new Set(groupIds)], rightTo(services, context, 'DESCRIBE', 'GROUP'), (id) => id)
+  await removeGoneMembers(services, context, 'description', asked)
   const groups = [
     ...refused.map((groupId) => undescribedGroup(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
     ...asked.map(visible),

@@ -1,3 +1,4 @@
+import { API_KEY } from '../../protocol/api/index.ts'
 import { type ClientConnection, isFromNode } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
 import { SHORTCUT, type Shortcuts } from '../clients/shortcuts.ts'
@@ -11,7 +12,8 @@ const LONG_WAIT_MS = 500
 
 /**
  * Answers an empty Fetch early while its consumer has just begun or just had records (ADR 29). Clients await their open
- * Fetch before they disconnect, report the end of a partition, or send their next heartbeat.
+ * Fetch before they disconnect, report the end of a partition, or send their next heartbeat. A Fetch also ends when
+ * another request waits behind it.
  */
 export class FetchWaits {
   readonly #config: { readonly [MIN_WAIT_KEY]: number }
@@ -40,7 +42,11 @@ export class FetchWaits {
     const sinceMs = this.#quietSinceMs.get(connection) ?? nowMs
     this.#quietSinceMs.set(connection, sinceMs)
     const maxWaitMs = Math.min(request.maxWaitMs, Math.max(minWaitMs, Math.round((nowMs - sinceMs) * QUIET_SHARE)))
-    const onParked = maxWaitMs > LONG_WAIT_MS ? (end: () => void) => this.#longWaits.set(connection, end) : undefined
+    const onParked = (end: () => void) => {
+      if (maxWaitMs > LONG_WAIT_MS) this.#longWaits.set(connection, end)
+      // A client that keeps two fetches open would spin if each ended the other.
+      connection.whenNextWaits?.((apiKey) => apiKey !== API_KEY.FETCH && end())
+    }
     return fetch({ ...request, maxWaitMs, onParked })
       .then((results) => {
         if (results.some(({ records }) => records.length > 0)) this.#quietSinceMs.delete(connection)

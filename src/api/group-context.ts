@@ -1,4 +1,5 @@
 import { clusterCommands } from '../base/advice.ts'
+import { DOCTOR_CLIENT_ID } from '../base/request.ts'
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { RequestContext } from './handler.ts'
@@ -25,4 +26,18 @@ export function whyNoGroups({ config, image }: Services, protocol: keyof typeof 
   const feature = FEATURE_OF[protocol]
   if (image().features.levels.has(feature)) return undefined
   return `The ${protocol} protocol is switched off in this cluster: run \`${clusterCommands().setFeature(feature, 1)}\`.`
+}
+
+/**
+ * Removes the members that are gone from groups that a client is about to reset or delete, or describes (ADR 29). What
+ * the broker's own diagnostics ask changes nothing.
+ */
+export async function removeGoneMembers(
+  { groups }: Services,
+  { clientId, connection }: RequestContext,
+  kind: 'description' | 'change',
+  groupIds: readonly string[],
+): Promise<void> {
+  if (kind === 'description' && (connection.isOpen === undefined || clientId === DOCTOR_CLIENT_ID)) return
+  await Promise.all(groupIds.flatMap((groupId) => groups.departures.makeWay(groupId, { kind }) ?? []))
 }

@@ -10,6 +10,7 @@ interface Pending {
 interface Step {
   readonly sinceMs: number
   readonly aheadMs: number
+  readonly keepsSessions?: boolean
 }
 
 /**
@@ -46,7 +47,7 @@ export class ClockShift {
    * @param keepSessions if true, the clock for session timeouts does not jump, so no group member expires
    */
   add(ms: number, realMs: number, keepSessions = false): void {
-    this.steps = [...this.steps, { sinceMs: realMs, aheadMs: this.aheadMs + ms }]
+    this.steps = [...this.steps, { sinceMs: realMs, aheadMs: this.aheadMs + ms, keepsSessions: keepSessions }]
     this.monotonicAheadMs.all += ms
     if (!keepSessions) this.monotonicAheadMs.sessions += ms
   }
@@ -93,6 +94,18 @@ export class AdjustableTime implements Clock, Timers {
     // hour old.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
+  }
+
+  hasJumpedSince(wallMs: number): boolean {
+    return this.#shift.steps.some(
+      ({ sinceMs, aheadMs, keepsSessions }) =>
+        sinceMs + aheadMs > wallMs && !(keepsSessions && this.#kind === 'sessions'),
+    )
+  }
+
+  standstillSince(wallMs: number): number {
+    const step = this.#shift.steps.findLast(({ sinceMs, aheadMs }) => sinceMs + aheadMs <= wallMs)!
+    return this.#clock.standstillSince?.(wallMs - step.aheadMs) ?? 0
   }
 
   after(delayMs: number, task: () => void): Timer {

@@ -27,3 +27,11 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
 export function pushBounded<Item>(list: Item[], item: Item, maxLength: number): void {
   if (list.push(item) > maxLength) list.shift()
 }
+
+/** Removes and returns the oldest item of a set that has grown beyond `maxSize`. */
+export function dropOldest<Item>(set: Set<Item>, maxSize: number): Item | undefined {
+  if (set.size <= maxSize) return undefined
+  const [oldest] = set
+  set.delete(oldest!)
+  return oldest
+}

@@ -69,6 +69,8 @@ export interface ClientConnection {
   acceptsRange?(bytes: number): boolean
   /** Calls `task` when the connection has closed. */
   whenClosed?(task: () => void): void
+  /** Calls `task` with the API of the next request, if that arrives while the current one has no response. */
+  whenNextWaits?(task: (apiKey: number) => void): void
 }
 
 /** Returns whether the connection comes from another Odradek node rather than from a client. */

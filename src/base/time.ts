@@ -11,6 +11,10 @@ export interface Clock {
    * an hour old.
    */
   ageMs?(timestampMs: number): number
+  /** Returns whether a test has set this clock forward since it showed that wall-clock time. */
+  hasJumpedSince?(wallMs: number): boolean
+  /** Returns how much of the time since a wall-clock time the monotonic clock has left out (see `RunningTime`). */
+  standstillSince?(wallMs: number): number
 }
 
 export const ageMs = (clock: Clock, timestampMs: number): number =>

@@ -2,8 +2,11 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
+import { BREAKPOINTS_KEY, type Breakpoints } from './breakpoints.ts'
 import { type Closing, isEndOfProcess, type Link } from './closings.ts'
 import { LibraryClues } from './library.ts'
+import { Presence } from './presence.ts'
+import { SHORTCUT } from './shortcuts.ts'
 
 /** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
 const TOGETHER_MS = 250
@@ -15,15 +18,20 @@ const HEARTBEATS: readonly number[] = [
 ]
 const OF_CLASSIC_MEMBERS: readonly number[] = [API_KEY.JOIN_GROUP, API_KEY.SYNC_GROUP, API_KEY.HEARTBEAT]
 
+interface Config {
+  readonly [SHORTCUT.EARLY_REMOVAL]: number
+  readonly [BREAKPOINTS_KEY]: Breakpoints
+}
+
 /** The connections from one host with one client id. They may belong to several processes. */
 interface Client {
   /** The oldest comes first. */
   readonly open: Set<Tracked>
   /** The number of open connections of each library. */
   readonly libraries: Map<Library | undefined, number>
+  uses(library: Library): boolean
   closing: Closing | undefined
-  /** The topic that the client's Metadata request has created, unless the client has written since. */
-  createdTopic: string | undefined
+  produceRequests: number
 }
 
 interface Tracked extends Link {
@@ -37,31 +45,35 @@ interface Tracked extends Link {
 
 /** Knows the library of each connection, and what else its client has open. The nodes of one process share one. */
 export class ConnectedClients {
+  /** The transactional ids of the open connections. It stays empty if `odradek.breakpoints` is off. */
+  readonly transactionalIds = new Presence<ClientConnection>()
+  /** Silences are measured by the wall clock, since the clients' timeouts run on while the broker stands still. */
   readonly #clock: Clock
+  readonly #judgesClosings: boolean
+  readonly #notesProducers: boolean
   readonly #clients = new Map<string, Client>()
   readonly #tracked = new WeakMap<object, Tracked>()
   #count = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, config: Config) {
     this.#clock = clock
+    this.#judgesClosings = config[SHORTCUT.EARLY_REMOVAL] >= 0
+    this.#notesProducers = config[BREAKPOINTS_KEY] !== 'off'
   }
 
   /** Sets the connection's `library`. */
   requested(connection: ClientConnection, header: RequestHeader, request: unknown): void {
     const tracked = this.#tracked.get(connection) ?? this.#track(connection, header.clientId)
     if (tracked === undefined) return
-    const { apiKey } = header
     const { client, clues } = tracked
-    const nowMs = this.#clock.monotonicMs()
-    tracked.lastGapMs = nowMs - tracked.lastActiveMs
-    tracked.lastActiveMs = nowMs
-    tracked.lastApiKey = apiKey
-    if (apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH) tracked.fetches = true
-    if (apiKey === API_KEY.JOIN_GROUP) tracked.heartbeats = 0
-    if (HEARTBEATS.includes(apiKey)) tracked.heartbeats++
-    if (apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
+    if (this.#judgesClosings) noteRequest(tracked, header.apiKey, this.#clock.wallMs())
+    if (this.#notesProducers) {
+      const { transactionalId } = request as { transactionalId?: string | null }
+      if (transactionalId) this.transactionalIds.heard(transactionalId, connection)
+    }
+    if (header.apiKey === API_KEY.PRODUCE) client.produceRequests++
     const before = clues.library
-    clues.note(header, request, (library) => (client.libraries.get(library) ?? 0) > 0)
+    clues.note(header, request, client.uses)
     connection.library = clues.library
     if (clues.library === before || !client.open.has(tracked)) return
     count(client, before, -1)
@@ -69,9 +81,10 @@ export class ConnectedClients {
   }
 
   answered(connection: ClientConnection, { apiKey }: RequestHeader, response: unknown): void {
-    const tracked = OF_CLASSIC_MEMBERS.includes(apiKey) ? this.#tracked.get(connection) : undefined
+    if (!this.#judgesClosings || !OF_CLASSIC_MEMBERS.includes(apiKey)) return
+    const tracked = this.#tracked.get(connection)
     if (tracked === undefined || !connection.isOpen) return
-    tracked.lastActiveMs = this.#clock.monotonicMs()
+    tracked.lastActiveMs = this.#clock.wallMs()
     const { errorCode } = response as { errorCode?: number }
     tracked.mustRejoin = Boolean(errorCode) && errorCode !== ErrorCode.MEMBER_ID_REQUIRED
   }
@@ -88,31 +101,22 @@ export class ConnectedClients {
     return isEndOfProcess(tracked, tracked.clues.library, { closing: tracked.closing, hasOthers, isReading })
   }
 
-  noteCreatedTopic(connection: ClientConnection, topic: string): void {
-    const tracked = this.#tracked.get(connection)
-    if (tracked !== undefined) tracked.client.createdTopic = topic
-  }
-
-  createdTopicOf(connection: ClientConnection): string | undefined {
-    return this.#tracked.get(connection)?.client.createdTopic
+  /** Returns the same object for all connections of a client. */
+  clientOf(connection: ClientConnection): { readonly produceRequests: number } | undefined {
+    return this.#tracked.get(connection)?.client
   }
 
   #track(connection: ClientConnection, clientId: string | null): Tracked | undefined {
     if (!connection.isOpen || connection.whenClosed === undefined) return undefined
     const key = `${connection.remote.host} ${clientId}`
-    const client = this.#clients.get(key) ?? {
-      open: new Set(),
-      libraries: new Map(),
-      closing: undefined,
-      createdTopic: undefined,
-    }
+    const client = this.#clients.get(key) ?? newClient()
     const tracked: Tracked = {
       client,
       clues: new LibraryClues(),
       number: ++this.#count,
       fetches: false,
       lastApiKey: -1,
-      lastActiveMs: this.#clock.monotonicMs(),
+      lastActiveMs: this.#clock.wallMs(),
       lastGapMs: 0,
       heartbeats: 0,
       mustRejoin: false,
@@ -135,7 +139,7 @@ export class ConnectedClients {
     client.open.delete(tracked)
     count(client, tracked.clues.library, -1)
     if (!isEndedByClient) return
-    tracked.endMs = this.#clock.monotonicMs()
+    tracked.endMs = this.#clock.wallMs()
     let { closing } = client
     if (closing === undefined || tracked.endMs - closing.startMs > TOGETHER_MS || tracked.number > closing.lastNumber)
       closing = { startMs: tracked.endMs, lastNumber: this.#count, connections: 0, fetchers: 0 }
@@ -143,6 +147,21 @@ export class ConnectedClients {
     if (tracked.fetches) closing.fetchers++
     tracked.closing = client.closing = closing
   }
+}
+
+function newClient(): Client {
+  const libraries: Client['libraries'] = new Map()
+  const uses = (library: Library) => (libraries.get(library) ?? 0) > 0
+  return { open: new Set(), libraries, uses, closing: undefined, produceRequests: 0 }
+}
+
+function noteRequest(link: Link, apiKey: number, nowMs: number): void {
+  link.lastGapMs = nowMs - link.lastActiveMs
+  link.lastActiveMs = nowMs
+  link.lastApiKey = apiKey
+  if (apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH) link.fetches = true
+  if (apiKey === API_KEY.JOIN_GROUP) link.heartbeats = 0
+  if (HEARTBEATS.includes(apiKey)) link.heartbeats++
 }
 
 function count({ libraries }: Client, library: Library | undefined, change: number): void {

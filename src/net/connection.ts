@@ -82,6 +82,7 @@ interface Slot {
   readonly pipelined: boolean
   readonly request: ReceivedRequest | Token
   reply: Reply | Failure | undefined
+  onNextWaits?: ((apiKey: number) => void) | undefined
 }
 
 /** A raw SASL token to send, which is framed without a Kafka protocol header. */
@@ -179,6 +180,21 @@ export class Connection implements ClientConnection {
 
   whenClosed(task: () => void): void {
     this.#closeTasks.push(task)
+  }
+
+  whenNextWaits(task: (apiKey: number) => void): void {
+    const slot = this.#inFlight.at(-1)
+    if (slot === undefined) return
+    slot.onNextWaits = task
+    this.#reportNext(slot)
+  }
+
+  #reportNext(slot: Slot): void {
+    const task = slot.onNextWaits
+    const apiKey = task && this.#frames.peekApiKey()
+    if (apiKey === undefined) return
+    slot.onNextWaits = undefined
+    task!(apiKey)
   }
 
   acceptsRange(bytes: number): boolean {
@@ -313,7 +329,11 @@ export class Connection implements ClientConnection {
     }
     // While a request that cannot be pipelined is in flight, no other request may start. So do not read the next
     // request yet.
-    if (this.#inFlight.at(-1)?.pipelined === false) return 'blocked'
+    const last = this.#inFlight.at(-1)
+    if (last?.pipelined === false) {
+      this.#reportNext(last)
+      return 'blocked'
+    }
     if (this.#inFlight.length >= MAX_REQUESTS_IN_FLIGHT || this.#bytesInFlight >= MAX_BYTES_IN_FLIGHT) return 'blocked'
     if (this.#outbox.bytes > MAX_BYTES_UNSENT) {
       this.#outbox.flush()

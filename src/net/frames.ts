@@ -143,6 +143,13 @@ export class FrameReader {
     return (this.#frame ?? this.#peek(Buffer.allocUnsafe(2))).readInt16BE(0)
   }
 
+  /** Returns the first field of the next frame if it has arrived, and leaves the frame's size unchecked. */
+  peekApiKey(): number | undefined {
+    if (this.#size >= 0) return this.bufferedBytes < 2 ? undefined : this.apiKey()
+    if (this.#waitingBytes < SIZE_BYTES + 2) return undefined
+    return this.#peek(Buffer.allocUnsafe(SIZE_BYTES + 2)).readInt16BE(SIZE_BYTES)
+  }
+
   /**
    * Returns the next frame without its size prefix, or undefined if the frame is incomplete. The caller must release
    * the frame's buffer.

@@ -9,7 +9,10 @@ const FETCH = { replicaId: -1, sessionId: 0, sessionEpoch: 0, topics: [] }
 /** Plays connections to ConnectedClients. */
 export class Clients {
   nowMs = 0
-  readonly clients = new ConnectedClients({ monotonicMs: () => this.nowMs } as Clock)
+  readonly clients = new ConnectedClients({ wallMs: () => this.nowMs } as Clock, {
+    'odradek.group.disconnect.grace.ms': 500,
+    'odradek.breakpoints': 'off',
+  })
 
   /** Opens a connection, and sends requests such as `API_VERSIONS/2 METADATA/6`. A plain word is a software name. */
   open(requests: string, { clientId = 'app', host = '127.0.0.1' } = {}) {

@@ -23,6 +23,9 @@ func franzOptions(m member) []kgo.Opt {
 	if !m.commitsItself() {
 		options = append(options, kgo.DisableAutoCommit())
 	}
+	if m.mode == "static" {
+		options = append(options, kgo.InstanceID("pod-1"))
+	}
 	if m.mode == "watches" {
 		options = append(options, kgo.MetadataMinAge(watchInterval), kgo.MetadataMaxAge(watchInterval))
 	}

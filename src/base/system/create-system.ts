@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import { DeferringDisk } from '../deferring-disk.ts'
 import type { Disk } from '../disk.ts'
 import type { System } from '../ports.ts'
+import { RunningTime } from '../running-time.ts'
 import { createSystemDisk } from './disk.ts'
 import { systemNetwork } from './network.ts'
 import { systemRandom } from './random.ts'
@@ -24,11 +25,15 @@ const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTI
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })
 
-/** Returns the clock, timers, random source, network and disk of the real operating system. */
-export function createSystem(): System {
+/**
+ * Returns the clock, timers, random source, network and disk of the real operating system.
+ * @param config of the nodes that will run on it
+ */
+export function createSystem(config?: { readonly 'odradek.clock.skip.standstill.enable': boolean }): System {
+  const real = { clock: systemClock, timers: systemTimers }
+  const running = config?.['odradek.clock.skip.standstill.enable'] && new RunningTime(real)
   return {
-    clock: systemClock,
-    timers: systemTimers,
+    ...(running ? { clock: running, timers: running } : real),
     random: systemRandom,
     disk: deferringDisk(),
     network: systemNetwork,

@@ -4,7 +4,7 @@ import { decodeAssignment } from './consumer/embedded-protocol.ts'
 import * as consumers from './consumer/sessions.ts'
 import type { Decision } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
-import type { GroupTypes, MemberOf } from './modern/group-types.ts'
+import { EPOCH, type GroupTypes, type MemberOf } from './modern/group-types.ts'
 import type { ModernGroup } from './modern/modern-group.ts'
 import type { OwnedPartitions, Partitions } from './modern/partitions.ts'
 import { removeShareMember } from './share/change.ts'
@@ -12,7 +12,8 @@ import * as streams from './streams/sessions.ts'
 
 /** A member of a group of any type, or a member id that a classic group has handed out. */
 export interface AnyMember {
-  readonly isStatic: boolean
+  /** Null for a dynamic member. */
+  readonly instanceId: string | null
   /** Whether a rebalance needs a request of this member before it can end. */
   readonly isAwaited: boolean
   /** Undefined until the client has joined with its member id. */
@@ -21,6 +22,8 @@ export interface AnyMember {
   /** Returns the assigned partitions that exist. */
   partitions(): TopicPartitions[]
   remove(reason: string): Decision
+  /** Frees the instance id, as a static member does when it closes. Undefined if a successor can take the id anyway. */
+  readonly release?: (() => Decision) | undefined
 }
 
 export function anyMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
@@ -52,7 +55,7 @@ function classicMember(shard: GroupShard, groupId: string, memberId: string): An
   const member = group?.members.get(memberId)
   if (!group || !(member || group.pendingJoin.has(memberId))) return undefined
   return {
-    isStatic: member !== undefined && member.groupInstanceId !== null,
+    instanceId: member?.groupInstanceId ?? null,
     isAwaited: group.state === 'PreparingRebalance' || group.pendingSync.has(memberId),
     sessionTimeoutMs: member?.sessionTimeoutMs,
     clientId: member?.clientId ?? '',
@@ -69,19 +72,31 @@ function classicMember(shard: GroupShard, groupId: string, memberId: string): An
 
 /** A member reaches the group's epoch when it has given up the partitions that others are to get. */
 const isBehind = <T extends GroupTypes>(group: ModernGroup<T>, member: MemberOf<T>): boolean =>
-  member.current.epoch < group.header.get().epoch
+  member.current.epoch !== EPOCH.STATIC_LEAVE && member.current.epoch < group.header.get().epoch
+
+const holdsInstanceId = ({
+  metadata,
+  current,
+}: {
+  metadata: { instanceId: string | null }
+  current: { epoch: number }
+}): boolean => metadata.instanceId !== null && current.epoch !== EPOCH.STATIC_LEAVE
 
 function consumerMember(shard: GroupShard, groupId: string, memberId: string): AnyMember | undefined {
   const group = shard.consumer(groupId)
   const member = group?.members.get(memberId)
   if (!group || !member) return undefined
   return {
-    isStatic: member.metadata.instanceId !== null,
+    instanceId: member.metadata.instanceId,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: consumers.sessionTimeoutOf(shard, groupId, member),
     clientId: member.metadata.clientId,
     partitions: () => named(shard, member.current.assigned),
     remove: (reason) => consumers.removeMembers(shard, group, [member], reason),
+    release:
+      holdsInstanceId(member) && !member.metadata.classic
+        ? () => consumers.releaseInstanceId(shard, group, member)
+        : undefined,
   }
 }
 
@@ -90,7 +105,7 @@ function streamsMember(shard: GroupShard, groupId: string, memberId: string): An
   const member = group?.members.get(memberId)
   if (!group || !member) return undefined
   return {
-    isStatic: member.metadata.instanceId !== null,
+    instanceId: member.metadata.instanceId,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'streams.session.timeout.ms'),
     clientId: member.metadata.clientId,
@@ -99,6 +114,7 @@ function streamsMember(shard: GroupShard, groupId: string, memberId: string): An
         existing(shard, topic, member.current.assigned.activeTasks.get(subtopologyId)?.keys() ?? []),
       ),
     remove: (reason) => streams.removeMember(shard, group, member, reason),
+    release: holdsInstanceId(member) ? () => streams.releaseInstanceId(shard, group, member) : undefined,
   }
 }
 
@@ -107,7 +123,7 @@ function shareMember(shard: GroupShard, groupId: string, memberId: string): AnyM
   const member = group?.members.get(memberId)
   if (!group || !member) return undefined
   return {
-    isStatic: false,
+    instanceId: null,
     isAwaited: isBehind(group, member),
     sessionTimeoutMs: shard.env.setting(groupId, 'share.session.timeout.ms'),
     clientId: member.metadata.clientId,

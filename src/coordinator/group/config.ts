@@ -25,7 +25,7 @@ export const groupConfig = configTable({
   'odradek.group.disconnect.grace.ms': int({
     default: -1,
     min: -1,
-    doc: 'Milliseconds after which a rebalance stops waiting for a dynamic member whose client has ended its connection. -1: it waits for the session timeout.',
+    doc: 'Milliseconds after which a member whose client has ended its connection is removed if it is in the way of other members, a reset or a deletion. -1: it stays until its session timeout.',
   }),
   'odradek.group.new.partitions.rebalance.enable': boolean({
     default: false,

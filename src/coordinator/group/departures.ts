@@ -1,23 +1,23 @@
+import { dropOldest } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
+import { Presence } from '../../clients/presence.ts'
 import { SHORTCUT, type Shortcuts } from '../../clients/shortcuts.ts'
 import type { CoordinatorRuntime } from '../runtime/runtime.ts'
 import { type AnyMember, anyMember } from './any-member.ts'
 import type { GroupConfig } from './config.ts'
-import { NOTHING } from './environment.ts'
+import { type Decision, NOTHING } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { Clients, MemberConnection } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 const GRACE_KEY = SHORTCUT.EARLY_REMOVAL
 const CHECK_MS = 50
-/** With a longer grace, a joining member does not wait for it. librdkafka allows 5 s when it joins again. */
+/** With a longer grace, no request waits for it. librdkafka allows 5 s when it joins again. */
 const MAX_HELD_GRACE_MS = 2000
-/** A connection usually carries one member. Earlier ones beyond this number keep their sessions. */
-const MAX_MEMBERS_OF_CONNECTION = 16
-const MAX_EXPLAINED_GROUPS = 100
-/** Limits the removed members that are remembered, and the groups in which one has returned. */
+/** Limits the removed members that are remembered, the groups in which one has returned, and those that got advice. */
 const MAX_REMEMBERED = 1000
+const DISCONNECTED = 'disconnected without leaving'
 const HOW_TO_LEAVE =
   'To leave at once, close the consumer on SIGTERM and SIGINT (kafkajs: disconnect(); NestJS: enableShutdownHooks(); ' +
   'Kafka Streams: close() with the option to leave the group)'
@@ -34,33 +34,41 @@ interface Options {
   partitionFor(groupId: string): number
 }
 
-interface Member {
-  readonly groupId: string
-  readonly memberId: string
-}
+/** A request that a member who has gone would get in the way of. */
+export type Need =
+  | { readonly kind: 'join'; readonly instanceId: string | null }
+  /** Tools describe a group before they reset it. */
+  | { readonly kind: 'description' }
+  /** A reset or a deletion, which needs an empty group. */
+  | { readonly kind: 'change' }
 
-interface Disconnected extends Member {
+interface Disconnected {
   readonly connection: MemberConnection
   readonly sinceMs: number
 }
 
-const keyOf = (groupId: string, memberId: string): string => `${groupId.length}/${groupId}/${memberId}`
+/** A group with members whose clients have ended their connections. */
+interface Watched {
+  readonly members: Map<string, Disconnected>
+  /** The requests that wait for the end of these members' grace. */
+  readonly held: { readonly need: Need; resume(): void }[]
+}
+
+const keyOf = (groupId: string, memberId: string): string => JSON.stringify([groupId, memberId])
 
 /**
- * Removes members that are gone without leaving their groups, before their sessions end (ADR 29). A member counts as
- * gone when its client has ended the last connection that carried its requests, and shows no other sign of life. It goes
- * when a rebalance needs it.
+ * Knows which members are connected, and removes those that are gone without leaving their groups, before their sessions
+ * end (ADR 29). A member counts as gone when its client has ended the last connection that carried its requests, and
+ * shows no other sign of life. It goes only when it is in the way, because a living client can pass for a dead one.
  */
 export class Departures {
   readonly #options: Options
-  readonly #open = new Map<MemberConnection, Map<string, Member>>()
-  readonly #disconnected = new Map<string, Disconnected>()
+  readonly #presence = new Presence<MemberConnection>((key, last) => this.#lost(key, last))
+  readonly #watched = new Map<string, Watched>()
   readonly #removed = new Set<string>()
   /** The groups in which a removed member has returned. They wait for sessions. */
   readonly #misjudged = new Set<string>()
-  /** The joins that wait for `makeWay`, by group. */
-  readonly #heldJoins = new Map<string, (() => void)[]>()
-  readonly #explained = new Set<string>()
+  readonly #advised = new Set<string>()
   #timer: Timer | undefined
 
   constructor(options: Options) {
@@ -69,38 +77,129 @@ export class Departures {
 
   /** Notes that a request of a member came on a connection, which may have closed since. */
   heard(groupId: string, memberId: string, connection: MemberConnection | undefined): void {
-    if (this.#options.config[GRACE_KEY] < 0 || memberId === '' || connection?.whenClosed === undefined) return
+    if (memberId === '' || connection === undefined) return
     const key = keyOf(groupId, memberId)
-    if (!connection.isOpen) {
-      this.#lost(key, { groupId, memberId }, connection)
-      return
+    if (connection.isOpen) {
+      this.#watched.get(groupId)?.members.delete(memberId)
+      if (this.#removed.delete(key)) this.#returned(groupId, memberId)
     }
-    this.#disconnected.delete(key)
-    if (this.#removed.delete(key)) this.#returned(groupId, memberId)
-    const members = this.#open.get(connection) ?? this.#watch(connection)
-    members.set(key, { groupId, memberId })
-    if (members.size > MAX_MEMBERS_OF_CONNECTION) members.delete(members.keys().next().value!)
+    if (this.#presence.has(key) || this.find(groupId, memberId)) this.#presence.heard(key, connection)
+  }
+
+  /** Returns undefined unless this node coordinates the group, and the group has that member. */
+  find(groupId: string, memberId: string): AnyMember | undefined {
+    return this.#read(groupId, (shard) => anyMember(shard, groupId, memberId))
+  }
+
+  isConnected(groupId: string, memberId: string): boolean {
+    return this.#presence.has(keyOf(groupId, memberId))
   }
 
   /**
-   * Removes the members that are gone from a group that another is about to join. If the group has disconnected
-   * members, it returns a promise that resolves at the end of their grace.
+   * Removes the members that are gone and in the way of a request. If the group has disconnected members, it returns a
+   * promise that resolves at the end of their grace.
    */
-  makeWay(groupId: string): Promise<void> | undefined {
-    if (this.#options.config[GRACE_KEY] > MAX_HELD_GRACE_MS) return undefined
-    if (![...this.#disconnected.values()].some((member) => member.groupId === groupId)) return undefined
+  makeWay(groupId: string, need: Need): Promise<void> | undefined {
+    const watched = this.#watched.get(groupId)
+    if (watched === undefined) return undefined
     return new Promise((resume) => {
-      this.#heldJoins.set(groupId, [...(this.#heldJoins.get(groupId) ?? []), resume])
-      this.#check()
+      watched.held.push({ need, resume })
+      this.#check(groupId, watched)
     })
   }
 
+  /** Logs why a static member was refused, if the member that holds its instance id has no connection. */
+  explainUnreleased(groupId: string, instanceId: string | null): void {
+    const holder = this.#read(groupId, (shard) =>
+      (shard.consumer(groupId) ?? shard.streams(groupId))?.staticMember(instanceId),
+    )
+    if (holder === undefined || this.isConnected(groupId, holder.memberId)) return
+    const seconds = this.find(groupId, holder.memberId)!.sessionTimeoutMs! / 1000
+    this.#options.logger.warn(
+      `refused a static member, although the holder of its instance id has ${DISCONNECTED}. ` +
+        `The id is free ${seconds} s after the holder's last heartbeat`,
+      { group: groupId, instance: instanceId },
+    )
+  }
+
   /** Removes a member of a group of any type, if this node is its coordinator. */
-  remove(
+  remove(groupId: string, memberId: string, reason: string, rebalanceReason: string): Promise<void> {
+    return this.#expel(groupId, memberId, { reason }, (member) => member.remove(rebalanceReason))
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    for (const { held } of this.#watched.values()) for (const { resume } of held) resume()
+    this.#watched.clear()
+  }
+
+  #lost(key: string, connection: MemberConnection): void {
+    const { config, shortcuts, clock } = this.#options
+    if (config[GRACE_KEY] < 0 || !connection.isEndedByClient || !shortcuts(GRACE_KEY, connection.library)) return
+    const [groupId, memberId] = JSON.parse(key) as [string, string]
+    const watched: Watched = this.#watched.get(groupId) ?? { members: new Map(), held: [] }
+    if (watched.members.has(memberId) || !this.find(groupId, memberId)) return
+    watched.members.set(memberId, { connection, sinceMs: clock.monotonicMs() })
+    this.#watched.set(groupId, watched)
+    this.#checkLater()
+  }
+
+  #read<T>(groupId: string, look: (shard: GroupShard) => T): T | undefined {
+    const { runtime, partitionFor } = this.#options
+    return runtime.read(partitionFor(groupId), look, () => undefined)
+  }
+
+  /** Polls, for one session at most, so that the four types of groups need not report each change of their state. */
+  #checkLater(): void {
+    this.#timer ??= this.#options.timers.after(CHECK_MS, () => {
+      this.#timer = undefined
+      for (const [groupId, watched] of this.#watched) this.#check(groupId, watched)
+      if (this.#watched.size > 0) this.#checkLater()
+    })
+  }
+
+  #check(groupId: string, { members, held }: Watched): void {
+    const { clock, config, clients } = this.#options
+    const needs = held.map(({ need }) => need)
+    const memberIds = this.#read(groupId, (shard) => shard.group(groupId)?.members?.keys()) ?? []
+    const hasSurvivor = [...memberIds].some((memberId) => this.isConnected(groupId, memberId))
+    const writes: Promise<void>[] = []
+    let isAnyInGrace = false
+    for (const [memberId, { connection, sinceMs }] of members) {
+      const member = this.find(groupId, memberId)
+      if (member === undefined || this.#misjudged.has(groupId)) members.delete(memberId)
+      else if (clock.monotonicMs() - sinceMs < config[GRACE_KEY]) isAnyInGrace = true
+      else if (isInTheWay(member, needs, hasSurvivor) && clients.hasGone(connection, member.partitions().length > 0)) {
+        members.delete(memberId)
+        writes.push(this.#drop(groupId, memberId, member, hasSuccessor(member, needs)))
+      }
+    }
+    if (members.size === 0) this.#watched.delete(groupId)
+    if (isAnyInGrace && config[GRACE_KEY] <= MAX_HELD_GRACE_MS) return
+    // A description shows only what is committed.
+    for (const { resume } of held.splice(0)) void Promise.all(writes).then(resume)
+  }
+
+  /** A static member with a successor only gives up its instance id, so that the successor gets its partitions. */
+  #drop(groupId: string, memberId: string, { sessionTimeoutMs = 0 }: AnyMember, isSucceeded: boolean): Promise<void> {
+    remember(this.#removed, keyOf(groupId, memberId))
+    this.#options.onDropped?.(groupId)
+    const instead = isSucceeded ? 'refused its successor with UNRELEASED_INSTANCE_ID for' : 'waited for it for'
+    let note = `Apache Kafka would have ${instead} up to ${sessionTimeoutMs / 1000} s`
+    if (sessionTimeoutMs > 0 && !this.#advised.has(groupId)) {
+      remember(this.#advised, groupId)
+      note += `. ${HOW_TO_LEAVE}`
+    }
+    return this.#expel(groupId, memberId, { reason: DISCONNECTED, note }, (member) =>
+      isSucceeded ? member.release!() : member.remove(`member ${memberId} ${DISCONNECTED}`),
+    )
+  }
+
+  #expel(
     groupId: string,
     memberId: string,
-    reason: string,
-    rebalanceReason = `member ${memberId} ${reason}`,
+    why: { reason: string; note?: string },
+    decide: (member: AnyMember) => Decision,
   ): Promise<void> {
     const { runtime, partitionFor } = this.#options
     return runtime.write(
@@ -108,86 +207,11 @@ export class Departures {
       (shard) => {
         const member = anyMember(shard, groupId, memberId)
         if (member?.sessionTimeoutMs !== undefined)
-          shard.env.expelled({ groupId, memberId, clientId: member.clientId, reason })
-        return member?.remove(rebalanceReason) ?? NOTHING
+          shard.env.expelled({ groupId, memberId, clientId: member.clientId, ...why })
+        return member ? decide(member) : NOTHING
       },
       () => undefined,
     )
-  }
-
-  close(): void {
-    this.#timer?.cancel()
-    this.#open.clear()
-    this.#disconnected.clear()
-    this.#resumeJoins(new Set())
-  }
-
-  #watch(connection: MemberConnection): Map<string, Member> {
-    const members = new Map<string, Member>()
-    this.#open.set(connection, members)
-    connection.whenClosed!(() => {
-      if (this.#open.delete(connection)) for (const [key, member] of members) this.#lost(key, member, connection)
-    })
-    return members
-  }
-
-  #lost(key: string, member: Member, connection: MemberConnection): void {
-    if (!connection.isEndedByClient || !this.#options.shortcuts(GRACE_KEY, connection.library)) return
-    if (this.#disconnected.has(key) || this.#find(member)?.isStatic !== false) return
-    for (const members of this.#open.values()) if (members.has(key)) return
-    this.#disconnected.set(key, { ...member, connection, sinceMs: this.#options.clock.monotonicMs() })
-    this.#checkLater()
-  }
-
-  #find({ groupId, memberId }: Member): AnyMember | undefined {
-    const { runtime, partitionFor } = this.#options
-    return runtime.read(
-      partitionFor(groupId),
-      (shard) => anyMember(shard, groupId, memberId),
-      () => undefined,
-    )
-  }
-
-  /** Polls, for one session at most, so that the four types of groups need not report each change of their state. */
-  #checkLater(): void {
-    this.#timer ??= this.#options.timers.after(CHECK_MS, () => {
-      this.#timer = undefined
-      this.#check()
-      if (this.#disconnected.size > 0) this.#checkLater()
-    })
-  }
-
-  #check(): void {
-    const { clock, config, clients } = this.#options
-    const groupsInGrace = new Set<string>()
-    for (const [key, disconnected] of this.#disconnected) {
-      const { groupId, connection, sinceMs } = disconnected
-      const member = this.#find(disconnected)
-      if (member === undefined || this.#misjudged.has(groupId)) this.#disconnected.delete(key)
-      else if (clock.monotonicMs() - sinceMs < config[GRACE_KEY]) groupsInGrace.add(groupId)
-      else if (
-        (member.isAwaited || this.#heldJoins.has(groupId)) &&
-        clients.hasGone(connection, member.partitions().length > 0)
-      )
-        this.#drop(key, disconnected, member)
-    }
-    this.#resumeJoins(groupsInGrace)
-  }
-
-  #drop(key: string, gone: Member, member: AnyMember): void {
-    this.#disconnected.delete(key)
-    remember(this.#removed, key)
-    this.#explain(gone, member)
-    this.#options.onDropped?.(gone.groupId)
-    void this.remove(gone.groupId, gone.memberId, 'disconnected without leaving')
-  }
-
-  #resumeJoins(exceptOf: ReadonlySet<string>): void {
-    for (const [groupId, joins] of this.#heldJoins) {
-      if (exceptOf.has(groupId)) continue
-      this.#heldJoins.delete(groupId)
-      for (const resume of joins) resume()
-    }
   }
 
   #returned(groupId: string, memberId: string): void {
@@ -199,20 +223,19 @@ export class Departures {
       { group: groupId, member: memberId },
     )
   }
+}
 
-  #explain({ groupId, memberId }: Member, { sessionTimeoutMs }: AnyMember): void {
-    if (sessionTimeoutMs === undefined || this.#explained.has(groupId)) return
-    if (this.#explained.size === MAX_EXPLAINED_GROUPS) return
-    this.#explained.add(groupId)
-    this.#options.logger.info(
-      'removed a member whose client has disconnected without leaving its group. ' +
-        `Apache Kafka would have waited up to ${sessionTimeoutMs / 1000} s for it. ${HOW_TO_LEAVE}`,
-      { group: groupId, member: memberId },
-    )
-  }
+const hasSuccessor = ({ instanceId, release }: AnyMember, needs: readonly Need[]): boolean =>
+  release !== undefined && needs.some((need) => need.kind === 'join' && need.instanceId === instanceId)
+
+/** A static member has asked to keep its partitions through a restart, so neither a survivor nor a look ends it. */
+function isInTheWay(member: AnyMember, needs: readonly Need[], hasSurvivor: boolean): boolean {
+  if (member.isAwaited) return true
+  if (member.instanceId === null) return needs.length > 0 || (hasSurvivor && member.partitions().length > 0)
+  return hasSuccessor(member, needs) || (!hasSurvivor && needs.some(({ kind }) => kind === 'change'))
 }
 
 function remember(keys: Set<string>, key: string): void {
   keys.add(key)
-  if (keys.size > MAX_REMEMBERED) keys.delete(keys.values().next().value!)
+  dropOldest(keys, MAX_REMEMBERED)
 }

@@ -8,6 +8,7 @@ import type { LargeSearches } from './consumer/large-searches.ts'
 import type { Expulsion, GroupEvent } from './group-event.ts'
 import type { TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
+import type { SilentMembers } from './silent-members.ts'
 
 /**
  * The result of a group operation that has records to write but no response. This type is used by timers, which have no
@@ -50,6 +51,7 @@ export interface GroupEnvironment {
   note(event: GroupEvent): void
   /** Reports that the coordinator removes a member that has not left. */
   expelled(expulsion: Expulsion): void
+  readonly silent: Pick<SilentMembers, 'keep'>
 }
 
 /**

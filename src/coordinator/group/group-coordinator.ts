@@ -5,13 +5,13 @@ import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Random } from '../../base/random.ts'
 import type { Clock, Timers } from '../../base/time.ts'
+import type { Breakpoints } from '../../clients/breakpoints.ts'
 import type { Shortcuts } from '../../clients/shortcuts.ts'
 import { groupSetting } from '../../metadata/group-config.ts'
 import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
-import { anyMember } from './any-member.ts'
 import { rebalanceForNewPartitions } from './classic/new-partitions.ts'
 import type { GroupConfig } from './config.ts'
 import { assignorName, offeredAssignors } from './consumer/assignors/names.ts'
@@ -36,6 +36,7 @@ import { TransactionRequests } from './requests/transactions.ts'
 import type { SharePorts } from './share/ports.ts'
 import { ShareRequests } from './share/requests.ts'
 import { dropShareTopics } from './share/state-partitions.ts'
+import { SilentMembers } from './silent-members.ts'
 
 export type { GroupRequestContext, TopicDirectory } from './ports.ts'
 
@@ -46,6 +47,7 @@ export interface GroupCoordinatorOptions {
   readonly shares: SharePorts
   readonly shortcuts: Shortcuts
   readonly clients: Clients
+  readonly breakpoints?: Breakpoints
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -123,7 +125,14 @@ export class GroupCoordinator {
       clock,
       logger,
     })
-    const env = environmentOf(options, this.budget)
+    const silent = new SilentMembers({
+      breakpoints: options.breakpoints ?? 'off',
+      clock,
+      logger,
+      isConnected: (groupId, memberId) => this.departures.isConnected(groupId, memberId),
+      find: (groupId, memberId) => this.departures.find(groupId, memberId),
+    })
+    const env = environmentOf(options, this.budget, silent)
     this.#counters = env.counters
     this.#partitionCount = () => options.partitionCount?.() ?? config['offsets.topic.num.partitions']
     this.#runtime = new CoordinatorRuntime<GroupShard, GroupRecord>({
@@ -159,11 +168,7 @@ export class GroupCoordinator {
 
   /** Returns undefined unless this node coordinates the group, and the group has that member. */
   partitionsOf(groupId: string, memberId: string): TopicPartitions[] | undefined {
-    return this.#runtime.read(
-      this.partitionFor(groupId),
-      (shard) => anyMember(shard, groupId, memberId)?.partitions(),
-      () => undefined,
-    )
+    return this.departures.find(groupId, memberId)?.partitions()
   }
 
   get leadership(): Leadership {
@@ -256,7 +261,11 @@ export class GroupCoordinator {
   }
 }
 
-function environmentOf(options: GroupCoordinatorOptions, budget: MemoryBudget): Omit<GroupEnvironment, 'timers'> {
+function environmentOf(
+  options: GroupCoordinatorOptions,
+  budget: MemoryBudget,
+  silent: SilentMembers,
+): Omit<GroupEnvironment, 'timers'> {
   const { config, clock, logger, random, topics, shortcuts } = options
   const configured = config['group.consumer.assignors']
   const assignors = offeredAssignors(configured)
@@ -280,6 +289,10 @@ function environmentOf(options: GroupCoordinatorOptions, budget: MemoryBudget): 
         logger.debug('a group rebalances', { group: event.groupId, reason: event.reason })
       options.onEvent?.(event)
     },
-    expelled: (expulsion) => options.onExpelled?.(expulsion),
+    expelled(expulsion) {
+      silent.logExpulsion(expulsion)
+      options.onExpelled?.(expulsion)
+    },
+    silent,
   }
 }

@@ -22,4 +22,8 @@ export interface Expulsion {
   readonly clientId: string
   /** What the member has done or failed to do, such as `sent no heartbeat for 45000 ms`. */
   readonly reason: string
+  /** Whether its session has ended. */
+  readonly isSilent?: boolean
+  /** Further sentences for the log. */
+  readonly note?: string
 }

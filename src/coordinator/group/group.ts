@@ -13,7 +13,7 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 export interface Group {
   readonly type: GroupType
   /** Undefined for a group that only has offsets. */
-  readonly members?: { readonly size: number }
+  readonly members?: { readonly size: number; keys(): Iterable<string> }
   /** True if the group is no longer in use. Such a group is removed once it has no committed offsets left. */
   readonly isUnused: boolean
   /** Returns the group's protocol type and state, as ListGroups reports them. */

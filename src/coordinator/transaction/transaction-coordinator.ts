@@ -3,20 +3,19 @@ import { assert } from '../../base/assert.ts'
 import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import type { Spender } from '../../base/budgets/spenders.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
-import type { Logger } from '../../base/logger.ts'
-import type { Clock, Timers } from '../../base/time.ts'
+import type { Timers } from '../../base/time.ts'
 import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
 import { storageErrorToResponse } from '../runtime/storage-error.ts'
 import { addPartitions, verifyPartitions } from './add-partitions.ts'
-import type { TransactionConfig } from './config.ts'
 import { type DecisionWithProducerId, PRODUCER_ID_NEEDED, type Situation, withoutProducer } from './decision.ts'
 import { abortTimedOut, endTransaction } from './end-transaction.ts'
 import { initProducerId } from './init-producer-id.ts'
 import { descriptionOf, isListed } from './listing.ts'
 import { MarkerSender } from './marker-sender.ts'
+import { type OverdueOptions, OverdueTransactions } from './overdue.ts'
 import type {
   AddPartitionsRequest,
   EndTransactionRequest,
@@ -28,10 +27,10 @@ import type {
   TransactionRequests,
 } from './ports.ts'
 import { type TransactionRecord, transactionRecordCodec } from './record-codec.ts'
+import type { Transaction } from './transaction.ts'
 import { TransactionShard } from './transaction-shard.ts'
 
-export interface TransactionCoordinatorOptions {
-  readonly config: TransactionConfig
+export interface TransactionCoordinatorOptions extends OverdueOptions {
   readonly log: CoordinatorLog
   /**
    * Allocates producer ids that are unique in the cluster. If no id can be allocated, `next` rejects with a
@@ -39,9 +38,7 @@ export interface TransactionCoordinatorOptions {
    */
   readonly producerIds: { next(): Promise<number> }
   readonly markers: MarkerPorts
-  readonly clock: Clock
   readonly timers: Timers
-  readonly logger: Logger
   /** Returns the number of partitions of `__transaction_state`, or undefined if that topic does not exist yet. */
   readonly partitionCount?: () => number | undefined
   /** Returns the finalized level of the feature transaction.version. */
@@ -67,6 +64,7 @@ const UNCOMPRESSED = 0
 export class TransactionCoordinator implements TransactionRequests {
   readonly budget: MemoryBudget
   readonly #options: TransactionCoordinatorOptions
+  readonly #overdue: OverdueTransactions
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionRecord>
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -74,7 +72,10 @@ export class TransactionCoordinator implements TransactionRequests {
     const { config, log, clock, timers, logger } = options
     const markers = new MarkerSender({ ports: options.markers, timers, logger })
     const nowMs = () => clock.wallMs()
-    const abort = (transactionalId: string) => void this.#abortTimedOut(transactionalId)
+    this.#overdue = new OverdueTransactions(options)
+    const overdue = (transaction: Transaction) => {
+      if (!this.#overdue.keeps(transaction)) void this.#abortTimedOut(transaction.transactionalId)
+    }
     const budget = new MemoryBudget({
       budget: 'transactional ids',
       limitBytes: () => HEAP_SHARES.transactionalIds * options.heapBytes(),
@@ -89,7 +90,7 @@ export class TransactionCoordinator implements TransactionRequests {
     this.#runtime = new CoordinatorRuntime({
       log,
       codec: transactionRecordCodec(options.transactionVersion),
-      createState: (context) => new TransactionShard(context, { config, nowMs, markers, abort, budget }),
+      createState: (context) => new TransactionShard(context, { config, nowMs, markers, overdue, budget }),
       clock,
       timers,
       logger,
@@ -189,7 +190,7 @@ export class TransactionCoordinator implements TransactionRequests {
   async #abortTimedOut(transactionalId: string): Promise<void> {
     const code = await this.#decide(transactionalId, abortTimedOut, (error) => error)
     if (code !== ErrorCode.NONE) return
-    this.#options.logger.info('aborted a transaction at its timeout', { transactionalId })
+    this.#overdue.logAbort(transactionalId)
     this.#options.onTimedOut?.(transactionalId)
   }
 

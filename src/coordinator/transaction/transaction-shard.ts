@@ -16,8 +16,8 @@ export interface TransactionEnvironment {
   readonly nowMs: () => number
   readonly markers: MarkerSender
   readonly budget: MemoryBudget
-  /** Aborts a transaction that has timed out. */
-  readonly abort: (transactionalId: string) => void
+  /** Is called at each check for a transaction that has timed out by the wall clock. */
+  readonly overdue: (transaction: Transaction) => void
 }
 
 type OwnOutcome = Outcome<TransactionRecord, void>
@@ -241,8 +241,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
 
   #abortTimedOut(): OwnOutcome {
     const nowMs = this.#env.nowMs()
-    for (const transaction of this.all())
-      if (isTimedOut(transaction, nowMs)) this.#env.abort(transaction.transactionalId)
+    for (const transaction of this.all()) if (isTimedOut(transaction, nowMs)) this.#env.overdue(transaction)
     return NOTHING
   }
 

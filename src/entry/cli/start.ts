@@ -39,6 +39,10 @@ export const START_OPTIONS = {
     choices: PROFILES,
     describe: 'set of defaults [default: development, or production if a controller quorum is configured]',
   },
+  breakpoints: {
+    type: 'boolean',
+    describe: 'let a client that stands at a breakpoint keep its partitions and its transaction',
+  },
   'as-version': {
     type: 'string',
     choices: brokerConfig['odradek.as.version'].values,
@@ -203,6 +207,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     flags: {
       ...settings(args.set ?? []),
       ...given(args.profile, PROFILE_KEY),
+      ...(args.breakpoints && { 'odradek.breakpoints': 'on' }),
       ...given(args.asVersion, 'odradek.as.version'),
       ...given(args.tieredStorage, 'odradek.tiered.storage'),
       ...httpSettings(args),

@@ -100,7 +100,7 @@ export class Cluster {
       refuseTooManyEmpty(system, setup.dataDir, this.dataDirs.slice(firstVoter), this.dataDirs.slice(0, firstVoter))
     }
     const links = new NodeLinks(system.network, system.timers)
-    const clients = new ConnectedClients(system.clock)
+    const clients = new ConnectedClients(system.clock, common)
     this.chaos = new ClusterChaos(() => ({
       observed: this.observed!,
       faults: this.controls!.faults,

@@ -23,6 +23,11 @@ export interface CommonOptions {
    * empty Fetch. In production they wait as on Apache Kafka.
    */
   profile?: 'development' | 'production'
+  /**
+   * Lets a client in another process stand at a breakpoint: while it is connected, it keeps its partitions until a
+   * rebalance needs them, and its transaction. It also hides a handler that is too slow. Default false.
+   */
+  breakpoints?: boolean
   /** Broker configs, with the same keys as in Apache Kafka. In a cluster they apply to all nodes. */
   config?: Config
   /**
@@ -86,6 +91,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'port',
   'dataDir',
   'profile',
+  'breakpoints',
   'config',
   'topics',
   'load',

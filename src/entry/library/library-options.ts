@@ -1,6 +1,7 @@
 import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
 import { nearestName } from '../../base/nearest-name.ts'
+import { BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
@@ -28,6 +29,7 @@ export async function commonSetup(options: CommonOptions) {
   const flags = {
     ...configTexts('config', config),
     ...profileSetting(options.profile),
+    ...breakpointsSetting(options.breakpoints),
     ...asVersionSetting(options.asVersion),
     ...tieredStorageSetting(options.tieredStorage),
     ...controlsSettings(options.controls),
@@ -59,6 +61,11 @@ function profileSetting(profile: string | undefined): Record<string, string> {
   if (profile === undefined) return {}
   if (PROFILES.some((known) => known === profile)) return { [PROFILE_KEY]: profile }
   throw new ConfigError(`profile ${profile}: choose one of ${PROFILES.join(', ')}`)
+}
+
+function breakpointsSetting(isOn: boolean | undefined): Record<string, string> {
+  if (typeof (isOn ?? false) !== 'boolean') throw new ConfigError(`breakpoints must be true or false; got ${isOn}`)
+  return isOn ? { [BREAKPOINTS_KEY]: 'on' } : {}
 }
 
 /**

@@ -56,7 +56,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     throw error
   }
   const instrumented = instrumentedNode(
-    createSystem(),
+    createSystem(setup.config.values),
     { ...withLoopbackAddress(setup), backup },
     { logger, warnings, onFatal },
   )

@@ -41,7 +41,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const { brokers = 3, controllers = 0, port = 0, racks, topics = {} } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
-  const { warnings } = resolveConfig({ flags })
+  const { values, warnings } = resolveConfig({ flags })
   const warningLogger = createLogger({ level: options.logLevel ?? 'warn' })
   warnOnce(warnings, warningLogger)
   const creating = topicsToCreate(topics)
@@ -66,7 +66,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const logger = createLogger({ level: logLevel })
   let cluster: Cluster
   try {
-    cluster = new Cluster(createSystem(), setup, logger, (error) => {
+    cluster = new Cluster(createSystem(values), setup, logger, (error) => {
       throw error
     })
     await awaitDataDirs(cluster.dataDirs, logger)

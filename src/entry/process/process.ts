@@ -99,7 +99,11 @@ export async function runNode(
 
   const fail = (error: Error) => halt('the broker', error, logger)
   process.on('uncaughtException', fail)
-  const system = inContainer(withExtraPorts(createSystem(), extraPorts, logger), setup.config.values, logger)
+  const system = inContainer(
+    withExtraPorts(createSystem(setup.config.values), extraPorts, logger),
+    setup.config.values,
+    logger,
+  )
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, onFatal: fail })
     : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
@@ -212,7 +216,7 @@ export async function prepareCluster(
   // in one process.
   if (process.listenerCount('uncaughtException') === 0) process.on('uncaughtException', fail)
   const { values } = resolveConfig(setup.options)
-  const system = inContainer(createSystem(), values, logger)
+  const system = inContainer(createSystem(values), values, logger)
   const cluster = new Cluster(system, setup, logger, (error, nodeId) => halt(`node ${nodeId}`, error, logger))
   await awaitDataDirs(cluster.dataDirs, logger)
   const start = async () => {

@@ -119,7 +119,7 @@ export class BrokerPart {
     this.observer = diagnostics.observer
     this.journal = diagnostics.journal
     this.witness = diagnostics.witness
-    this.clients = resources.setup.clients ?? new ConnectedClients(clock)
+    this.clients = resources.setup.clients ?? new ConnectedClients(clock, values)
     const shortcuts = shortcutsOf(resources.setup.config.given)
     this.fetchWaits = new FetchWaits(values, shortcuts, clock)
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
@@ -531,6 +531,7 @@ export class BrokerPart {
       onExpelled: (expulsion) => this.journal.groups.expelled(expulsion, expulsion.clientId, expulsion.reason),
       shortcuts,
       clients: this.clients,
+      breakpoints: live.values['odradek.breakpoints'],
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),
@@ -553,6 +554,8 @@ export class BrokerPart {
       log: coordinatorLog(this.replicas, TRANSACTION_STATE_TOPIC),
       heapBytes: this.#resources.heapBytes,
       producerIds: this.producerIds,
+      breakpoints: live.values['odradek.breakpoints'],
+      isConnected: (transactionalId) => this.clients.transactionalIds.has(transactionalId),
       onTimedOut: (transactionalId) => this.journal.transactionTimedOut(transactionalId),
       markers: markerPorts(this.#peers, image),
       clock,

@@ -14,6 +14,7 @@ import {
   password,
   string,
 } from '../../base/config.ts'
+import { BREAKPOINTS, BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import { controllerConfig } from '../../controller/config.ts'
 import { groupConfig } from '../../coordinator/group/config.ts'
 import { shareConfig } from '../../coordinator/share/config.ts'
@@ -66,6 +67,15 @@ const nodeConfigTable = configTable({
     default: false,
     update: 'cluster-wide',
     doc: 'Whether this broker serves no client until one node has completed its --load. Set it on all nodes of a cluster that is being restored; the load sets it to false for the cluster.',
+  }),
+  [BREAKPOINTS_KEY]: enumeration({
+    default: 'off',
+    values: BREAKPOINTS,
+    doc: 'With on, a connected but silent client keeps its session until a rebalance needs it, and its transaction up to transaction.max.timeout.ms. With off it times out, and with suggest the log then names --breakpoints.',
+  }),
+  'odradek.clock.skip.standstill.enable': boolean({
+    default: false,
+    doc: "Whether timeouts leave out the time in which the broker's own process stood still, as at a breakpoint.",
   }),
   'odradek.controls.enable': boolean({
     default: false,

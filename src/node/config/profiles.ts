@@ -1,3 +1,4 @@
+import { BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import type { BrokerConfig } from './config.ts'
 
 export const PROFILE_KEY = 'odradek.profile'
@@ -32,6 +33,8 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.group.disconnect.grace.ms': 500 },
   { 'odradek.group.new.partitions.rebalance.enable': true },
   { 'odradek.fetch.min.wait.ms': 20 },
+  { 'odradek.clock.skip.standstill.enable': true },
+  { [BREAKPOINTS_KEY]: 'suggest' },
   { 'odradek.auto.create.topics.answer': 'warn' },
   { 'odradek.findings.repeats.enable': true },
   { 'odradek.journal.traffic.enable': true },
@@ -48,7 +51,9 @@ function profileOf(settings: ReadonlyMap<string, string>): Profile {
 
 export function defaultsOfProfile(settings: ReadonlyMap<string, string>): Partial<BrokerConfig> {
   const profile = profileOf(settings)
-  const rows = profile === 'development' ? DEVELOPMENT_DEFAULTS : []
+  const rows = profile === 'development' ? [...DEVELOPMENT_DEFAULTS] : []
+  // A client at a breakpoint is told from a dead one by its connections, so they must stay open.
+  if (settings.get(BREAKPOINTS_KEY)?.trim() === 'on') rows.push({ 'connections.max.idle.ms': -1 })
   const unset = rows.filter((row) => Object.keys(row).every((name) => !settings.has(name)))
   return Object.assign({ [PROFILE_KEY]: profile }, ...unset)
 }

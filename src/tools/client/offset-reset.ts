@@ -1,6 +1,6 @@
 import type { Client } from './client.ts'
 import { ClientError } from './client-error.ts'
-import { type CommittedOffset, offsetsOfGroup } from './group-offsets.ts'
+import { type CommittedOffset, commitOffsets, offsetsOfGroup } from './group-offsets.ts'
 import { describeGroup } from './groups.ts'
 import { OFFSET_OF, offsetsAt } from './offsets.ts'
 import { type LedPartition, ledPartitions, namedPartitions, partitionKey, partitionText } from './topic-partitions.ts'
@@ -40,7 +40,12 @@ interface Scope {
  */
 export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
   const coordinator = await client.coordinator(group)
-  const info = await describeGroup(coordinator, group)
+  let info = await describeGroup(coordinator, group)
+  if (!INACTIVE_STATES.includes(info.state)) {
+    // A commit, even of nothing, makes a broker in development remove the static members whose processes have ended.
+    await commitOffsets(coordinator, group, [])
+    info = await describeGroup(coordinator, group)
+  }
   if (!INACTIVE_STATES.includes(info.state))
     throw new ClientError(`Group ${group} has members (${info.state}): stop its consumers, then reset its offsets.`)
   const committed = await offsetsOfGroup(coordinator, info)

@@ -1,73 +1,9 @@
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { BrokerOptions } from '../../../src/entry/library/start-broker.ts'
-import { TestBroker, type Wire } from '../../api/harness.ts'
-import { joinOf } from '../../api/streams-commands.ts'
+import type { TestBroker } from '../../api/harness.ts'
 import { until } from '../../until.ts'
-
-/** A subscription of the consumer protocol, in version 0, to the topic `orders`. */
-const SUBSCRIPTION = Buffer.from('0000' + '00000001' + '0006' + '6f7264657273' + 'ffffffff', 'hex')
-const groupId = 'billing'
-const JAVA = 'apache-kafka-java'
-/** A library that never closes a connection while it lives. */
-const KAFKAJS = 'kafkajs'
-
-async function membersOf({ wire }: TestBroker): Promise<string[]> {
-  const request = { groupIds: [groupId], groups: [groupId], includeAuthorizedOperations: false }
-  const answers = [
-    await wire.send(API_KEY.DESCRIBE_GROUPS, 5, request),
-    await wire.send(API_KEY.CONSUMER_GROUP_DESCRIBE, 1, request),
-    await wire.send(API_KEY.SHARE_GROUP_DESCRIBE, 1, request),
-    await wire.send(API_KEY.STREAMS_GROUP_DESCRIBE, 1, request),
-  ]
-  return answers.flatMap(({ groups }) => groups[0]!.members.map(({ memberId }) => memberId)).sort()
-}
-
-async function start(t: Test, options: BrokerOptions = {}) {
-  const test = await TestBroker.start(t, { topics: { orders: 2 }, ...options })
-  // The first request decides which client a connection belongs to, and the members are of the client `test`.
-  await test.wire.send(API_KEY.FIND_COORDINATOR, 3, { key: groupId }, { clientId: 'admin' })
-  const members = async () => membersOf(test)
-  /** Ends a connection, and returns when the broker has seen that. */
-  const end = async (wire: Wire) => {
-    wire.socket.end()
-    await wire.closed
-    await test.isResponding()
-  }
-  /** Lets the grace pass, but no session timeout. */
-  const wait = async () => {
-    for (const step of ['1s', '1s']) await test.broker.clock.advance(step)
-  }
-  return { test, members, end, wait }
-}
-
-function sendJoin(wire: Wire, memberId: string, groupInstanceId: string | null = null) {
-  const timeouts = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 }
-  const protocols = [{ name: 'range', metadata: SUBSCRIPTION }]
-  const request = { groupId, memberId, groupInstanceId, protocolType: 'consumer', protocols, ...timeouts }
-  return wire.send(API_KEY.JOIN_GROUP, 5, request)
-}
-
-const newId = async (wire: Wire) => (await sendJoin(wire, '')).memberId
-
-/** Makes a connection the only member of the classic group. */
-async function joinAlone(wire: Wire, groupInstanceId: string | null = null) {
-  const { memberId, generationId } = await sendJoin(wire, groupInstanceId ? '' : await newId(wire), groupInstanceId)
-  const member = { groupId, memberId, generationId, groupInstanceId }
-  await wire.send(API_KEY.SYNC_GROUP, 3, { ...member, assignments: [] })
-  return member
-}
-
-/** Sends a JoinGroup that has to wait. */
-async function beginJoin(test: TestBroker) {
-  const wire = await test.connect(KAFKAJS)
-  const memberId = await newId(wire)
-  const joined = sendJoin(wire, memberId)
-  joined.catch(() => {})
-  await until(async () => (await membersOf(test)).includes(memberId))
-  return { wire, memberId, joined }
-}
+import { beginJoin, captureLog, groupId, JAVA, JOINS, joinAlone, KAFKAJS, newId, start } from './wire-members.ts'
 
 t.test('a classic member whose client has disconnected stays until a rebalance waits for it', async (t) => {
   const { test, members, end, wait } = await start(t)
@@ -114,13 +50,6 @@ const KEEPERS: Record<string, (t: Test) => Promise<Awaited<ReturnType<typeof sta
     await started.end(other)
     return started
   },
-  async 'is static'(t) {
-    const started = await start(t)
-    const wire = await started.test.connect(KAFKAJS)
-    await joinAlone(wire, 'pod-1')
-    await started.end(wire)
-    return started
-  },
   async 'was disconnected by an injected fault'(t) {
     const started = await start(t)
     const wire = await started.test.connect(KAFKAJS)
@@ -161,17 +90,6 @@ for (const [what, arrange] of Object.entries(KEEPERS)) {
   })
 }
 
-const subscription = { groupId, memberEpoch: 0, subscribedTopicNames: ['orders'] }
-const JOINS = {
-  consumer: (wire: Wire, memberId: string, instanceId: string | null = null) => {
-    const request = { ...subscription, memberId, instanceId, rebalanceTimeoutMs: 600_000, topicPartitions: [] }
-    return wire.send(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, request)
-  },
-  share: (wire: Wire, memberId: string) => wire.send(API_KEY.SHARE_GROUP_HEARTBEAT, 1, { ...subscription, memberId }),
-  streams: (wire: Wire, memberId: string) =>
-    wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, 1, { groupId, ...joinOf(memberId, '0:orders') }),
-}
-
 for (const [type, join] of Object.entries(JOINS)) {
   t.test(`a ${type} group drops a disconnected member when another joins, and keeps a paused one`, async (t) => {
     const { test, members, end, wait } = await start(t)
@@ -179,22 +97,124 @@ for (const [type, join] of Object.entries(JOINS)) {
     await join(paused, 'paused')
     await join(killed, 'killed')
     await end(killed)
-    await wait()
-    t.same(await members(), ['killed', 'paused'])
     await join(await test.connect(KAFKAJS), 'next')
     await wait()
     t.same(await members(), ['next', 'paused'])
   })
 }
 
-t.test('a consumer group keeps a static member whose client has disconnected', async (t) => {
+t.test('a survivor gets the partitions of a killed member', async (t) => {
+  const { test, members, end, wait } = await start(t)
+  const [killed, survivor] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
+  await JOINS.share(survivor, 'survivor')
+  let { memberEpoch, assignment } = await JOINS.share(killed, 'killed')
+  await until(async () => {
+    const request = { groupId, memberId: 'killed', memberEpoch }
+    ;({ memberEpoch, assignment } = await killed.send(API_KEY.SHARE_GROUP_HEARTBEAT, 1, request))
+    return assignment?.topicPartitions.length
+  })
+  await end(killed)
+  await wait()
+  t.same(await members(), ['survivor'])
+})
+
+const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 0n, committedMetadata: null }] }]
+const CHANGES = {
+  async reset(test: TestBroker) {
+    const request = { groupId, memberId: '', generationIdOrMemberEpoch: -1, topics }
+    return (await test.send(API_KEY.OFFSET_COMMIT, 8, request)).topics[0]!.partitions[0]!.errorCode
+  },
+  async 'deletion of offsets'(test: TestBroker) {
+    return (await test.send(API_KEY.OFFSET_DELETE, 0, { groupId, topics })).topics[0]!.partitions[0]!.errorCode
+  },
+  async deletion(test: TestBroker) {
+    return (await test.send(API_KEY.DELETE_GROUPS, 2, { groupsNames: [groupId] })).results[0]!.errorCode
+  },
+}
+
+for (const [name, change] of Object.entries(CHANGES)) {
+  t.test(`a living member blocks a ${name}, and a killed one does not`, async (t) => {
+    const { test, end, wait } = await start(t)
+    const wire = await test.connect(KAFKAJS)
+    await JOINS.consumer(wire, 'killed', name === 'reset' ? 'pod-1' : null)
+    t.not(await change(test), ErrorCode.NONE)
+    await end(wire)
+    await wait()
+    t.equal(await change(test), ErrorCode.NONE)
+  })
+}
+
+t.test('a description, with which tools begin a reset, waits for the grace of a killed member', async (t) => {
+  const { test, end } = await start(t, { logLevel: 'info' })
+  const log = captureLog(t)
+  const wire = await test.connect(KAFKAJS)
+  await joinAlone(wire)
+  await end(wire)
+  const { groups } = await test.send(API_KEY.DESCRIBE_GROUPS, 5, { groups: [groupId] })
+  t.match(groups[0], { groupState: 'Empty', members: { length: 0 } })
+  t.match(log(), /disconnected without leaving\. Apache Kafka would have waited for it for up to 600 s.*group=billing/)
+})
+
+t.test('a killed static member stays beside a survivor, and goes when a rebalance waits for it', async (t) => {
   const { test, members, end, wait } = await start(t)
   const wire = await test.connect(KAFKAJS)
+  await JOINS.consumer(await test.connect(KAFKAJS), 'survivor')
   await JOINS.consumer(wire, 'killed', 'pod-1')
   await end(wire)
+  await wait()
+  await test.send(API_KEY.CONSUMER_GROUP_DESCRIBE, 1, { groupIds: [groupId], includeAuthorizedOperations: false })
+  await CHANGES.reset(test)
+  t.same(await members(), ['killed', 'survivor'])
   await JOINS.consumer(await test.connect(KAFKAJS), 'next')
   await wait()
-  t.same(await members(), ['killed', 'next'])
+  t.same(await members(), ['next', 'survivor'])
+})
+
+t.test('a static member that has left for a restart keeps its place', async (t) => {
+  const { test, members, end, wait } = await start(t)
+  const wire = await test.connect(KAFKAJS)
+  await JOINS.consumer(wire, 'away', 'pod-1')
+  await wire.send(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, {
+    groupId,
+    memberId: 'away',
+    instanceId: 'pod-1',
+    memberEpoch: -2,
+  })
+  await end(wire)
+  await wait()
+  t.same(await members(), ['away'])
+})
+
+t.test('a classic rebalance does not wait for a killed static member', async (t) => {
+  const { test, end } = await start(t)
+  const wire = await test.connect(KAFKAJS)
+  await joinAlone(wire, 'pod-1')
+  await end(wire)
+  t.match(await (await beginJoin(test)).joined, { errorCode: ErrorCode.NONE, members: { length: 1 } })
+})
+
+for (const type of ['consumer', 'streams'] as const) {
+  t.test(`in a ${type} group the successor of a killed static member gets its id, and a twin does not`, async (t) => {
+    const { test, members, end } = await start(t)
+    const [first, second] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
+    await JOINS[type](first, 'killed', 'pod-1')
+    t.match(await JOINS[type](second, 'twin', 'pod-1'), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
+    await end(first)
+    t.match(await JOINS[type](second, 'next', 'pod-1'), { errorCode: ErrorCode.NONE })
+    t.same(await members(), ['next'])
+  })
+}
+
+t.test('in production the successor is refused, and the log says when the id is free', async (t) => {
+  const { test, end } = await start(t, { profile: 'production', logLevel: 'warn' })
+  const log = captureLog(t)
+  const [first, second] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
+  await JOINS.consumer(first, 'killed', 'pod-1')
+  await JOINS.consumer(second, 'twin', 'pod-1')
+  t.notMatch(log(), /has disconnected/)
+  await end(first)
+  t.match(await JOINS.consumer(second, 'next', 'pod-1'), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
+  t.match(log(), /has disconnected without leaving\. The id is free 45 s after.*instance=pod-1/)
 })
 
 t.test('a joining member of a consumer group gets the partitions of a killed one with its first answer', async (t) => {
@@ -208,7 +228,7 @@ t.test('a joining member of a consumer group gets the partitions of a killed one
 
 t.test('a removed member that returns makes its group wait for sessions, and the log says so', async (t) => {
   const { test, members, end, wait } = await start(t, { logLevel: 'warn' })
-  const written = t.capture(process.stderr, 'write', () => true)
+  const log = captureLog(t)
   const first = await test.connect(KAFKAJS)
   const member = await joinAlone(first)
   await end(first)
@@ -217,7 +237,7 @@ t.test('a removed member that returns makes its group wait for sessions, and the
   await second.wire.send(API_KEY.SYNC_GROUP, 3, { groupId, memberId: second.memberId, generationId, assignments: [] })
   const returned = await test.connect(KAFKAJS)
   t.match(await returned.send(API_KEY.HEARTBEAT, 3, member), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
-  t.match(String(written()[0]?.args[0]), /has returned.*waits for the sessions.*group=billing/)
+  t.match(log(), /has returned.*waits for the sessions.*group=billing/)
   for (const wire of [returned, second.wire]) await end(wire)
   await beginJoin(test)
   await wait()

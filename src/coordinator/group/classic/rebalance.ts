@@ -1,6 +1,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Decision, type GroupEnvironment, NOTHING } from '../environment.ts'
 import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
+import { OVERTIME_CHECK_MS, type Overtime } from '../silent-members.ts'
 import { currentGeneration, joinTimer, NEW_MEMBER_JOIN_TIMEOUT_MS, sessionTimer, syncTimer } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './member.ts'
@@ -155,7 +156,7 @@ export function awaitPendingMember(
   env.timers.schedule(sessionTimer(group, memberId), sessionTimeoutMs, () => sessionExpired(env, group, memberId))
 }
 
-function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: string): Decision {
+function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: string, overtime?: Overtime): Decision {
   if (group.state === 'Dead') return NOTHING
   if (group.pendingJoin.has(memberId)) {
     forget(env, group, memberId)
@@ -165,13 +166,21 @@ function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: st
   if (!member) return NOTHING
   const parked = member.join !== undefined || member.sync !== undefined
   if (parked && !member.isNew) return NOTHING
+  const kept = env.silent.keep(group.groupId, memberId, overtime)
+  if (kept) {
+    env.timers.schedule(sessionTimer(group, memberId), OVERTIME_CHECK_MS, () =>
+      sessionExpired(env, group, memberId, kept),
+    )
+    return NOTHING
+  }
   const reason = `sent no heartbeat for ${member.sessionTimeoutMs} ms`
-  expel(env, group, memberId, reason)
+  expel(env, group, memberId, reason, true)
   return afterRemoval(env, group, { late: `member ${memberId} ${reason}` })
 }
 
-function expel(env: GroupEnvironment, group: ClassicGroup, memberId: string, reason: string): void {
-  env.expelled({ groupId: group.groupId, memberId, clientId: group.members.get(memberId)?.clientId ?? '', reason })
+function expel(env: GroupEnvironment, group: ClassicGroup, memberId: string, reason: string, isSilent = false): void {
+  const clientId = group.members.get(memberId)?.clientId ?? ''
+  env.expelled({ groupId: group.groupId, memberId, clientId, reason, isSilent })
   forget(env, group, memberId)
 }
 

@@ -17,14 +17,14 @@ import {
   notFound,
   predecessorOf,
 } from '../modern/member-checks.ts'
-import { NO_PARTITIONS, owns, toList, withEpoch, withoutEpochs } from '../modern/partitions.ts'
+import { NO_PARTITIONS, owns, toList, withoutEpochs } from '../modern/partitions.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
 import type { GroupRecord } from '../records.ts'
 import { GroupChange } from './change.ts'
 import { type Member, type MemberMetadata, sortedNames } from './member.ts'
 import { reconcile } from './reconcile.ts'
 import { maybeSearchTopics } from './regex.ts'
-import { awaitRevocation, deadlines, removeMembers, renewSession } from './sessions.ts'
+import { awaitRevocation, deadlines, releaseInstanceId, removeMembers, renewSession } from './sessions.ts'
 import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 import { unstoredGroup, upgrade } from './upgrade.ts'
@@ -102,12 +102,7 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
   const response = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 }
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
-  const change = new GroupChange(shard.env, group)
-  // This static member is leaving, and will rejoin at epoch 0. Reset the assignment epoch of its partitions to 0 as
-  // well. Otherwise the member's offset commits could be refused for having an older epoch than the assignment.
-  const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
-  change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
-  return { records: change.records, response }
+  return { ...releaseInstanceId(shard, group, member), response }
 }
 
 export const hasSubscription = (request: ConsumerGroupHeartbeatRequest): boolean =>

@@ -2,7 +2,8 @@ import type { Decision } from '../environment.ts'
 import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { Deadlines } from '../modern/deadlines.ts'
-import { MEMBER_STATE } from '../modern/group-types.ts'
+import { EPOCH, MEMBER_STATE } from '../modern/group-types.ts'
+import { NO_PARTITIONS, withEpoch, withoutEpochs } from '../modern/partitions.ts'
 import { GroupChange } from './change.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { downgrade, isDowngradeDue } from './downgrade.ts'
@@ -56,4 +57,19 @@ export function removeMembers(
     if (remaining === 0) change.endAssignment(0)
   }
   return deadlines.decisionOf(shard, change)
+}
+
+/** Lets a static member leave for a restart. Its successor takes over its partitions. */
+export function releaseInstanceId(shard: GroupShard, group: ConsumerGroup, member: Member): Decision {
+  const change = new GroupChange(shard.env, group)
+  // This static member is leaving, and will rejoin at epoch 0. Reset the assignment epoch of its partitions to 0 as
+  // well. Otherwise the member's offset commits could be refused for having an older epoch than the assignment.
+  const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
+  change.setCurrent(member.memberId, {
+    ...member.current,
+    epoch: EPOCH.STATIC_LEAVE,
+    assigned,
+    revoking: NO_PARTITIONS,
+  })
+  return { records: change.records, response: undefined }
 }

@@ -51,7 +51,10 @@ export class ConsumerRequests {
     const command = { ...request, memberId, clientId, clientHost, library: connection?.library, mayDescribe }
     departures.heard(request.groupId, memberId, connection)
     // librdkafka's next heartbeat is 5 s away, so this one should get the partitions of a member that has gone.
-    const cleared = request.memberEpoch === EPOCH.JOIN ? departures.makeWay(request.groupId) : undefined
+    const cleared =
+      request.memberEpoch === EPOCH.JOIN
+        ? departures.makeWay(request.groupId, { kind: 'join', instanceId: request.instanceId })
+        : undefined
     if (cleared !== undefined) await cleared
     const operation = request.memberEpoch < 0 ? leaveConsumerGroup : heartbeatConsumerGroup
     const answer = await runtime.write<HeartbeatOutcome['response']>(
@@ -62,6 +65,8 @@ export class ConsumerRequests {
     )
     // The connection may have closed before the group had this member.
     departures.heard(request.groupId, memberId, connection)
+    if (answer.errorCode === ErrorCode.UNRELEASED_INSTANCE_ID)
+      departures.explainUnreleased(request.groupId, request.instanceId)
     return 'memberEpoch' in answer
       ? { throttleTimeMs: 0, ...answer }
       : heartbeatFailed(answer.errorCode, answer.errorMessage)

@@ -37,7 +37,11 @@ export class OffsetRequests {
     context: GroupRequestContext,
   ): Promise<typeof OffsetCommitResponse.Input> {
     const { apiVersion, connection } = context
-    this.#deps.departures.heard(request.groupId, request.memberId, connection)
+    const { departures } = this.#deps
+    departures.heard(request.groupId, request.memberId, connection)
+    // A commit from outside the group is a reset.
+    const cleared = request.memberId === '' ? departures.makeWay(request.groupId, { kind: 'change' }) : undefined
+    if (cleared !== undefined) await cleared
     const accepted: OffsetToCommit[] = []
     /**
      * Validate each partition. Its verdict is either an error code or its index in `accepted`, the list of offsets to

@@ -28,11 +28,15 @@ export class StreamsRequests {
 
   async heartbeat(request: StreamsGroupHeartbeatRequest, context: GroupRequestContext): Promise<HeartbeatResult> {
     const { runtime, partitionFor, env, departures } = this.#deps
+    const { groupId, instanceId } = request
+    const isStaticJoin = request.memberEpoch === EPOCH.JOIN && instanceId !== null
+    const cleared = isStaticJoin ? departures.makeWay(groupId, { kind: 'join', instanceId }) : undefined
+    if (cleared !== undefined) await cleared
     const operation = request.memberEpoch < 0 ? leaveStreamsGroup : heartbeatStreamsGroup
     const result =
       checkRequest(request) ??
       (await runtime.write<HeartbeatResult | Refusal>(
-        partitionFor(request.groupId),
+        partitionFor(groupId),
         (shard) => operation(shard, { ...request, ...context }),
         (code) => ({
           response: this.failure(storageErrorToResponse(code), messageOfRefusal(env, code)),
@@ -40,8 +44,9 @@ export class StreamsRequests {
         }),
         spenderOf(context),
       ))
-    departures.heard(request.groupId, request.memberId, context.connection)
+    departures.heard(groupId, request.memberId, context.connection)
     if (!isRefusal(result)) return result
+    if (result.errorCode === ErrorCode.UNRELEASED_INSTANCE_ID) departures.explainUnreleased(groupId, instanceId)
     return { response: this.failure(result.errorCode, result.errorMessage), missingTopics: [] }
   }
 

@@ -9,17 +9,16 @@ import type { GroupShard } from '../group-shard.ts'
 import { EPOCH } from '../modern/group-types.ts'
 import { heartbeatIntervalMs } from '../modern/heartbeat-interval.ts'
 import { findMember, notFound, predecessorOf } from '../modern/member-checks.ts'
-import { samePartitions, withEpoch, withoutEpochs } from '../modern/partitions.ts'
+import { samePartitions, withoutEpochs } from '../modern/partitions.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
 import type { GroupRequestContext } from '../ports.ts'
 import type { GroupRecord } from '../records.ts'
 import { type Admitted, admit, reportOf } from './admission.ts'
-import { StreamsChange } from './change.ts'
+import type { StreamsChange } from './change.ts'
 import { partitionsByEndpoint } from './endpoints.ts'
 import { STATUS, type Status } from './layout.ts'
 import {
   assignedTasks,
-  byRole,
   fromTaskList,
   type Member,
   type MemberMetadata,
@@ -33,7 +32,7 @@ import {
   sortedPairs,
 } from './member.ts'
 import { reconcile } from './reconcile.ts'
-import { awaitRevocation, deadlines, removeMember, renewSession } from './sessions.ts'
+import { awaitRevocation, deadlines, releaseInstanceId, removeMember, renewSession } from './sessions.ts'
 import type { StreamsGroup } from './streams-group.ts'
 import type { InternalTopic } from './subtopology.ts'
 import { assignmentConfigs, delayFirstAssignment, maybeAssign, requiredTags } from './target.ts'
@@ -136,12 +135,7 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   const response = { response: { ...EMPTY_RESPONSE, memberId, memberEpoch }, missingTopics: [] }
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMember(shard, group, member, `left: member ${memberId}`), response }
-  const change = new StreamsChange(shard.env, group)
-  // A static member keeps its tasks while it is away, and comes back with member epoch 0. Mark the tasks as assigned in
-  // epoch 0 too. Otherwise the member's offset commits would look older than the assignment and be rejected (KIP-1251).
-  const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
-  change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
-  return { records: change.records, response }
+  return { ...releaseInstanceId(shard, group, member), response }
 }
 
 /**
