@@ -74,8 +74,11 @@ public @interface Odradek {
      */
     boolean reset() default true;
 
-    /** A further Spring property that gets the broker's address, besides {@code spring.kafka.bootstrap-servers}. */
-    String bootstrapServersProperty() default "";
+    /**
+     * The system property that gets the broker's address. A Spring test context gets this property too, and always
+     * {@code spring.kafka.bootstrap-servers}.
+     */
+    String bootstrapServersProperty() default Fixture.BOOT_PROPERTY;
 
     /** Another name for {@link #brokers}. */
     int count() default 1;

@@ -71,7 +71,7 @@ final class OdradekExtension
         var fixture = store.get(owner.getRequiredTestClass(), Fixture.class);
         if (fixture == null) {
             var options = Options.of(annotationOf(owner), owner.getRequiredTestClass());
-            fixture = new Fixture(options, options.annotation().bootstrapServersProperty(), text -> text);
+            fixture = new Fixture(options, text -> text);
             store.put(owner.getRequiredTestClass(), fixture);
         }
         return fixture;

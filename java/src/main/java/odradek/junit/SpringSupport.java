@@ -49,8 +49,7 @@ final class SpringSupport implements ContextCustomizerFactory {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration unused) {
             var environment = context.getEnvironment();
-            var furtherProperty = environment.resolveRequiredPlaceholders(options.annotation().bootstrapServersProperty());
-            var fixture = new Fixture(options, "", environment::resolveRequiredPlaceholders);
+            var fixture = new Fixture(options, environment::resolveRequiredPlaceholders);
             var broker = fixture.broker;
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
             beans.registerSingleton(BEAN, broker);
@@ -60,9 +59,8 @@ final class SpringSupport implements ContextCustomizerFactory {
             beans.registerDisposableBean(BEAN, fixture::close);
 
             var properties = new HashMap<String, Object>();
-            properties.put("spring.kafka.bootstrap-servers", broker.bootstrapServers());
-            properties.put(Fixture.BROKERS_PROPERTY, broker.bootstrapServers());
-            if (!furtherProperty.isEmpty()) properties.put(furtherProperty, broker.bootstrapServers());
+            properties.put(Fixture.BOOT_PROPERTY, broker.bootstrapServers());
+            for (var name : fixture.systemProperties) properties.put(name, broker.bootstrapServers());
             broker.schemaRegistryUrl().ifPresent(url -> properties.put("spring.kafka.properties.schema.registry.url", url));
             environment.getPropertySources().addFirst(new MapPropertySource(BEAN, properties));
         }

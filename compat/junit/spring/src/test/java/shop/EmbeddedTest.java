@@ -51,6 +51,7 @@ class EmbeddedTest {
         assertEquals(2, kafka.getPartitionsPerTopic());
         assertTrue(kafka.getTopics().containsAll(Set.of("orders", "invoices")));
         assertEquals(kafka.getBrokersAsString(), System.getProperty("spring.embedded.kafka.brokers"));
+        assertEquals(kafka.getBrokersAsString(), System.getProperty("spring.kafka.bootstrap-servers"));
         assertEquals(kafka.getBrokersAsString(), KafkaTestUtils.producerProps(kafka).get("bootstrap.servers"));
     }
 

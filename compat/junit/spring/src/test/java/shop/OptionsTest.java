@@ -29,6 +29,7 @@ class OptionsTest {
     void thePropertiesHaveTheAddresses() {
         for (var name : List.of("spring.kafka.bootstrap-servers", "spring.embedded.kafka.brokers", "shop.kafka"))
             assertEquals(broker.bootstrapServers(), environment.getProperty(name));
+        assertEquals(broker.bootstrapServers(), System.getProperty("shop.kafka"));
         assertEquals(broker.schemaRegistryUrl().get(), environment.getProperty("spring.kafka.properties.schema.registry.url"));
     }
 
