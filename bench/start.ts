@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BINARY, residentMiB, type StartedBroker, withBroker } from './child.ts'
 import { buildCommit } from './commit.ts'
@@ -11,6 +12,15 @@ import { batchOf, produceRequest, sendOnce } from './workload.ts'
 const IDLE_MS = 1500
 const REQUEST = produceRequest('bench', 1, batchOf(100, 80))
 const TOPIC_ARGS = ['--topic', 'bench:1']
+/** Prints how long a cluster takes to start in a process that has started three before. */
+const WARM_CLUSTER = `(async () => {
+  const { startCluster } = require(process.argv[1])
+  for (let before = 0; before < 3; before++) await (await startCluster({ brokers: 3 })).stop()
+  const from = performance.now()
+  const cluster = await startCluster({ brokers: 3 })
+  console.log(performance.now() - from)
+  await cluster.stop()
+})()`
 
 /**
  * Measures how long a broker with an empty data directory takes to become ready and to acknowledge its first record.
@@ -41,7 +51,7 @@ export async function start({ rounds, commit }: Settings): Promise<object> {
 
 /**
  * Compares this build with a build of `commit`: the time until a broker is ready and until it acknowledges a first
- * record, its memory when idle, and the time of a small test under Jest.
+ * record, its memory when idle, the start of a cluster in a warm process, and the time of a small test under Jest.
  */
 async function startAgainst(commit: string, rounds: number): Promise<object> {
   const other = buildCommit(commit)
@@ -52,11 +62,12 @@ async function startAgainst(commit: string, rounds: number): Promise<object> {
     const memory = await paired(fewerRounds, async (build) => ({
       idleMiB: await withBroker(idleMiB, TOPIC_ARGS, binaries[build]),
     }))
+    const cluster = await paired(fewerRounds, async (build) => ({ warmClusterMs: warmClusterMs(binaries[build]) }))
     const underJest = await withJest((projectWith) => {
       const tests = { own: projectWith(binaries.own), other: projectWith(binaries.other) }
       return paired(fewerRounds, async (build) => tests[build]())
     })
-    return { commit, ...times, ...memory, ...underJest }
+    return { commit, ...times, ...memory, ...cluster, ...underJest }
   } finally {
     other.remove()
   }
@@ -87,6 +98,11 @@ async function paired(rounds: number, measure: (build: Build) => Promise<Figures
     ratio: round(median(pairs.map(({ own, other }) => own[name]! / other[name]!)), 2),
   })
   return Object.fromEntries(names.map((name) => [name, compared(name)]))
+}
+
+function warmClusterMs(binary: string): number {
+  const library = join(binary, '../../dist/index.cjs')
+  return Number(execFileSync(process.execPath, ['-e', WARM_CLUSTER, library], { encoding: 'utf8' }))
 }
 
 async function timesOf({ address, readyMs, spawnedAt }: StartedBroker) {

@@ -529,6 +529,7 @@ export class Node {
       hasOtherControllers: namesOtherControllers(withVoters),
       endpoints,
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
+      standsAtOnce: this.#setup.standsAtOnce,
       hasPartitions: !logs.all().next().done,
       peers,
       onFailure: (cause) => this.#fatal(cause),

@@ -55,6 +55,7 @@ export interface QuorumOptions {
    * metadata log.
    */
   readonly hasPartitions?: boolean
+  readonly standsAtOnce?: boolean | undefined
   /** The arguments with which `odradek storage` finds the node. */
   readonly storageArguments?: string | undefined
   /** Called if the disk has failed or the log is damaged. The node must stop. */
@@ -181,6 +182,7 @@ export class MetadataQuorum {
         listenerName: this.#listenerName,
         clusterId,
         controllerRole: isController,
+        standsAtOnce: options.standsAtOnce,
         staticVoters: this.#staticVoters,
         bootstrapServers,
         config: raftConfigOf(config),

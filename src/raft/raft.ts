@@ -47,7 +47,8 @@ export class Raft {
     this.#quorum = quorum
     const { name } = quorum.role
     // If this node is the only voter, it does not need to wait for an election timeout.
-    if (quorum.isSoleVoter && quorum.mayStartElection && name !== 'candidate') quorum.becomeProspective()
+    const standsAtOnce = quorum.isSoleVoter || options.standsAtOnce
+    if (standsAtOnce && quorum.mayStartElection && name !== 'candidate') quorum.becomeProspective()
     this.#poll()
   }
 

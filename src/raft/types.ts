@@ -174,6 +174,8 @@ export interface RaftOptions {
    * before it fetches.
    */
   readonly controllerRole: boolean
+  /** Whether this voter begins with an election, because all voters start together and so have no leader. */
+  readonly standsAtOnce?: boolean | undefined
   /**
    * The voters from controller.quorum.voters, whose directory ids are all zeros. The set is empty if that key is not
    * set.

@@ -121,6 +121,8 @@ export class Cluster {
         ...nodeSetup({ ...setup, options }, common, { id, ports, voters: this.#voters }),
         freshClusterId: this.#freshClusterId,
         clientHold: this.#clientHold,
+        // A node that starts again later must look for the leader first.
+        standsAtOnce: this.#clientHold.isHolding && id === this.#controllers[0]!.id,
         clients,
       })
       const port = setup.port === 0 ? 0 : setup.port + i

@@ -86,6 +86,8 @@ export interface NodeSetup {
   readonly maxTailBytes?: number | undefined
   /** The number of nodes that share this process's heap. The default is 1. */
   readonly nodesInProcess?: number
+  /** True for the voter that begins the first election when all nodes of a cluster start together. */
+  readonly standsAtOnce?: boolean
   /** Shared by the nodes of one process, so that each sees all connections of a client. */
   readonly clients?: ConnectedClients
   /** If set, the started node serves only other nodes until this hold is released. */

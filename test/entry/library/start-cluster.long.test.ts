@@ -9,6 +9,21 @@ t.test('a cluster needs at least one broker', async (t) => {
   await t.rejects(startCluster({ brokers: 0 }), { name: 'RangeError', message: 'brokers must be at least 1, got 0' })
 })
 
+t.test('a cluster waits for no election timeout, at its first start and at its next', async (t) => {
+  const hour = '3600000'
+  const config = { 'controller.quorum.election.timeout.ms': hour, 'controller.quorum.fetch.timeout.ms': hour }
+  const root = t.testdir()
+  for (const controllers of [0, 3]) {
+    for (const written of [1, 2]) {
+      const dataDir = `${root}/with-${controllers}`
+      const started = await startCluster({ controllers, config, dataDir, topics: { orders: 1 } })
+      await started.produce('orders', [{ value: 'paid' }])
+      t.equal((await started.waitForMessages('orders', written)).length, written)
+      await started.stop()
+    }
+  }
+})
+
 t.test('topics have three replicas, and all three nodes return the same metadata', async (t) => {
   const { bootstrapServers, node } = await cluster(t, { topics: { orders: { partitions: 3 } } })
   t.equal(bootstrapServers.split(',').length, 3)
