@@ -377,12 +377,13 @@ export class LogManager {
    * folder name is merely taken or invalid, only this partition fails.
    */
   #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
-    this.#ensureNameFree(dir)
+    const isNew = !this.environment.disk.exists(dir)
+    if (!isNew) this.#ensureNameFree(dir)
     if (this.environment.volumes.of(dir)?.admits(writerOf(what.topic), NEW_LOG_BYTES) === false)
       throw new DiskError('ENOSPC', `cannot create a log in ${path.dirname(dir)}: the disk is full`)
     try {
-      this.checkpoints.ensureNotListed({ ...what, dir })
-      return Log.open({ ...this.#logOptions(dir), ...what })
+      this.checkpoints.ensureNotListed({ dir, ...what })
+      return Log.open({ isNew, ...this.#logOptions(dir), ...what })
     } catch (error) {
       if (error instanceof DiskError && !NAME_PROBLEMS.has(error.code)) this.failDir(dir, error)
       throw error

@@ -27,6 +27,8 @@ import { Survey, type SurveyOptions } from './survey.ts'
 export interface LoadOptions extends SurveyOptions {
   /** The value of `producer.id.expiration.ms`. The default is one day. */
   readonly producerIdExpirationMs?: number
+  /** True if the caller has just seen that the directory does not exist, which saves a failing attempt to list it. */
+  readonly isNew?: boolean
 }
 
 export interface LoadedLog {
@@ -60,7 +62,7 @@ export interface LoadedLog {
  */
 export function* loadLog(options: LoadOptions): FilesReading<LoadedLog> {
   const { disk, logger } = options.environment
-  const files = new LogFiles(disk, options.dir)
+  const files = new LogFiles(disk, options.dir, { isNew: options.isNew })
   if (files.names.size === 0) disk.makeDir(options.dir)
   finishInterrupted(files, logger)
   const loader = new Loader(options, files, yield* Survey.of(files, options))
@@ -233,7 +235,6 @@ class Loader {
     this.#producers.isPartial &&= damage.ranges.length > 0
     this.#assertSound()
     return {
-      ...parts,
       home: survey.home,
       producers: this.#producers,
       logStartOffset,
@@ -253,6 +254,7 @@ class Loader {
         endOffset < facts.recoveryPoint,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
       hasTopicId: this.#files.names.has(PARTITION_METADATA_FILE),
+      ...parts,
     }
   }
 

@@ -5,12 +5,17 @@ import { offsetOfFile, segmentFile } from '../file-names.ts'
 
 export const nameOf = (baseOffset: number, suffix: string): string => path.basename(segmentFile('', baseOffset, suffix))
 
+interface LogFilesOptions {
+  readonly isDryRun?: boolean
+  readonly isNew?: boolean | undefined
+}
+
 /** The files in the directory of a log that is not open. In a dry run, removals and renames change only this list. */
 export class LogFiles {
   readonly disk: Disk
   readonly dir: string
   /** True if the directory does not exist. */
-  readonly isNew: boolean = false
+  readonly isNew: boolean
   /** The names before any change. */
   readonly found: ReadonlySet<string> = new Set()
   readonly #names: Set<string>
@@ -18,12 +23,13 @@ export class LogFiles {
   /** The names on the disk of the files that a dry run has renamed. */
   readonly #origins = new Map<string, string>()
 
-  constructor(disk: Disk, dir: string, { isDryRun } = { isDryRun: false }) {
+  constructor(disk: Disk, dir: string, { isDryRun = false, isNew = false }: LogFilesOptions = {}) {
     this.disk = disk
     this.dir = dir
     this.#isDryRun = isDryRun
+    this.isNew = isNew
     try {
-      this.found = new Set(disk.list(dir).flatMap(({ name, isDirectory }) => (isDirectory ? [] : name)))
+      if (!isNew) this.found = new Set(disk.list(dir).flatMap(({ name, isDirectory }) => (isDirectory ? [] : name)))
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
       this.isNew = true
