@@ -96,7 +96,7 @@ export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
   /**
-   * The host that is advertised to this peer instead of `localhost`. This field is set only if the peer cannot reach
+   * The host that is advertised to this peer instead of `localhost`. This field is set if the peer may not reach
    * this process at `localhost`, for example because the peer is in another container.
    */
   readonly hostForPeer?: string | undefined

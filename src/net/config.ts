@@ -16,6 +16,10 @@ export const netConfig = configTable({
     notEmpty: true,
     doc: 'Addresses that clients get, as NAME://host:port, for listeners where they differ. Port 0: the port of the listener.',
   }),
+  'odradek.advertise.connected.address.enable': boolean({
+    default: false,
+    doc: "Whether a listener on all interfaces gives each client the address that it has connected to, instead of the machine's name. It has no effect with TLS, on a listener in advertised.listeners, or if the cluster can have nodes in other processes.",
+  }),
   'listener.security.protocol.map': string({
     default: 'SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
     update: 'per-broker',

@@ -68,6 +68,8 @@ export interface NetServerOptions {
   interBroker?: string
   /** The host name to advertise for a listener that binds all interfaces and has no advertised host of its own. */
   hostName: string
+  /** Whether such a listener advertises `localhost` instead, and gives each client the address that it connected to. */
+  advertisesPerClient?: boolean
   /** Principal of clients on listeners without authentication. */
   principal: Readonly<DefaultPrincipalData>
   dispatch: Dispatch
@@ -102,6 +104,8 @@ export interface OpenListener {
   readonly bound: readonly HostPort[]
   /** The address that clients are told to connect to. */
   readonly advertised: HostPort
+  /** Whether each client gets the address that it has connected to, in place of the advertised host. */
+  readonly isPerClient: boolean
 }
 
 /**
@@ -234,9 +238,15 @@ export class NetServer {
     assert(!usesTls(securityProtocol) || tls?.(name) !== undefined, `listener ${name} lacks its TLS settings`)
     const bound = spec.host === 'localhost' ? await this.#bindLoopback(spec) : [await this.#bind(spec, spec)]
     const port = bound[0]!.port
-    const host = isWildcard(spec.host) ? this.#options.hostName : spec.host
+    const isPerClient = this.#isPerClient(spec)
+    const host = isPerClient ? 'localhost' : isWildcard(spec.host) ? this.#options.hostName : spec.host
     const advertised = { host: spec.advertised?.host || host, port: spec.advertised?.port || port }
-    return { name, securityProtocol, bound, advertised }
+    return { name, securityProtocol, bound, advertised, isPerClient }
+  }
+
+  /** A TLS client checks the address against the certificate, which may have only the machine's name. */
+  #isPerClient({ host, advertised, securityProtocol }: ListenerSpec): boolean {
+    return this.#options.advertisesPerClient === true && isWildcard(host) && !advertised && !usesTls(securityProtocol)
   }
 
   /** Binds both loopback addresses on one port: some clients resolve `localhost` to ::1, others to 127.0.0.1. */
@@ -268,7 +278,11 @@ export class NetServer {
     try {
       const listening = await network.listen(
         { host: address.host, port: address.port },
-        (socket) => (this.#throttle ? this.#throttle.offer(socket, spec.name) : this.#accept(socket, spec.name)),
+        (socket) => {
+          if (this.#isPerClient(spec)) Object.assign(socket, { hostForPeer: socket.local.host })
+          if (this.#throttle) this.#throttle.offer(socket, spec.name)
+          else this.#accept(socket, spec.name)
+        },
         {
           tls: this.#options.tls?.(spec.name)?.server,
           backlog: this.#config['socket.listen.backlog.size'],

@@ -16,8 +16,9 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
     ...addressLine('bootstrap', [own]),
     ...(controller ? [`controller: ${formatHostPort(controller)}`] : []),
     ...node.listeners.map(
-      ({ name, bound, advertised }) =>
-        `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}`,
+      ({ name, bound, advertised, isPerClient }) =>
+        `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}` +
+        (isPerClient ? ', or the address that a client connects to' : ''),
     ),
     dataLine(data),
     profileLine(node),

@@ -35,6 +35,7 @@ import { AWAIT_LOAD } from '../client-hold.ts'
 import { ConfigError } from '../config/config.ts'
 import type { TopicToCreate } from '../config/config-sources.ts'
 import { isController } from '../config/listeners.ts'
+import { isInOneProcess } from '../config/topology.ts'
 import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { DiskWatch } from '../health/disk-watch.ts'
@@ -365,6 +366,8 @@ export class BrokerPart {
       // broker gives up leadership, so that they never see partitions without a leader.
       await server.close()
       this.#close()
+      // No later start reads temporary data, so it need not record that the broker was fenced.
+      if (this.#resources.setup.temporary) return lifecycle.stop()
     } else {
       replicas.beginControlledShutdown()
     }
@@ -602,6 +605,8 @@ export class BrokerPart {
       listeners: listeners.clients,
       interBroker: listeners.interBroker,
       hostName: hostname(),
+      advertisesPerClient:
+        live.values['odradek.advertise.connected.address.enable'] && isInOneProcess(this.#resources.setup),
       principal: ANONYMOUS,
       dispatch: this.#resources.setup.clientHold?.wrap(measured) ?? measured,
       onRequest: noteVersion,

@@ -19,6 +19,8 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.streams.heartbeat.interval.ms': 200, 'group.streams.min.heartbeat.interval.ms': 200 },
   { 'group.streams.assignment.interval.ms': 0, 'group.streams.min.assignment.interval.ms': 0 },
   { 'group.streams.initial.rebalance.delay.ms': 0 },
+  // A container seldom resolves the machine's name to an address of the machine.
+  { 'odradek.advertise.connected.address.enable': true },
   { 'odradek.quorum.start.wait.ms': 0 },
   { 'odradek.auto.recover.enable': true },
   // After a recovery, a topic that seems deleted may only have been forgotten.

@@ -3,6 +3,7 @@ import { isLoopback } from '../../base/loopback.ts'
 import { isWildcard, type ListenerSpec } from '../../net/listener.ts'
 import type { BrokerConfig } from './config.ts'
 import { controllerListeners, isBroker, isController, staticVoterIds } from './listeners.ts'
+import type { NodeSetup } from './options.ts'
 
 /**
  * - `alone`: the only broker and the only controller.
@@ -25,6 +26,10 @@ export function topologyOf(config: BrokerConfig, storedVoters: () => readonly nu
     return 'has-others'
   return servers.length === 0 ? 'alone' : 'names-itself'
 }
+
+/** Returns whether all nodes of the cluster run in this process. Others could join through a controller listener. */
+export const isInOneProcess = ({ config: { values }, nodesInProcess }: NodeSetup): boolean =>
+  nodesInProcess !== undefined || (topologyOf(values) === 'alone' && controllerListeners(values).length === 0)
 
 /** Returns whether the configuration names a controller other than this node. Static voters overrule the servers. */
 export function namesOtherControllers(config: BrokerConfig): boolean {
