@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { build } from 'esbuild'
+import { stampVersion } from './build-version.js'
 import { bundlePage } from './bundle-page.js'
 import { isFresh } from './freshness.js'
 import { lazyBuiltins } from './lazy-builtins.js'
@@ -34,7 +35,11 @@ const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filenam
 
 /** Bundles the compiled files, unless the bundles are up to date. */
 export async function bundle() {
-  if (isFresh('dist/index.mjs')) return
+  if (!isFresh('dist/index.mjs')) await bundleAll()
+  stampVersion()
+}
+
+async function bundleAll() {
   rmSync('dist/program', { recursive: true, force: true })
   const results = await Promise.all([
     ...(await splitProgram(bundleUrl)).map(bundlePart),

@@ -1,14 +1,17 @@
 // `npm run release`: makes what users install, from the files of this clone. Nothing is published or pushed.
 // dist/release gets the tarball, which needs no build and has no scripts, and the wheel for Python. The branch
-// `release` gets the files of the tarball.
+// `release` gets the files of the tarball. dist/wheel gets the wheel again with the version of the build: pip replaces
+// no wheel by one of the same version, and PyPI takes no version that names a commit.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import './prepare.js'
+import { builtVersion } from './build-version.js'
 import { repositoryUrl } from './repository.js'
 import { buildWheel } from './wheel.js'
 
 const OUT = resolve('dist/release')
+const BUILD_WHEEL = resolve('dist/wheel')
 const STAGE = join(OUT, 'package')
 const BRANCH = 'refs/heads/release'
 
@@ -21,6 +24,8 @@ for (const name of readdirSync(OUT))
 stage()
 console.log(pack())
 console.log(buildWheel(OUT))
+rmSync(BUILD_WHEEL, { recursive: true, force: true })
+console.log(buildWheel(BUILD_WHEEL, builtVersion()))
 if (existsSync('.git')) console.log(`branch release: ${commit()}`)
 rmSync(STAGE, { recursive: true })
 

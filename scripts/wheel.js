@@ -12,11 +12,14 @@ const TAG = 'py3-none-any'
 const NPM = 'odradek/npm'
 const BUNDLED_LICENSES = 'THIRD-PARTY-LICENSES.txt'
 
-/** Writes the wheel of the built program to a folder, and returns its path. */
-export function buildWheel(folder) {
+/**
+ * Writes the wheel of the built program to a folder, and returns its path.
+ * @param semanticVersion by default that of package.json
+ */
+export function buildWheel(folder, semanticVersion) {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
   // Python writes 1.0.0-rc.1 as 1.0.0rc1, and 1.0.0-beta.1 as 1.0.0b1.
-  const version = manifest.version.replace(/-(a|b|rc)[a-z]*\.?/, '$1')
+  const version = (semanticVersion ?? manifest.version).replace(/-(a|b|rc)[a-z]*\.?/, '$1')
   const release = `${manifest.name}-${version}`
   const info = `${release}.dist-info`
   // The optional packages are binaries for single platforms.

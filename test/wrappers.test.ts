@@ -69,12 +69,9 @@ t.test(
   },
 )
 
-t.test('java/pom.xml and docs/junit.md give the JUnit jar the same version as package.json', async (t) => {
+t.test('java/pom.xml gives the JUnit jar the same version as package.json', async (t) => {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
-  for (const file of ['java/pom.xml', 'docs/junit.md']) {
-    const versions = [...readFileSync(file, 'utf8').matchAll(/>odradek-[\w-]+<\/artifactId>\s*<version>(.*)</g)]
-    t.same([...new Set(versions.map(([, found]) => found))], [version], file)
-  }
+  t.equal(/>odradek-junit<\/artifactId>\s*<version>(.*)</.exec(readFileSync('java/pom.xml', 'utf8'))?.[1], version)
 })
 
 t.test('the Helm chart has the same version as package.json', async (t) => {

@@ -1,13 +1,15 @@
 #!/bin/bash
-# Makes a release of the last commit, installs it into empty projects, and uses it there. Needs git, Node and npm, but
-# no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
+# Makes a release of the last commit, installs it into empty projects, and uses it there. Needs git, Node, npm, Go,
+# Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
 #   compat/install/run.sh        the tarball with every package manager; the release branch and main with npm
 #   compat/install/run.sh all    also the release branch with the other package managers, Python, and the slow examples
 #   compat/install/run.sh manual only the examples and installs of the manual, but all of them
+#   compat/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 source "$repository/compat/lib/checks.sh"
 source "$repository/compat/install/manual.sh"
+source "$repository/compat/install/update.sh"
 case ${1:-} in all | manual) export ALL_EXAMPLES=true ;; *) export ALL_EXAMPLES= ;; esac
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
@@ -90,7 +92,7 @@ runtime() {
   check "$name: command" timeout 60 node command.mjs "$@" node_modules/odradek/bin/odradek.js
 }
 
-git clone -q "$repository" "$clone" && cd "$clone" && git checkout -qB main || exit 1
+git clone -q "$repository" "$clone" && cd "$clone" && git checkout -qB main && commit_nothing || exit 1
 check 'npm pack in a clone is refused, and names npm run release' refuses_to_pack
 mkdir -p dist/release && touch dist/release/odradek-0.0.0{.tgz,-linux-x64,-linux-x64.jar}
 check 'npm run release in a fresh clone' timed release npm run release || exit 1
@@ -104,9 +106,16 @@ check 'the branch has the content of the tarball' has_branch_content
 check 'the tarball names the repository, for the provenance that npm adds' names_repository
 check 'a release that has failed halfway can be published again' compat/install/publish.sh latest
 
+if [ "${1:-}" = update ]; then
+  update_by_the_manual
+  totals
+  exit
+fi
+
 if [ "${1:-}" = manual ]; then
   new_project cache && check 'the tarball installs' npm install "$tarball"
   set_up_by_the_manual
+  update_by_the_manual
   test_without_the_clone
   totals
   exit
@@ -174,6 +183,7 @@ for manager in "${!commands[@]}"; do
 done
 
 set_up_by_the_manual
+update_by_the_manual
 cd "$clone" && check 'a prerelease is published with the tag next' publishes_prerelease
 test_without_the_clone
 totals

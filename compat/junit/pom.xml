@@ -18,19 +18,22 @@
     <repository>
       <id>third-party</id>
       <url>file:${maven.multiModuleProjectDirectory}/third_party/maven</url>
+      <releases>
+        <updatePolicy>always</updatePolicy>
+      </releases>
     </repository>
   </repositories>
   <dependencies>
     <dependency>
       <groupId>odradek</groupId>
       <artifactId>odradek-junit</artifactId>
-      <version>${odradek.version}</version>
+      <version>[0.3,)</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>odradek</groupId>
       <artifactId>odradek-${odradek.platform}</artifactId>
-      <version>${odradek.version}</version>
+      <version>[0.3,)</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

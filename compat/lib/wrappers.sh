@@ -17,7 +17,7 @@ build_executable() {
 
 renew_executable() {
   cd "$repository" || return
-  [ -e "$2.jar" ] && [ -z "$(find dist/program/main.cjs bin src/entry/executable scripts -newer "$2.jar")" ] ||
+  [ -e "$2.jar" ] && [ -z "$(find dist/program/{main.cjs,version.txt} bin src/entry/executable scripts -newer "$2.jar")" ] ||
     node scripts/executable/main.js "$1" --jar >&2
 }
 

@@ -1,10 +1,11 @@
 // Packs an executable into a jar, from which the JUnit extension in java/ unpacks it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
-import { zipSync } from 'fflate'
+import { strFromU8, unzipSync, zipSync } from 'fflate'
+import { builtVersion } from '../build-version.js'
 
 /** Returns the Maven description of the jar, with which `mvn install:install-file` needs no further option. */
-const pom = (artifact, version) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
+export const pom = (artifact, version) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>odradek</groupId>
   <artifactId>${artifact}</artifactId>
@@ -22,8 +23,20 @@ export function writePlatformJar(jar, executable, { name, version, nodeLicense }
     'META-INF/THIRD-PARTY-LICENSES.txt': readFileSync('dist/program/THIRD-PARTY-LICENSES.txt'),
     [`META-INF/maven/odradek/${artifact}/pom.xml`]: Buffer.from(pom(artifact, version)),
     [`odradek/${name}/odradek`]: content,
-    [`odradek/${name}/odradek.properties`]: Buffer.from(`version=${version}\ncrc32=${crc32(content)}\n`),
+    [`odradek/${name}/odradek.properties`]: Buffer.from(
+      `version=${version}\nbuild=${builtVersion()}\ncrc32=${crc32(content)}\n`,
+    ),
   }
   // With a fixed time, the same files give the same jar.
   writeFileSync(jar, zipSync(files, { mtime: new Date(2000, 0, 1) }))
+}
+
+/** Returns the artifact of a jar, and the version of the build in it. Another jar has neither. */
+export function aboutPlatformJar(jar) {
+  const [entry] = Object.entries(
+    unzipSync(readFileSync(jar), { filter: ({ name }) => name.endsWith('/odradek.properties') }),
+  )
+  return (
+    entry && { artifact: `odradek-${entry[0].split('/')[1]}`, build: /^build=(.*)/m.exec(strFromU8(entry[1]))?.[1] }
+  )
 }

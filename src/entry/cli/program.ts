@@ -1,5 +1,5 @@
 import yargs, { type Argv } from 'yargs'
-import { VERSION } from '../../node/version.ts'
+import { buildVersion } from '../../node/build-version.ts'
 import { checkValues, prepareWords } from './arguments.ts'
 import { readBootstrap } from './common/options.ts'
 import { usageError } from './common/usage-error.ts'
@@ -25,7 +25,7 @@ export function createProgram(
   program
     .completion('completion', 'print a script that makes bash or zsh complete commands and options')
     .alias('help', 'h')
-    .version(VERSION)
+    .version(buildVersion())
     .strict()
     .check(checkValues)
     .middleware(readBootstrap)

@@ -339,7 +339,7 @@ t.test('the program starts from a directory with a space and a percent sign in i
 })
 
 t.test('--help lists commands and options, and --version prints the version', async (t) => {
-  t.match(await run(['--version']), { code: 0, stdout: /^\d+\.\d+\.\d+\n$/, stderr: '' })
+  t.match(await run(['--version']), { code: 0, stdout: /^\d+\.\d+\.\d+\+[\w.]+\n$/, stderr: '' })
   const help = await run(['--help'])
   t.equal(help.code, 0)
   for (const command of ['start', 'topics', 'groups', 'configs', 'produce', 'consume', 'dump-log', 'healthcheck'])
