@@ -32,6 +32,19 @@ scenario('the other pages show what the protocol tells', async () => {
   tab.assertNoFaults()
 })
 
+scenario('the flow has groups and lag without a journal, and a trace has no writers', async () => {
+  const { page, sees } = tab
+  await shop.commit('archive', 100)
+  await tab.open(url, 'flow', { q: 'archive' })
+  await page.getByRole('link', { name: 'group archive' }).waitFor()
+  await sees(/^lag \d+$/)
+  await sees('No journal could be read.')
+  await tab.open(url, 'trace', { key: 'order-1' })
+  await sees('writer unknown')
+  await sees('archive: committed')
+  tab.assertNoFaults()
+})
+
 scenario('Apache Kafka stops cleanly', () => shop.close().then(() => node.remove()))
 
 await run('console of Apache Kafka', { ownNodes: true })

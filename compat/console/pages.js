@@ -3,6 +3,8 @@
  */
 export const PAGES = [
   ['overview', ''],
+  ['flow', 'flow'],
+  ['trace', 'trace', { key: 'order-42' }],
   ['topics', 'topics'],
   ['records', 'topic', { name: 'orders' }],
   ['record', 'topic', { name: 'orders', record: '0:5' }],
@@ -10,6 +12,7 @@ export const PAGES = [
   ['configuration', 'topic', { name: 'customers', tab: 'configuration' }],
   ['groups', 'groups'],
   ['group', 'group', { id: 'billing' }],
+  ['unconsumed', 'group', { id: 'billing', tab: 'unconsumed' }],
   ['transactions', 'transactions'],
   ['schemas', 'schemas'],
   ['subject', 'subject', { name: 'customers-value' }],

@@ -4,14 +4,14 @@ import { eventually, run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
 import { DESKTOP, openTab, PHONE } from './browser.js'
 import { chaos } from './chaos.js'
+import { flow } from './flow.js'
 import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
 import { recordScenarios } from './records.js'
 import { replication } from './replication.js'
-import { register, Shop } from './shop.js'
+import { MARKUP, register, Shop } from './shop.js'
 
-const MARKUP = `<img src=x onerror="throw 1"><marquee>&amp;/../?#%</marquee>`
 const MAX_PAGE_BYTES = 300_000
 
 const [cluster, tab] = await Promise.all([startCluster(), openTab()])
@@ -235,6 +235,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   tab.assertNoFaults()
 })
 
+flow(tab)
 replication(tab)
 chaos(tab)
 outage({ tab, ...cluster })

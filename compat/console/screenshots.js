@@ -1,6 +1,5 @@
 // Saves screenshots of the web console's pages and dialogs, each in light mode, in dark mode and at the size of a
 // phone. Run it as `node screenshots.js FOLDER [NAME...]`. If names are given, only those pages and dialogs are saved.
-// To update the README's picture, crop the top of FOLDER/overview-light.png by hand, and save it as docs/console.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DESKTOP, openTab, PHONE } from './browser.js'

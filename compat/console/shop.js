@@ -6,6 +6,7 @@ const { Kafka, logLevel, CompressionTypes } = kafkajs
 const CITIES = ['Praha', 'Wien', 'Berlin', 'Zürich', 'Triest']
 const STATES = ['placed', 'paid', 'shipped']
 export const ORDERS = 600
+export const MARKUP = `<img src=x onerror="throw 1"><marquee>&amp;/../?#%</marquee>`
 
 const FIELDS = [
   { name: 'id', type: 'long' },
@@ -89,11 +90,11 @@ export class Shop {
     return this.#connected(this.#kafka(clientId).producer(options))
   }
 
-  /** Resolves when the consumer has joined its group. `options` are passed to the consumer's `run`. */
-  async consume(groupId, clientId, topic = 'orders', options = {}) {
+  /** Resolves when the consumer has joined its group. The other options are passed to the consumer's `run`. */
+  async consume(groupId, clientId, topic = 'orders', { fromBeginning = true, ...options } = {}) {
     const consumer = this.#kafka(clientId).consumer({ groupId, heartbeatInterval: 300, maxWaitTimeInMs: 300 })
     await this.#connected(consumer)
-    await consumer.subscribe({ topic, fromBeginning: true })
+    await consumer.subscribe({ topic, fromBeginning })
     await consumer.run({ eachBatch: async () => {}, ...options })
     return consumer
   }

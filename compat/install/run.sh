@@ -50,8 +50,8 @@ is_small() {
 }
 
 has_documents() {
-  cd node_modules/odradek && test -s LICENSE -a -s docs/console.png &&
-    for name in ajv @bufbuild/protobuf jose node-forge pako preact prom-client re2js yargs; do
+  cd node_modules/odradek && test -s LICENSE -a -s docs/flow.png &&
+    for name in ajv @bufbuild/protobuf @dagrejs/dagre jose node-forge pako preact prom-client re2js yargs; do
       grep "^$name [0-9]" dist/program/THIRD-PARTY-LICENSES.txt || return
     done
 }

@@ -212,7 +212,7 @@ const Mark = object({
 })
 export type Mark = TypeOf<typeof Mark>
 
-export const ShownRecord = object({
+const RECORD = {
   partition: integer,
   offset: integer,
   timestamp: timeMs,
@@ -228,7 +228,9 @@ export const ShownRecord = object({
     'The first headers; in a search, the requested headers.',
   ),
   marks: doc(list(Mark), 'The places where a search has matched.'),
-})
+}
+
+export const ShownRecord = object(RECORD)
 export type ShownRecord = TypeOf<typeof ShownRecord>
 
 export const Found = object({
@@ -263,6 +265,7 @@ const GROUP = {
     boolean,
     'Whether `lag` is null because an offset could not be read, or an assigned partition has records and no commit.',
   ),
+  uncommittedTopics: doc(list(text), 'The topics in which an assigned partition has records and no commit.'),
 }
 
 export const GroupSummary = object({ ...GROUP, members: count, topics: list(text) })
@@ -366,6 +369,7 @@ export const Findings = object({
       clientId: orNull(text),
     }),
   ),
+  refused: doc(list(text), 'Recent refusals that no retry cures, unless a finding has them.'),
   unchecked,
 })
 export type Findings = TypeOf<typeof Findings>
@@ -405,3 +409,68 @@ export const Requests = object({
   unchecked,
 })
 export type Requests = TypeOf<typeof Requests>
+
+const total = doc(count, 'A running count of records, whose growth is the rate.')
+
+export const Flow = object({
+  epoch: doc(integer, 'Changes when the counts from the journal begin anew.'),
+  topics: list(object({ name: text, partitions: integer, total })),
+  groups: list(
+    object({
+      id: text,
+      state: text,
+      members: count,
+      clientIds: doc(list(text), 'Of the members. Without members, the last one that the journal names.'),
+    }),
+  ),
+  writes: list(object({ clientId: text, topic: text, total })),
+  reads: list(
+    object({
+      topic: text,
+      by: doc(oneOf('group', 'client'), 'A client reads outside of any group.'),
+      id: text,
+      total,
+      counts: doc(oneOf('received', 'committed'), 'What `total` counts.'),
+      lag: count,
+      isUncommitted: doc(boolean, 'Whether the lag of a group is unknown for lack of a commit.'),
+    }),
+  ),
+  matching: doc(
+    object({ topics: integer, arrows: integer }),
+    'How many fit the filter. A large cluster returns a part.',
+  ),
+  unchecked,
+})
+export type Flow = TypeOf<typeof Flow>
+
+export const Journal = object({
+  events: doc(list(object({ atMs: timeMs, kind: text, text })), 'The newest first.'),
+  hasMore: doc(boolean, 'Whether older events are left out.'),
+  sinceMs: doc(count, 'When the newest journal began, at the start or the reset of its broker.'),
+  unchecked,
+})
+export type Journal = TypeOf<typeof Journal>
+
+export const Trace = object({
+  records: doc(
+    list(
+      object({
+        topic: text,
+        ...RECORD,
+        atMs: doc(integer, 'The time of the write if it is known, and otherwise the timestamp.'),
+        writer: orNull(object({ clientId: text, host: text })),
+        writerNote: doc(orNull(text), 'Why the writer is unknown.'),
+        groups: list(
+          object({ groupId: text, state: oneOf('waiting', 'received', 'committed', 'skipped'), note: orNull(text) }),
+        ),
+        readers: doc(list(text), 'The clients that have received the record outside of any group.'),
+      }),
+    ),
+    'The oldest first.',
+  ),
+  searched: integer,
+  remaining: doc(integer, 'Offsets that were not searched.'),
+  unread: doc(list(text), 'What was not searched, and why.'),
+  unknown: doc(list(text), 'What is not known of writers and groups.'),
+})
+export type Trace = TypeOf<typeof Trace>

@@ -10,7 +10,7 @@ t.test('records in an assigned partition without a commit make the lag unknown, 
   await commit(0)
   t.has(await get('group?id=billing'), { lag: 0, isLagMissing: false })
   await broker.produce('orders', [{ value: 'poison', partition: 1 }])
-  t.has(await get('group?id=billing'), { lag: null, isLagMissing: true })
+  t.has(await get('group?id=billing'), { lag: null, isLagMissing: true, uncommittedTopics: ['orders'] })
   t.has(await get('group/next-records?id=billing&topic=orders&partition=1&offset=0'), {
     records: [{ partition: 1, offset: 0 }],
   })

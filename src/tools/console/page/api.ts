@@ -58,6 +58,8 @@ export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (
 interface LoadOptions {
   /** If true, the data is loaded only once, because it does not change. */
   readonly once?: boolean
+  /** If true, the data of the former path stays until that of a new path arrives, as while the user types a filter. */
+  readonly keepsLast?: boolean
   /**
    * `leastMs` and `mostMs` are the shortest and the longest pause between two loads. Within these limits, the pause
    * depends on how long the loads take.
@@ -81,7 +83,7 @@ document.addEventListener('visibilitychange', () => document.hidden || reloadAll
  * @param path the path of the route, or null to load nothing
  */
 export function useLoad<T>(path: string | null, options: LoadOptions = {}): Loaded<T> {
-  const { once = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options
+  const { once = false, keepsLast = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options
   const [state, setState] = useState<Loaded<T> & { path?: string }>({})
   useEffect(() => {
     if (path === null) return
@@ -124,7 +126,7 @@ export function useLoad<T>(path: string | null, options: LoadOptions = {}): Load
       end()
     }
   }, [path, once, leastMs, mostMs])
-  return state.path === path ? state : {}
+  return keepsLast || state.path === path ? state : {}
 }
 
 export const AboutContext = createContext<About | undefined>(undefined)

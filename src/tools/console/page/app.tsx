@@ -9,12 +9,14 @@ import { ChaosPage } from './pages/chaos.tsx'
 import { ClientPage, ClientsPage } from './pages/clients.tsx'
 import { ClusterPage } from './pages/cluster.tsx'
 import { ControlsPage } from './pages/controls.tsx'
+import { FlowPage } from './pages/flow.tsx'
 import { GroupPage } from './pages/group.tsx'
 import { GroupsPage } from './pages/groups.tsx'
 import { OverviewPage } from './pages/overview.tsx'
 import { SchemasPage, SubjectPage } from './pages/schemas.tsx'
 import { TopicPage } from './pages/topic.tsx'
 import { TopicsPage } from './pages/topics.tsx'
+import { TracePage } from './pages/trace.tsx'
 import { TransactionsPage } from './pages/transactions.tsx'
 import { Empty, Heading, Show } from './parts/layout.tsx'
 import { FindingCount, MOST_STATE_MS, StateLine, useWatch, WatchContext } from './parts/state-line.tsx'
@@ -27,6 +29,8 @@ import { Toasts } from './parts/toasts.tsx'
  */
 const SECTIONS: Readonly<Record<string, Readonly<Record<string, ComponentType>>>> = {
   Overview: { '': OverviewPage },
+  Flow: { flow: FlowPage },
+  Trace: { trace: TracePage },
   Topics: { topics: TopicsPage, topic: TopicPage },
   Groups: { groups: GroupsPage, group: GroupPage },
   Transactions: { transactions: TransactionsPage },

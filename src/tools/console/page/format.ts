@@ -5,7 +5,13 @@ const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 
 export const count = (value: number | null): string => (value === null ? UNKNOWN : WHOLE.format(value))
 
-export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`
+const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
+
+/** Formats 12,345 as 12K. */
+export const short = (value: number): string => SHORT.format(value)
+
+export const counted = (value: number | null, noun: string): string =>
+  `${count(value)} ${noun}${value === 1 ? '' : 's'}`
 
 export const size = (bytes: number | null): string => (bytes === null ? UNKNOWN : byteSize(bytes))
 

@@ -16,3 +16,10 @@ export function unpacked(field: string, text: string, columns: number, maxRows: 
   if (numbers.every((each) => each.every(Number.isSafeInteger))) return numbers
   throw new HttpError(400, `${field} must be like ${packed([[0, 42, 50].slice(0, columns)])}.`)
 }
+
+/** Reads the partition and offset of one record, such as 0:42. */
+export function onePlace(place: string): { partition: number; offset: number } {
+  const places = unpacked('place', place, 2, 2)
+  if (places.length !== 1) throw new HttpError(400, 'place must name one record, such as 0:42.')
+  return { partition: places[0]![0]!, offset: places[0]![1]! }
+}

@@ -23,7 +23,7 @@ export const OBSERVATIONS = [
     readsAll: true,
     returns: Findings,
     run: async ({ client }) => {
-      const { findings, unchecked, undecided = [] } = await examine(client)
+      const { findings, unchecked, undecided = [], refused = [] } = await examine(client)
       return {
         findings: findings.map(
           ({
@@ -41,6 +41,7 @@ export const OBSERVATIONS = [
             return { kind, severity, summary, evidence, advice, topic, partition, offset, groupId, clientId }
           },
         ),
+        refused,
         unchecked: [...undecided, ...unchecked],
       }
     },

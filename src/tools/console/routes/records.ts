@@ -16,7 +16,7 @@ import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../.
 import { Found, ShownRecord, Written } from '../answers.ts'
 import { type Call, endpoint, registryOf } from '../endpoint.ts'
 import { BatchReader } from '../records/batch-reader.ts'
-import { unpacked } from '../records/cursor.ts'
+import { onePlace, unpacked } from '../records/cursor.ts'
 import { Contents } from '../records/filter/contents.ts'
 import { filterOf } from '../records/filter/filter.ts'
 import { kept, shown, VIEWS } from '../records/kept.ts'
@@ -59,9 +59,8 @@ async function withRecords<T>(
 }
 
 async function withRecord<T>(call: Call, place: string, use: (found: FoundRecord) => Promise<T>): Promise<T> {
-  const places = unpacked('place', place, 2, 2)
-  if (places.length !== 1) throw new HttpError(400, 'place must name one record, such as 0:42.')
-  return withRecords(call, places, async (records) => use((await records.next()).value))
+  const { partition, offset } = onePlace(place)
+  return withRecords(call, [[partition, offset]], async (records) => use((await records.next()).value))
 }
 
 async function download(topic: string, records: AsyncIterable<FoundRecord>): Promise<RecordJson[]> {

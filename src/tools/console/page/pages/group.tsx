@@ -4,13 +4,14 @@ import { change, clientLink, go, link, topicLink, useAddress, withQuery } from '
 import { call, fresh, useAbout, useLoad } from '../api.ts'
 import { count, duration, ranges, time } from '../format.ts'
 import { Action } from '../parts/action.tsx'
-import { Empty, Facts, Heading, Section, Show, Unchecked } from '../parts/layout.tsx'
+import { Empty, Facts, Heading, Section, Show, Unchecked, useTabs } from '../parts/layout.tsx'
 import { Plot, usePast } from '../parts/plot.tsx'
 import { GroupStatus, named } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 import { rebalanceLines } from '../rebalances.ts'
 import { ResetOffsets } from './group-reset.tsx'
 import { SkipRecord } from './group-skip.tsx'
+import { Unconsumed } from './group-unconsumed.tsx'
 
 const SHOWN_EVENTS = 50
 
@@ -30,6 +31,7 @@ export function GroupPage() {
     useLoad<NextRecords>(hasLag ? withQuery('group/next-records', { id }) : null, { leastMs: LEAST_AGES_MS }),
   )
   const past = usePast({ group: id })
+  const [tab, tabs] = useTabs(['State', 'Unconsumed'], { topic: undefined, sort: undefined })
   const remove = async () => {
     await call('DELETE', path)
     go(link('groups'))
@@ -76,36 +78,43 @@ export function GroupPage() {
                   'Lag in time': isCurrent ? lagInTime(group, next) : '–',
                 }}
               />
-              <div class="plots">
-                <Plot
-                  id={`lag ${id}`}
-                  label="Lag"
-                  atMs={loaded.atMs}
-                  value={isCurrent ? lag : null}
-                  past={pastOf('lag')}
-                  missing={missing}
-                />
-                <Plot
-                  id={`read ${id}`}
-                  label="Records committed per second"
-                  atMs={loaded.atMs}
-                  value={read}
-                  past={pastOf('committed')}
-                  missing={missing}
-                  isRate
-                />
-              </div>
-              <Section title="Partitions">
-                <GroupPartitions {...group} next={next} />
-                <Unchecked unchecked={next?.unchecked.slice(0, 2) ?? []} />
-              </Section>
-              <Section title="Members">
-                <Members {...group} />
-              </Section>
-              {!events.error?.isOutage && (
-                <Section title="Rebalances">
-                  <Show loaded={events}>{(all) => <TimeLine {...all} members={members} />}</Show>
-                </Section>
+              {tabs}
+              {tab === 'Unconsumed' ? (
+                <Unconsumed group={group} />
+              ) : (
+                <>
+                  <div class="plots">
+                    <Plot
+                      id={`lag ${id}`}
+                      label="Lag"
+                      atMs={loaded.atMs}
+                      value={isCurrent ? lag : null}
+                      past={pastOf('lag')}
+                      missing={missing}
+                    />
+                    <Plot
+                      id={`read ${id}`}
+                      label="Records committed per second"
+                      atMs={loaded.atMs}
+                      value={read}
+                      past={pastOf('committed')}
+                      missing={missing}
+                      isRate
+                    />
+                  </div>
+                  <Section title="Partitions">
+                    <GroupPartitions {...group} next={next} />
+                    <Unchecked unchecked={next?.unchecked.slice(0, 2) ?? []} />
+                  </Section>
+                  <Section title="Members">
+                    <Members {...group} />
+                  </Section>
+                  {!events.error?.isOutage && (
+                    <Section title="Rebalances">
+                      <Show loaded={events}>{(all) => <TimeLine {...all} members={members} />}</Show>
+                    </Section>
+                  )}
+                </>
               )}
               {skip !== undefined && <SkipRecord group={group} place={skip} />}
             </>

@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks'
+import { listed } from '../../../../base/words.ts'
 import type { Cluster, Findings, Groups } from '../../answers.ts'
 import { sum } from '../../sum.ts'
 import { clientLink, groupLink, link, topicLink } from '../address.ts'
 import { fresh, useAbout, useLoad } from '../api.ts'
-import { count } from '../format.ts'
+import { count, counted } from '../format.ts'
 import { Facts, Heading, More, Section, Show, Unchecked } from '../parts/layout.tsx'
 import { Plot, usePast } from '../parts/plot.tsx'
 import { isWell, useWatched } from '../parts/state-line.tsx'
@@ -12,7 +13,7 @@ import { isUp, UnhealthyPartitions } from './cluster.tsx'
 import { Connect } from './connect.tsx'
 import { GroupTable } from './groups.tsx'
 
-const LAGGING_GROUPS = 5
+const NAMED_GROUPS = 5
 const FIRST_FINDINGS = 10
 
 export function OverviewPage() {
@@ -22,7 +23,8 @@ export function OverviewPage() {
   const past = usePast()
   const all = fresh(groups)?.problems.length === 0 ? groups.data!.groups : undefined
   const lagging = (groups.data?.groups ?? []).filter(({ lag }) => lag).sort((one, other) => other.lag! - one.lag!)
-  const isLagKnown = all?.every(({ isLagMissing }) => !isLagMissing)
+  const uncommitted = all?.filter(({ uncommittedTopics }) => uncommittedTopics.length > 0) ?? []
+  const isLagKnown = all?.every((group) => !group.isLagMissing || uncommitted.includes(group))
   const lag = isLagKnown ? sum(lagging.map((group) => group.lag)) : groups.data || groups.error ? null : undefined
   // The history of the total lag is plotted only if there is no share group, because the brokers keep no lag history
   // for share groups.
@@ -66,23 +68,25 @@ export function OverviewPage() {
                 />
                 <Plot
                   id="lag"
-                  label="Lag of all groups"
+                  label={uncommitted.length > 0 ? 'Lag of the groups with commits' : 'Lag of all groups'}
                   atMs={groups.atMs}
                   value={lag}
                   past={pastLag}
                   missing={all ? 'Some partitions do not answer.' : 'Some groups are missing.'}
                 />
               </div>
+              <Uncommitted groups={uncommitted} />
               {!(findings.error?.isOutage && cluster.error) && (
                 <Section title="Findings">
                   <Show loaded={findings}>{(found) => <FindingList {...found} isWell={isWell(state)} />}</Show>
                 </Section>
               )}
+              <Refusals refused={findings.data?.refused ?? []} />
               <UnhealthyPartitions {...data} />
               {lagging.length > 0 && (
                 <Section title="Groups with the most lag">
                   <Unchecked unchecked={groups.data!.problems} />
-                  <GroupTable groups={lagging.slice(0, LAGGING_GROUPS)} />
+                  <GroupTable groups={lagging.slice(0, NAMED_GROUPS)} />
                 </Section>
               )}
             </>
@@ -92,6 +96,33 @@ export function OverviewPage() {
     </>
   )
 }
+
+/** Names the groups whose lag is not in the sum. */
+const Uncommitted = ({ groups }: Pick<Groups, 'groups'>) =>
+  groups.length === 0 ? null : (
+    <p class="notice idle">
+      {groups.slice(0, NAMED_GROUPS).map(({ id, uncommittedTopics }) => (
+        <span key={id}>
+          Group <a href={link('group', { id, tab: 'unconsumed' })}>{named(id)}</a> has no commit for records of{' '}
+          {listed(uncommittedTopics)}, so its lag is unknown.{' '}
+        </span>
+      ))}
+      {groups.length > NAMED_GROUPS && `The same holds for ${counted(groups.length - NAMED_GROUPS, 'more group')}.`}
+    </p>
+  )
+
+const Refusals = ({ refused }: Pick<Findings, 'refused'>) =>
+  refused.length === 0 ? null : (
+    <Section title="Recent refusals" actions={<a href={link('flow', { kinds: 'refusals' })}>All refusals</a>}>
+      <ul class="card journal" aria-label="Recent refusals">
+        {refused.map((line) => (
+          <li key={line}>
+            <Status tone="warn">{line}</Status>
+          </li>
+        ))}
+      </ul>
+    </Section>
+  )
 
 function FindingList({ findings, unchecked, isWell }: Findings & { isWell: boolean }) {
   const [shown, setShown] = useState(FIRST_FINDINGS)

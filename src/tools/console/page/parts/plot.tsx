@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import type { Past } from '../../answers.ts'
 import { type Query, withQuery } from '../address.ts'
 import { useLoad } from '../api.ts'
-import { clockTime, count, duration, rate } from '../format.ts'
+import { clockTime, count, duration, rate, short } from '../format.ts'
 import { axisTop, knownRuns, perSecond, type Sample } from './samples.ts'
 
 const MINUTE_MS = 60_000
@@ -10,7 +10,6 @@ const SPAN_MS = 5 * MINUTE_MS
 const MAX_SERIES = 100
 /** If two consecutive samples are further apart than this, the plot shows a gap instead of connecting them. */
 const GAP_MS = 45_000
-const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 
 /** Holds the samples of the last few minutes for each plot, keyed by the plot's id. */
 const series = new Map<string, Sample[]>()
@@ -93,7 +92,7 @@ export function Plot({ id, label, atMs, value, past, missing, isRate }: PlotProp
       </figcaption>
       <div class="axes" aria-hidden="true">
         <div class="y">
-          <small>{SHORT.format(top)}</small>
+          <small>{short(top)}</small>
           <small>0</small>
         </div>
         <svg

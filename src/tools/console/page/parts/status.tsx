@@ -23,9 +23,9 @@ export const HealthStatus = ({ health }: { health: Health }) => (
 
 const GROUP_TONES: Readonly<Record<string, Tone>> = { Stable: 'good', Empty: 'idle', Dead: 'idle' }
 
-export const GroupStatus = ({ state }: { state: string }) => (
-  <Status tone={GROUP_TONES[state] ?? 'warn'}>{state}</Status>
-)
+export const groupTone = (state: string): Tone => GROUP_TONES[state] ?? 'warn'
+
+export const GroupStatus = ({ state }: { state: string }) => <Status tone={groupTone(state)}>{state}</Status>
 
 /**
  * Returns a name for display. An empty or blank name, which a client may choose as its id, is put in quotes so that it

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Data, ShownRecord } from '../../answers.ts'
-import { change, withQuery } from '../address.ts'
+import { change, link, withQuery } from '../address.ts'
 import { topicPath, useLoad } from '../api.ts'
 import { count, dateTime } from '../format.ts'
 import { Dialog } from '../parts/dialog.tsx'
@@ -11,6 +11,7 @@ import { CutNote, DataLine, FullData } from './data.tsx'
 import { download } from './download.ts'
 import { EditAndProduce } from './produce.tsx'
 import { Replay } from './replay.tsx'
+import { RecordTrace } from './trace.tsx'
 import { utcTime, zoneAt } from './zone.ts'
 
 const TRANSACTIONS = {
@@ -116,6 +117,7 @@ function WholeRecord({ topic, place, onWritten }: RecordProps) {
           <FullData name="Key" data={record.key} showAll={showAll} />
           <FullData name="Value" data={record.value} showAll={showAll} />
           {record.headerCount > 0 && <Headers {...record} showAll={showAll} />}
+          <RecordTrace topic={topic} place={place} hasKey={record.key !== null} />
         </>
       )}
     </Show>
@@ -141,10 +143,22 @@ const Headers = ({ headers, headerCount, showAll }: ShownRecord & ShowAll) => (
       columns={[
         { name: 'Name', style: 'mono wrap', cell: ({ key }) => key },
         { name: 'Value', style: 'mono wrap', cell: ({ value }) => <HeaderValue data={value} showAll={showAll} /> },
+        { name: 'Search', style: 'unnamed number', cell: (header) => <HeaderTrace header={header} /> },
       ]}
     />
   </section>
 )
+
+/** Links to the records of all topics that have the same header, if its value is text. */
+function HeaderTrace({ header: { key, value } }: { header: ShownRecord['headers'][number] }) {
+  const content = value && contentOf(value)
+  if (!content || content.isBinary || content.isCut) return null
+  return (
+    <a href={link('trace', { header: key, value: content.text })} aria-label={`Trace header ${key}`}>
+      Trace
+    </a>
+  )
+}
 
 const HeaderValue = ({ data, showAll }: { data: Data | null } & ShowAll) => (
   <>

@@ -13,11 +13,13 @@ const MAX_HEADER_NAMES = 200
 
 export interface Criteria {
   readonly from: string
-  readonly at: number | undefined
-  readonly partition: number | undefined
-  readonly key: string | undefined
-  readonly text: string | undefined
-  readonly where: string | undefined
+  readonly at?: number | undefined
+  readonly partition?: number | undefined
+  readonly key?: string | undefined
+  readonly text?: string | undefined
+  readonly where?: string | undefined
+  /** The first offset in each partition, such as 0:42,1:7. */
+  readonly after?: string | undefined
   /** The names of the headers that are shown as columns. */
   readonly headers: readonly string[]
 }

@@ -1,0 +1,101 @@
+// Gathers who writes and reads which topic. The journal adds to what the protocol and the list of clients tell.
+import { CONSOLE_CLIENT_ID } from '../../../base/request.ts'
+import type { Client } from '../../client/client.ts'
+import { isInternal } from '../../client/internal-topics.ts'
+import { seenClients } from '../../client/observations.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import type { Flow, Group } from '../answers.ts'
+import { byName } from '../endpoint.ts'
+import { allGroups } from '../groups.ts'
+import { partitionsOf, withLag } from '../lag.ts'
+import { knownOffsets } from '../partitions.ts'
+import { sum } from '../sum.ts'
+import { type Count, JournalTail, keyOf } from './journal-tail.ts'
+import { partOf } from './part.ts'
+
+const ROLES: readonly Count['role'][] = ['writer', 'group', 'reader']
+
+/** Asks for offsets only in the part that it returns. */
+export async function flowOf(client: Client, matches: (name: string) => boolean): Promise<Flow> {
+  const tail = await JournalTail.of(client)
+  const clients = await seenClients(client)
+  const { items: found, unchecked: problems } = await allGroups(client)
+  const topics = new Map((await client.topics(null)).flatMap((one) => (isInternal(one) ? [] : [[one.name, one]])))
+  const clientIds = new Map(
+    found.map(({ groupId, members }) => {
+      const ids = members.length > 0 ? members.map(({ clientId }) => clientId) : [tail.lastMembers.get(groupId) ?? []]
+      return [groupId, [...new Set(ids.flat())].sort()]
+    }),
+  )
+  const total = tail.hasTraffic ? 0 : null
+  const known: Count[] = [
+    ...clients.items
+      .filter(({ clientId }) => clientId !== CONSOLE_CLIENT_ID)
+      .flatMap(({ clientId: id, writes }) => writes.map((topic): Count => ({ role: 'writer', id, topic, total }))),
+    ...found.flatMap((group) =>
+      partitionsOf(group).map(({ topic }): Count => ({ role: 'group', id: group.groupId, topic, total })),
+    ),
+    ...[...tail.counts.values()]
+      .filter(({ role, id }) => role !== 'group' || clientIds.has(id))
+      .map((count) => (tail.hasTraffic ? count : { ...count, total })),
+  ]
+  const arrows = [...new Map(known.map((count) => [keyOf(count), count])).values()].sort(
+    (one, other) => ROLES.indexOf(one.role) - ROLES.indexOf(other.role) || byName(one.id, other.id),
+  )
+  // The name of a group also finds what its members write.
+  const members = new Set([...clientIds].flatMap(([id, ids]) => (matches(id) ? ids : [])))
+  const part = partOf([...topics.keys()].sort(), arrows, matches, ({ role, id }) =>
+    role === 'group' ? matches(id) || clientIds.get(id)!.some(matches) : matches(id) || members.has(id),
+  )
+  const groupIds = new Set(part.arrows.flatMap(({ role, id }) => (role === 'group' ? id : [])))
+  const shown = found
+    .filter(({ groupId }) => groupIds.has(groupId))
+    .sort((one, other) => byName(one.groupId, other.groupId))
+  const groups = await withLag(client, shown)
+  const led = part.topics.map((name) => ledPartitions([topics.get(name)!]))
+  const ends = await knownOffsets(client, led.flat(), OFFSET_OF.LATEST)
+  return {
+    epoch: tail.epoch,
+    topics: part.topics.map((name, at) => ({
+      name,
+      partitions: topics.get(name)!.partitions.length,
+      total: sum(led[at]!.map((partition) => ends.offsets.get(partitionKey(partition)))),
+    })),
+    groups: shown.map(({ groupId: id, state, members, isDescribed }) => ({
+      id,
+      state,
+      members: isDescribed ? members.length : null,
+      clientIds: clientIds.get(id)!,
+    })),
+    writes: part.arrows.flatMap(({ role, id, topic, total }) =>
+      role === 'writer' ? { clientId: id, topic, total } : [],
+    ),
+    reads: part.arrows.flatMap((arrow) => {
+      if (arrow.role === 'writer') return []
+      return readOf(arrow, arrow.role === 'group' ? groups.find(({ id }) => id === arrow.id) : undefined)
+    }),
+    matching: part.matching,
+    unchecked: [...problems, ...ends.problems, ...clients.unchecked.map((why) => `Writers may be missing. ${why}`)],
+  }
+}
+
+function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['reads'][number] {
+  const read = { topic, id, total, counts: 'received' } as const
+  if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false }
+  const partitions = group.partitions.filter((one) => one.topic === topic)
+  const hasPlace = partitions.some(({ committed }) => committed !== null)
+  const isUncommitted = group.uncommittedTopics.includes(topic) || (!hasPlace && !group.isLagMissing)
+  // A partition without a commit has no records, unless the topic is uncommitted.
+  const lags = partitions.map(({ lag, end }) => lag ?? (end === null ? null : 0))
+  return {
+    ...read,
+    ...(total === null && {
+      counts: 'committed',
+      total: hasPlace ? sum(partitions.map(({ committed }) => committed ?? 0)) : null,
+    }),
+    by: 'group',
+    lag: hasPlace && !isUncommitted ? sum(lags) : null,
+    isUncommitted,
+  }
+}

@@ -1,0 +1,71 @@
+// Works out the lag of groups from their commits and the ends of their partitions.
+import type { Client } from '../client/client.ts'
+import type { CommittedOffset } from '../client/group-offsets.ts'
+import { partSize } from '../client/in-parts.ts'
+import { OFFSET_OF } from '../client/offsets.ts'
+import { byTopicAndPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
+import type { Group } from './answers.ts'
+import type { FoundGroup } from './groups.ts'
+import { knownOffsets } from './partitions.ts'
+import { sum } from './sum.ts'
+
+/**
+ * Returns a group's committed offset for each of its partitions. An assigned partition without a commit is listed with
+ * offset -1.
+ */
+export function partitionsOf({ members, offsets }: FoundGroup): CommittedOffset[] {
+  const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
+  return [...new Map([...assigned, ...offsets].map((one) => [partitionKey(one), one])).values()]
+}
+
+/** Returns the partitions with their leaders, and leaves out the partitions that do not exist. */
+export async function withLeaders(client: Client, partitions: readonly CommittedOffset[]) {
+  const wanted = new Set(partitions.map(partitionKey))
+  const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  const all = () => client.topics(null)
+  // Asking for topics by name fails if one of them has been deleted, so fall back to asking for all topics.
+  const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
+  return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
+}
+
+export async function withLag(client: Client, groups: readonly FoundGroup[]): Promise<Group[]> {
+  const ofGroups = groups.map(partitionsOf)
+  const led = await withLeaders(client, ofGroups.flat())
+  const existing = new Set(led.map(partitionKey))
+  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST)
+  const uncommitted = new Set(
+    ofGroups
+      .flat()
+      .filter(({ offset }) => offset < 0)
+      .map(partitionKey),
+  )
+  const { offsets: starts } = await knownOffsets(
+    client,
+    led.filter((one) => uncommitted.has(partitionKey(one))),
+    OFFSET_OF.EARLIEST,
+  )
+  // Without a commit, any number of a partition's records may be waiting, unless it has none.
+  const isUnknown = (one: Group['partitions'][number]) =>
+    one.lag === null &&
+    existing.has(partitionKey(one)) &&
+    (one.committed !== null || one.end !== starts.get(partitionKey(one)))
+  return groups.map(({ groupId: id, type, state, assignor, members: all, hasOffsets }, at) => {
+    const members = all.map(({ memberId, clientId, clientHost: host, partitions }) => ({
+      id: memberId,
+      clientId,
+      host,
+      partitions,
+    }))
+    const partitions = ofGroups[at]!.sort(byTopicAndPartition).map(({ topic, partition, offset, lag }) => {
+      const [committed, end] = [offset < 0 ? null : offset, ends.get(partitionKey({ topic, partition })) ?? null]
+      const behind = committed === null || end === null ? null : Math.max(0, end - committed)
+      return { topic, partition, committed, end, lag: lag ?? behind }
+    })
+    const lags = partitions.flatMap(({ lag }) => lag ?? [])
+    const isLagMissing = !hasOffsets || partitions.some(isUnknown)
+    const lag = isLagMissing || lags.length === 0 ? null : sum(lags)
+    const waiting = partitions.filter((one) => one.committed === null && one.end !== null && isUnknown(one))
+    const uncommittedTopics = hasOffsets ? [...new Set(waiting.map(({ topic }) => topic))] : []
+    return { id, type, state, assignor, members, partitions, lag, isLagMissing, uncommittedTopics }
+  })
+}

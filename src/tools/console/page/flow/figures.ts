@@ -1,0 +1,30 @@
+// The rates and lags on the arrows of the page Flow.
+import { useState } from 'preact/hooks'
+import type { Flow } from '../../answers.ts'
+import { count, rate, short } from '../format.ts'
+import { type Arrow, type Box, boxKey, type Graph } from './graph.ts'
+import { Rates } from './rates.ts'
+
+export type RateOf = (part: Arrow | Box) => number | null
+
+/** The rate of an arrow begins anew if it changes from counting what is received to counting commits. */
+const seriesOf = (part: Arrow | Box): string => part.key + (('read' in part && part.read?.counts) || '')
+
+export function useRates({ epoch, topics }: Flow, { arrows }: Graph, atMs: number): RateOf {
+  const [rates] = useState(() => new Rates())
+  rates.add(atMs, epoch, [
+    ...topics.map(({ name, total }) => [boxKey('topic', name), total] as const),
+    ...arrows.map((arrow) => [seriesOf(arrow), (arrow.write ?? arrow.read)?.total ?? null] as const),
+  ])
+  return (part) => rates.of(seriesOf(part))
+}
+
+const FIRST_SHORTENED = 10_000
+
+export const perSecond = (value: number): string => `${value < FIRST_SHORTENED ? rate(value) : short(value)}/s`
+
+export function lagText({ by, lag, isUncommitted }: Flow['reads'][number]): string | undefined {
+  if (by === 'client') return undefined
+  if (isUncommitted) return 'no commit'
+  return `lag ${lag === null || lag < FIRST_SHORTENED ? count(lag) : short(lag)}`
+}

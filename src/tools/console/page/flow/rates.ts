@@ -1,0 +1,39 @@
+/** Long enough for two commits of a client that commits every five seconds. */
+const WINDOW_MS = 10_000
+
+interface Series {
+  readonly total: number
+  /** How the total has grown between two loads. */
+  readonly steps: readonly { readonly endMs: number; readonly ms: number; readonly records: number }[]
+}
+
+/** Works out records per second from the running totals of successive loads. */
+export class Rates {
+  #series = new Map<string, Series>()
+  #last = { atMs: 0, epoch: 0 }
+
+  /** Totals of different epochs cannot be compared. The rates then rest on the loads before and after. */
+  add(atMs: number, epoch: number, totals: readonly (readonly [key: string, total: number | null])[]): void {
+    const last = this.#last
+    if (atMs <= last.atMs) return
+    const series = new Map<string, Series>()
+    for (const [key, total] of totals) {
+      if (total === null) continue
+      const before = this.#series.get(key)
+      const steps = before?.steps ?? []
+      const step = before && { endMs: atMs, ms: atMs - last.atMs, records: total - before.total }
+      const isComparable = step !== undefined && step.records >= 0 && epoch === last.epoch
+      const recent = steps.filter(({ endMs }) => endMs > atMs - WINDOW_MS)
+      series.set(key, { total, steps: isComparable ? [...recent, step] : recent })
+    }
+    this.#series = series
+    this.#last = { atMs, epoch }
+  }
+
+  /** Returns null until two loads have had the key. */
+  of(key: string): number | null {
+    const steps = this.#series.get(key)?.steps ?? []
+    const total = (field: 'ms' | 'records') => steps.reduce((sum, step) => sum + step[field], 0)
+    return steps.length === 0 ? null : (1000 * total('records')) / total('ms')
+  }
+}
