@@ -26,6 +26,8 @@ const IS_LOSS = {
   unidentified: true,
   /** Another program has replaced their file while the log had it open. */
   replaced: true,
+  /** Their files have come back below the start of the log, so they may be other records than it has deleted. */
+  returned: true,
   /** The leader lacks them, and nothing suggests that they were committed. */
   unconfirmed: false,
   /** The log had not synced them, and a power failure has taken some of their bytes, or earlier ones. */

@@ -1,6 +1,5 @@
 import type { ControlRecord } from '../../protocol/control/index.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
-import { ControlType } from '../../protocol/records/control.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import type { Disk, DiskFile } from '../base/disk.ts'
@@ -9,7 +8,7 @@ import type { Random } from '../base/random.ts'
 import type { SnapshotId, SnapshotRead, SnapshotStep } from '../raft/types.ts'
 import { decodeControls } from './batches.ts'
 import { DamagedMetadataError, isDamage, type MetadataDamage, snapshotDamage } from './damage/metadata-damage.ts'
-import { decodeSnapshot, listSnapshots, partialName, recordsOf, snapshotName } from './snapshot.ts'
+import { decodeSnapshot, lastTimestampIn, listSnapshots, partialName, recordsOf, snapshotName } from './snapshot.ts'
 import { ensureSupported } from './supported-levels.ts'
 
 /** The maximum number of bytes to read when looking for a snapshot's first batch, which holds the voters. */
@@ -129,8 +128,7 @@ export class SnapshotStore {
   /** Returns the time of the last record in the snapshot, in ms. A damaged snapshot counts as old. */
   timestampOf(id: SnapshotId): number {
     try {
-      const [header] = this.controls(id)
-      return header?.type === ControlType.SNAPSHOT_HEADER ? header.value.lastContainedLogTimestamp : 0
+      return lastTimestampIn(this.controls(id))
     } catch (error) {
       if (!isDamage(error)) throw error
       return 0

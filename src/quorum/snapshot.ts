@@ -117,3 +117,7 @@ function* chunks(records: Iterable<MetadataRecord>): Generator<MetadataRecord[],
   }
   if (chunk.length > 0) yield chunk
 }
+
+/** Returns the time of a snapshot's last record, from the control records at its start. */
+export const lastTimestampIn = ([header]: readonly ControlRecord[]): number =>
+  header?.type === ControlType.SNAPSHOT_HEADER ? header.value.lastContainedLogTimestamp : 0

@@ -24,6 +24,12 @@ export class FirstSegmentMark {
     return Math.max(0, ...this.#names.map((name) => Number(NAME.exec(name)![1])))
   }
 
+  /** When the mark was set. */
+  get modifiedMs(): number {
+    const { disk, dir } = this.#home
+    return Math.max(0, ...this.#names.map((name) => disk.stat(fileIn(dir, name))?.modifiedMs ?? 0))
+  }
+
   /** True if earlier records may be in tiered storage. A log that forgot that would have them deleted. */
   get isTiered(): boolean {
     return this.#names.some((name) => name.endsWith('-tiered'))

@@ -51,6 +51,10 @@ export interface LoadedLog {
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
+  /** The latest leader epoch that the files name, even if the log has no record of it. */
+  storedEpoch: number
+  /** True if the log has records that it lacked at its clean shutdown. */
+  hasGrown: boolean
   /** Segments whose indexes were rebuilt. */
   recovered: readonly Segment[]
   hasTopicId: boolean
@@ -82,6 +86,7 @@ class Loader {
   readonly #snapshots: SnapshotFiles
   readonly #producers: ProducerState
   #endOffset = 0
+  #storedEpoch = -1
   #hasCutRecords = false
 
   constructor(options: LoadOptions, files: LogFiles, survey: Survey) {
@@ -103,8 +108,9 @@ class Loader {
 
   /** Removes the files that belong to no segment of the log. */
   removeStrays(): void {
-    const { outdated, facts, emptyAt, parts } = this.#survey
-    if (outdated.length > 0) this.#setAside(outdated, this.#segments.first.baseOffset)
+    const { outdated, haveOutdatedReturned, facts, emptyAt, parts } = this.#survey
+    if (outdated.length > 0)
+      this.#setAside(outdated, this.#segments.first.baseOffset, haveOutdatedReturned ? 'returned' : 'outdated')
     for (const segment of outdated) segment.removeFiles()
     const bases = this.#segments.all.map((segment) => segment.baseOffset)
     this.#removeOrphans(new Set([...outdated.map(({ baseOffset }) => baseOffset), ...bases]))
@@ -125,18 +131,15 @@ class Loader {
     }
   }
 
-  /** Keeps segments that leave the start of the log, unless a verified checkpoint says that they were deleted. */
-  #setAside(segments: readonly Segment[], end: number): void {
+  /** Keeps segments that leave the start of the log, unless a verified checkpoint says that these were deleted. */
+  #setAside(segments: readonly Segment[], end: number, reason: 'outdated' | 'returned'): void {
     const { facts, checkpointedStart } = this.#survey
     const filled = segments.filter(({ sizeBytes }) => sizeBytes > 0).toReversed()
-    if (filled.length === 0 || (facts.lastWriter === 'us' && end <= checkpointedStart)) return
+    const wereDeleted = reason === 'outdated' && facts.lastWriter === 'us' && end <= checkpointedStart
+    if (filled.length === 0 || wereDeleted) return
     for (const segment of filled) segment.closeFile()
     const files = filled.map(({ path: file, baseOffset }) => ({ file, baseOffset }))
-    this.#environment.setAside.keep(
-      this.#options.dir,
-      { start: segments[0]!.baseOffset, end, reason: 'outdated' },
-      files,
-    )
+    this.#environment.setAside.keep(this.#options.dir, { start: segments[0]!.baseOffset, end, reason }, files)
   }
 
   /** Returns true if the producer state now covers the unflushed segments. */
@@ -155,6 +158,7 @@ class Loader {
     survey.unsyncedMarks?.update(this.#segments.all)
     this.#endOffset = this.#readEndOffset()
     truncated?.add(savedEpochs, this.#endOffset, survey.facts.recoveryPoint)
+    this.#storedEpoch = epochs.latest
     epochs.truncateEnd(this.#endOffset)
     if (survey.logStartOffset > 0) epochs.truncateStart(survey.logStartOffset)
     return isReplayed
@@ -170,7 +174,7 @@ class Loader {
     const fields = { dir: this.#options.dir, logStartOffset }
     this.#environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
     const all = [...this.#segments.all]
-    this.#setAside(all, this.#readEndOffset())
+    this.#setAside(all, this.#readEndOffset(), 'outdated')
     this.#segments.remove(all)
     for (const segment of all.toReversed()) segment.removeFiles()
     this.#snapshots.removeWhere(() => true)
@@ -252,6 +256,8 @@ class Loader {
         damage.losses.former !== undefined ||
         this.#hasCutRecords ||
         endOffset < facts.recoveryPoint,
+      storedEpoch: this.#storedEpoch,
+      hasGrown: facts.clean && Math.max(facts.recoveryPoint, this.#options.highWatermark ?? endOffset) < endOffset,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
       hasTopicId: this.#files.names.has(PARTITION_METADATA_FILE),
       ...parts,

@@ -237,6 +237,14 @@ export class Survey {
     }
   }
 
+  /**
+   * True if another program has put outdated segments there. A crash in the middle of a deletion leaves some too, but
+   * none that was written after the mark.
+   */
+  get haveOutdatedReturned(): boolean {
+    return this.facts.clean || this.outdated.some(({ modifiedMs }) => modifiedMs > this.mark!.modifiedMs)
+  }
+
   /** The log start offset by the checkpoints. The first segment may begin later. */
   get checkpointedStart(): number {
     return Math.max(this.facts.logStartOffset, this.remoteRange?.from ?? 0)

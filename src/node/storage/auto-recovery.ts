@@ -8,6 +8,7 @@ import type { LogManager } from '../../log/dirs/log-manager.ts'
 import { createLogEnvironment } from '../../log/environment.ts'
 import type { Log } from '../../log/log.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { withoutForks } from '../../quorum/damage/forks.ts'
 import { LocalQuorum, type LocalRecovery, type LocalVoter } from '../../quorum/damage/local-quorum.ts'
 import { EPOCH_JUMP, type RecoveryPlan } from '../../quorum/damage/recover.ts'
 import { bootstrapFile, readBootstrap } from '../../quorum/format.ts'
@@ -110,6 +111,7 @@ export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], co
   const recovery: LocalRecovery = {
     staticVoters: addressesOf(config).staticVoters,
     freshRecords: () => firstFeatures(config),
+    select: (copies) => withoutForks(system.disk, copies),
     complete: (image) => stored.restoreTopics(image),
   }
   const found = planIfPossible(quorum, recovery)

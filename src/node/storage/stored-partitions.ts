@@ -44,12 +44,15 @@ export class StoredPartitions {
   /** Returns why intact metadata must be rebuilt, if it must. */
   whyOutdated(image: MetadataImage): string | undefined {
     if (this.epochsAhead(image) > 0) return 'the metadata is older than the partitions'
+    // They may have been written under configs that this metadata has never had.
+    const grown = this.#logs.find((log) => log.hasGrown && partitionOf(log, image))
+    if (grown) return `records have come back to ${grown.dir}`
     return this.#history.hasReturned(image, this.#isUsed) ? 'files with lost topics have come back' : undefined
   }
 
   /** Returns by how many leader epochs the logs are newer than the metadata. No leader could append to such a log. */
   epochsAhead(image: MetadataImage): number {
-    const ofLogs = this.#logs.map((log) => log.epochs.latest - (partitionOf(log, image)?.leaderEpoch ?? Infinity))
+    const ofLogs = this.#logs.map((log) => log.storedEpoch - (partitionOf(log, image)?.leaderEpoch ?? Infinity))
     const ofStrays = this.#strays.map(([stray, strays]) => {
       const partition = byId(stray, image)
       return partition ? strays.endOf(stray).epoch - partition.leaderEpoch : 0

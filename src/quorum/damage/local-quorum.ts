@@ -1,6 +1,5 @@
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { MetadataRecord } from '../../../protocol/metadata/index.ts'
-import { batches } from '../../../protocol/records/batch.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../../log/environment.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
@@ -9,12 +8,12 @@ import type { CommittedBatch, EpochEnd, ReplicaKey, VoterSet } from '../../raft/
 import { metadataLogDir } from '../metadata-log.ts'
 import { QuorumError } from '../quorum-error.ts'
 import { QuorumStateStore } from '../quorum-state-store.ts'
+import { batchEndingAt, isForked } from './forks.ts'
 import { damageText, isDamage } from './metadata-damage.ts'
 import { ProgressStore } from './progress-store.ts'
 import { executeRecovery, planRecovery, type RecoveryOptions, type RecoveryPlan } from './recover.ts'
 import { salvage } from './salvage.ts'
 import { type Examined, examine, hasMetadata } from './start-repair.ts'
-import { readPart } from './survey.ts'
 
 export interface LocalVoter extends ReplicaKey {
   /** The metadata directory (metadata.log.dir), which the caller has locked. */
@@ -28,7 +27,7 @@ interface Copy extends Examined, LocalVoter {
   readonly progress: ProgressStore
 }
 
-export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from' | 'complete'>> {
+export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from' | 'select' | 'complete'>> {
   readonly staticVoters: VoterSet
   readonly freshRecords: () => readonly MetadataRecord[]
 }
@@ -67,6 +66,10 @@ export class LocalQuorum {
       survey.voters?.some((voter) => voter.id === id && voter.directoryId !== directoryId),
     )
     if (moved) return { problem: `the metadata log in ${moved.dir} belongs to another meta.properties` }
+    const forked = copies.find(({ survey, progress }) =>
+      isForked(this.#environment.disk, survey, progress.found === 'intact' ? progress.current.synced : undefined),
+    )
+    if (forked) return { problem: `the metadata log in ${forked.dir} and its snapshot are from different runs` }
     const harmed = this.#voters.flatMap(({ loss, progress }) => (loss ? damageText(loss) : (progress.abstention ?? [])))
     if (harmed.length === 0 && !copies.some(({ survey }) => hasMetadata(survey))) return { image: undefined }
 
@@ -116,9 +119,8 @@ export class LocalQuorum {
     const run = diagnosis.kept.find((one) => one.startOffset < endOffset && endOffset <= one.endOffset)
     if (run?.epoch !== epoch) return false
     // Two runs from the same copy of a directory use the same epochs and offsets.
-    for (const batch of batches(readPart(this.#environment.disk, run.segment, run.from, run.to - run.from)))
-      if (batch.nextOffset === endOffset) return batch.maxTimestamp === (timestamp ?? batch.maxTimestamp)
-    return false
+    const stored = batchEndingAt(this.#environment.disk, run, endOffset)?.maxTimestamp
+    return stored !== undefined && stored === (timestamp ?? stored)
   }
 
   /** @throws QuorumError if no voter has metadata */

@@ -42,6 +42,8 @@ export interface RecoveryOptions {
   readonly freshRecords: () => readonly MetadataRecord[]
   /** The leader epochs to skip. The default is EPOCH_JUMP. */
   readonly epochJump?: number
+  /** Leaves out parts of the copies. */
+  readonly select?: (copies: readonly Survey[]) => readonly Survey[]
   /** Adds to the metadata that the copies of the log have. */
   readonly complete?: (image: MetadataImage) => MetadataImage
 }
@@ -70,7 +72,7 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
     throw new QuorumError(`${copy} has no intact metadata: name a copy of ${path.basename(logDir)}.`)
   })
   const copies = [...surveyParts(environment, logDir), ...others]
-  const salvaged = salvage(disk, copies)
+  const salvaged = salvage(disk, options.select?.(copies) ?? copies)
   const { epoch, endOffset } = salvaged.end
   if (endOffset === 0)
     throw new QuorumError(

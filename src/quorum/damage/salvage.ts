@@ -31,7 +31,7 @@ interface Piece extends OffsetRange {
 
 /** Builds the newest metadata that one or more damaged copies of a log have together. */
 export function salvage(disk: Disk, copies: readonly Survey[]): Salvaged {
-  const snapshot = copies.map((copy) => copy.snapshot).sort(newestFirst)[0]!
+  const snapshot = newestSnapshot(copies)
   const builder = new ImageBuilder()
   if (snapshot.endOffset > 0) builder.add(recordsOf(decodeSnapshot(disk.readFile(snapshot.file!))))
   const missing: OffsetRange[] = []
@@ -47,6 +47,9 @@ export function salvage(disk: Disk, copies: readonly Survey[]): Salvaged {
   }
   return { image: builder.settle(), end: reached, missing, orphans: builder.orphans }
 }
+
+export const newestSnapshot = (copies: readonly Survey[]): Survey['snapshot'] =>
+  copies.map((copy) => copy.snapshot).sort(newestFirst)[0]!
 
 const newestFirst = (one: EpochEnd, other: EpochEnd): number =>
   other.epoch - one.epoch || other.endOffset - one.endOffset

@@ -102,13 +102,26 @@ t.test('a lost end is reported through restarts, until its file is removed', asy
   t.same(losses.lost, [])
 })
 
-t.test('segments of an earlier copy below the mark are set aside, until their topic is deleted', async (t) => {
+for (const [when, clean, laterMs] of [
+  ['a clean stop', true, 0],
+  ['a crash', false, 1],
+] as const) {
+  t.test(`segments that return below the mark after ${when} are set aside as a loss`, async (t) => {
+    const w = await closedLog()
+    w.disk.replaceFile(fileOf(0), batchOf(100))
+    w.disk.setModified(fileOf(0), w.disk.stat(fileOf(0))!.modifiedMs + laterMs)
+    w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n0 0\n')
+    t.match(w.open({ ...CLOSED, clean, logStartOffset: 5 }), { logStartOffset: 5, wasIncomplete: false })
+    t.match(w.environment.setAside.list(), [{ start: 0, end: 4, reason: 'returned', isLoss: true }])
+  })
+}
+
+t.test('what a crash leaves of a deletion is no loss, and goes with its topic', async (t) => {
   const w = await closedLog()
-  w.disk.replaceFile(fileOf(0), batchOf(100))
-  w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n0 0\n')
-  t.match(w.open(CLOSED), { logStartOffset: 4, wasIncomplete: false })
+  w.disk.rename(`${fileOf(0)}.deleted`, fileOf(0))
+  t.match(w.open({ ...CLOSED, clean: false }), { logStartOffset: 4, wasIncomplete: false })
   const { setAside } = w.environment
-  t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated' }])
+  t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated', isLoss: false }])
   setAside.removePrecautions((topic) => topic === 't')
   t.same(setAside.list(), [])
 })

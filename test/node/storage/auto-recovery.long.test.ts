@@ -8,7 +8,16 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
-import { apply, changedFiles, filesIn, intactValues, mishaps, rollBackMetadata } from './mishaps.ts'
+import {
+  apply,
+  changedFiles,
+  EVERYTHING,
+  filesIn,
+  intactValues,
+  isAllEarlier,
+  mishaps,
+  rollBackMetadata,
+} from './mishaps.ts'
 
 /** For a sweep, set MISHAPS to the number of directories of each kind. */
 const RUNS = Number(process.env.MISHAPS ?? 0)
@@ -29,7 +38,8 @@ const KEEPING = ['retention.ms=-1', 'retention.bytes=-1', 'cleanup.policy=delete
   pair,
 ])
 const FIRST = { orders: { config: segments }, lone: { partitions: 3, replicationFactor: 1 } }
-const TOPICS = { ...FIRST, aging: {}, latest: {}, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
+const LASTING = { ...FIRST, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
+const TOPICS = { ...LASTING, aging: {}, latest: {} }
 
 const LAYOUTS = { 'one broker': 8, 'two log directories': 4, 'three brokers': 2 }
 type Layout = keyof typeof LAYOUTS
@@ -81,10 +91,15 @@ async function served(broker: Running): Promise<Set<string>> {
   return new Set(messages.flat().map(({ value }) => value!))
 }
 
+interface Writes {
+  readonly topics: Partial<typeof TOPICS>
+  readonly count: number
+}
+
 /** Starts on `dir`, and writes `count` records to each topic. Returns these, what is served, and what findings name. */
-async function live(layout: Layout, dir: string, count: number) {
+async function live(layout: Layout, dir: string, { topics, count }: Writes) {
   await using broker = await start(layout, dir, TOPICS)
-  const added = count === 0 ? [] : await write(broker, TOPICS, count)
+  const added = count === 0 ? [] : await write(broker, topics, count)
   await broker.clock.advance('2h')
   const read = await served(broker)
   const findings = (await broker.findings()).flatMap(({ evidence }) => evidence).join()
@@ -93,10 +108,10 @@ async function live(layout: Layout, dir: string, count: number) {
 }
 
 /** Returns what a start does not serve of `all`, or else of what is intact and not set aside. */
-async function firstLife(layout: Layout, dir: string, count: number, all?: readonly string[]) {
+async function firstLife(layout: Layout, dir: string, writes: Writes, all?: readonly string[]) {
   const [intact, before] = [intactValues(dir), filesIn(dir)]
   try {
-    const { added, read } = await live(layout, dir, count)
+    const { added, read } = await live(layout, dir, writes)
     const aside = intactValues(dir, (file) => file.includes('-stray'))
     const expected = [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added]
     return { added, missing: expected.filter((value) => !read.has(value)) }
@@ -116,7 +131,7 @@ async function secondLife(
 ) {
   const overwritten = intactValues(dir, (file) => back.files.includes(file))
   for (const file of back.files) cpSync(join(back.from, file), join(dir, file))
-  const { read, named } = await live(layout, dir, 0)
+  const { read, named } = await live(layout, dir, { topics: {}, count: 0 })
   if (RUNS > 0) console.log(`# added ${added.length}, only named: ${values.filter((value) => !read.has(value)).join()}`)
   const expected = [...values, ...added.filter((value) => !overwritten.has(value))]
   return expected.filter((value) => !read.has(value) && !named.has(value))
@@ -137,6 +152,8 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
       for (const [copy, list, count] of [
         ['stopped', [], 3],
         ['running', [], 3],
+        ['stopped', [EVERYTHING], 3],
+        ['stopped', [EVERYTHING], 0],
         ...fc.sample(cases, RUNS || runs),
       ] as const) {
         rmSync(dir, { recursive: true, force: true })
@@ -145,20 +162,27 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
         if (RUNS > 0) t.comment(title)
         const back = { from: copies[copy], files: changedFiles(dir, copies[copy]) }
-        // Without their records, nothing shows that these topics have had other configs, so their retention applies.
-        const isOfForgetful = (value: string) => /^<(aging|latest) /.test(value)
-        const mayExpire = ![...intactValues(dir)].some(isOfForgetful)
-        const counts = (value: string) => !(mayExpire && isOfForgetful(value))
-        const { added, missing } = await firstLife(layout, dir, count, list.length === 0 ? values : undefined)
-        t.strictSame(missing.filter(counts), [], `${title} ${missing}`)
+        // Such a directory is healthy, and its FORGETFUL topics are meant to expire what is written to them.
+        const topics = isAllEarlier(dir, earlier) ? LASTING : TOPICS
+        const { added, missing } = await firstLife(
+          layout,
+          dir,
+          { topics, count },
+          list.length === 0 ? values : undefined,
+        )
+        t.strictSame(missing, [], `${title} ${missing}`)
         if (list.length === 0) continue
         const lost = await secondLife(layout, dir, back, values, added).catch((error) => [String(error)])
-        t.strictSame(lost.filter(counts), [], `${title}; files back ${lost}`)
+        t.strictSame(lost, [], `${title}; files back ${lost}`)
       }
       rmSync(dir, { recursive: true })
       cpSync(copies.stopped, dir, { recursive: true })
       rollBackMetadata(dir, earlier)
-      t.strictSame((await firstLife(layout, dir, 3)).missing, [], 'all metadata is older than the configs')
+      t.strictSame(
+        (await firstLife(layout, dir, { topics: TOPICS, count: 3 })).missing,
+        [],
+        'all metadata is older than the configs',
+      )
     },
   )
 }

@@ -13,6 +13,9 @@ export const mishaps = fc.record({
 })
 type Mishap = typeof mishaps extends fc.Arbitrary<infer T> ? T : never
 
+/** A checkout of an earlier commit. */
+export const EVERYTHING = 'roll back everything'
+
 export const filesIn = (dir: string): string[] =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => statSync(join(dir, name)).isFile())
@@ -25,7 +28,13 @@ const AREAS = {
 }
 
 /** Applies a mishap to `dir`, of which `earlier` is an earlier copy. Returns what it has done. */
-export function apply({ action, reach, area, choice, percent }: Mishap, dir: string, earlier: string): string {
+export function apply(mishap: Mishap | typeof EVERYTHING, dir: string, earlier: string): string {
+  if (mishap === EVERYTHING) {
+    rmSync(dir, { recursive: true })
+    cpSync(earlier, dir, { recursive: true })
+    return mishap
+  }
+  const { action, reach, area, choice, percent } = mishap
   const files = filesIn(dir)
   const candidates = files.filter(AREAS[area])
   const chosen = candidates[choice % candidates.length]
@@ -75,6 +84,13 @@ export function rollBackMetadata(dir: string, earlier: string): void {
     cpSync(join(earlier, log), join(dir, log), { recursive: true })
   }
 }
+
+/** Returns whether `dir` has no byte that the earlier copy lacks, so that nothing tells of a later run. */
+export const isAllEarlier = (dir: string, earlier: string): boolean =>
+  changedFiles(earlier, dir).every((name) => {
+    const bytes = readFileSync(join(dir, name))
+    return existsSync(join(earlier, name)) && bytes.equals(readFileSync(join(earlier, name)).subarray(0, bytes.length))
+  })
 
 /** Returns the files of `before` that `dir` lacks, or has with another content. */
 export const changedFiles = (dir: string, before: string): string[] =>
