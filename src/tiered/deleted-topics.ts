@@ -2,8 +2,8 @@ import { RecentMap } from '../base/budgets/recent-map.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { TieringContext } from './context.ts'
 import { isFailure } from './failures.ts'
-import { deleteLateObjects, deleteSegments } from './lead/deletion.ts'
-import type { Catalog } from './metadata/catalog.ts'
+import { deleteLateObjects, deleteSegments, deleteSetAside } from './lead/deletion.ts'
+import type { Catalog, RemoteSegment } from './metadata/catalog.ts'
 import type { MetadataPartition } from './metadata/metadata-partition.ts'
 import { clusterIdsOf } from './owner/notes.ts'
 import { isOwnId } from './segment-ids.ts'
@@ -74,11 +74,16 @@ export class DeletedTopics {
     const { cluster } = this.#context
     const { topicId } = catalog.partition
     const all = catalog.entries().map(({ segment }) => segment)
-    if (this.#seen.get(topicId)) return deleteSegments(this.#context, all)
+    if (this.#seen.get(topicId)) return this.#delete(catalog, all)
     // An unknown topic may be newer than this broker's image, or its records may be mirrored from another cluster.
     const own = all.filter(({ segmentId }) => isOwnId(segmentId, clusterIdsOf(cluster)))
     if (own.length === 0 || (await cluster.currentImage()).topics.byId.has(topicId)) return
-    if (this.#hasWaitedFor(catalog)) await deleteSegments(this.#context, own)
+    if (this.#hasWaitedFor(catalog)) await this.#delete(catalog, own)
+  }
+
+  async #delete({ partition }: Catalog, segments: readonly RemoteSegment[]): Promise<void> {
+    await deleteSetAside(this.#context, partition)
+    await deleteSegments(this.#context, segments)
   }
 
   /** The metadata quorum may have lost the topic, so an operator gets time to save its objects. */

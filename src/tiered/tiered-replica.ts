@@ -10,7 +10,7 @@ import type { TieringContext } from './context.ts'
 import { isFailure } from './failures.ts'
 import { inQueue, Job } from './job.ts'
 import { Copier } from './lead/copier.ts'
-import { deleteLateObjects, deleteSegments } from './lead/deletion.ts'
+import { deleteLateObjects, deleteSegments, deleteSetAside } from './lead/deletion.ts'
 import { obsoleteSegments, retainedStart } from './lead/expiry.ts'
 import { abortLostTransactions, resume, storedBeyond } from './lead/resume.ts'
 import { StoreCheck } from './lead/store-check.ts'
@@ -269,8 +269,9 @@ export class TieredReplica {
       .map(({ segment }) => segment)
     if (segments.length === 0) return
     const image = await cluster.currentImage()
-    if (image.topics.byId.has(topicId) && !cluster.topicConfig(image, topic)['remote.storage.enable'])
-      await deleteSegments(this.#context, segments, () => !this.#partition.log.isTiered)
+    if (!image.topics.byId.has(topicId) || cluster.topicConfig(image, topic)['remote.storage.enable']) return
+    await deleteSetAside(this.#context, log)
+    await deleteSegments(this.#context, segments, () => !this.#partition.log.isTiered)
   }
 
   status(): TieredStatus {

@@ -2,6 +2,8 @@ import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import { assert } from '../../base/assert.ts'
 import type { TieringContext } from '../context.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
+import { FORMER_IDS_NOTE, notesIn } from '../owner/notes.ts'
+import { SET_ASIDE, type StoredPartition } from '../store/segment-store.ts'
 
 const { DELETE_STARTED, DELETE_FINISHED } = SEGMENT_STATE
 const SEGMENTS_AT_A_TIME = 16
@@ -28,6 +30,18 @@ export async function deleteSegments(
       started.filter((segment) => stateOf(segment) === DELETE_STARTED),
       DELETE_FINISHED,
     )
+  }
+}
+
+/**
+ * Removes the damaged segments that a restore has set aside. No record lists them, so call it before the listed ones are
+ * deleted: those make another broker finish the work.
+ */
+export async function deleteSetAside({ store, ownership, cluster }: TieringContext, partition: StoredPartition) {
+  if (!notesIn(cluster.image()).has(FORMER_IDS_NOTE)) return
+  for (const segment of (await store.list(partition)).filter(({ sizes }) => sizes.has(SET_ASIDE))) {
+    await ownership.ensure()
+    await store.deleteSetAside(segment)
   }
 }
 

@@ -79,6 +79,11 @@ export class Catalog {
     for (const state of [COPY_STARTED, COPY_FINISHED]) this.replay(recordOf(segment, state, segment))
   }
 
+  /** Undoes `assume`. */
+  drop(segment: RemoteSegment): void {
+    for (const state of [DELETE_STARTED, DELETE_FINISHED]) this.replay(recordOf(segment, state, segment))
+  }
+
   #withdraw(entry: Entry): void {
     const { segment } = entry
     if (entry.state === COPY_FINISHED) {

@@ -23,7 +23,7 @@ const nextChange = (epochs: Epochs, offset: number): number =>
   epochs[begunBy(epochs, offset)]?.startOffset ?? Number.POSITIVE_INFINITY
 
 /** Returns the first offset from `from` on that the segment does not share with a log of these epochs. */
-function sharedEnd({ leaderEpochs: own, endOffset }: RemoteSegment, epochs: Epochs, from: number): number {
+export function sharedEnd({ leaderEpochs: own, endOffset }: RemoteSegment, epochs: Epochs, from: number): number {
   // A segment lists no epochs below the log start offset of its writer. Logs that share a record share the earlier ones.
   let offset = Math.max(from, own[0]?.startOffset ?? from)
   if (own.length === 0 || epochAt(own, offset) !== epochAt(epochs, offset)) return from

@@ -101,7 +101,7 @@ function recordsFrom(start: number, batch: BatchView): BatchView | undefined {
  * offset before or after them. A gap may have too few of those, while the tail grows as needed.
  */
 export async function* batchesOf(
-  addition: Addition,
+  addition: Omit<Addition, 'records'>,
   timestamp: number,
   from = addition.start,
 ): AsyncGenerator<BatchView> {

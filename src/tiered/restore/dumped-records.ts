@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 
 export interface TopicInDump {
@@ -44,4 +45,17 @@ export function partitionIn(dump: DumpedRecords, topic: TopicInDump, index: numb
       },
     }
   )
+}
+
+/** Returns the parts of a range that a dump lacks. */
+export function outside(range: Offsets, dumped: Offsets | undefined): Offsets[] {
+  const { start, end } = range
+  const parts =
+    dumped === undefined || dumped.start === dumped.end
+      ? [range]
+      : [
+          { start, end: Math.min(end, dumped.start) },
+          { start: Math.max(start, dumped.end), end },
+        ]
+  return parts.filter((part) => part.start < part.end)
 }

@@ -3,7 +3,8 @@ import type { Offsets } from '../../../protocol/offsets.ts'
 import { offsetRange } from '../../base/words.ts'
 import { storedLog } from '../metadata/lineage.ts'
 import type { Addition } from './additions.ts'
-import type { PartitionInDump } from './dumped-records.ts'
+import type { Damage } from './damage.ts'
+import { outside, type PartitionInDump } from './dumped-records.ts'
 import type { FoundPartition } from './survey.ts'
 
 export interface Losses {
@@ -19,17 +20,21 @@ export function lossesOf(
   found: FoundPartition,
   dumped: PartitionInDump | undefined,
   additions: readonly Addition[],
+  damage: readonly Damage[],
 ): Losses {
   const { catalog, flaws, flawOfEnd, end } = found
   const name = `${catalog.partition.topic}-${catalog.partition.partition}`
   const losses: Losses = { lost: [], problems: [], notes: [] }
   const where = dumped ? ' in the store and the dump' : ' in the store'
-  for (const gap of found.gaps) {
-    const flaw = flaws.findLast(({ startOffset }) => startOffset <= gap.start)
-    for (const lost of outside(gap, dumped)) {
+  const gaps = found.gaps.map((gap) => ({
+    lost: outside(gap, dumped),
+    reason: flaws.findLast(({ startOffset }) => startOffset <= gap.start)?.reason,
+  }))
+  for (const { lost: ranges, reason } of [...gaps, ...damage]) {
+    for (const lost of ranges) {
       losses.lost.push(lost)
       losses.problems.push(
-        `${name} lacks the ${offsetRange(lost.start, lost.end)}${flaw ? `, since ${flaw.reason}` : where}`,
+        `${name} lacks the ${offsetRange(lost.start, lost.end)}${reason ? `, since ${reason}` : where}`,
       )
     }
   }
@@ -57,11 +62,4 @@ export function lossesOf(
   else if (later.length > 0) losses.notes.push(`${lacks}, whose upload was not complete: ${later.at(-1)!.reason}`)
   if (flawOfEnd !== undefined) losses.problems.push(`${name} does not know its open transactions, since ${flawOfEnd}`)
   return losses
-}
-
-function outside(gap: Offsets, dumped: Offsets | undefined): Offsets[] {
-  if (dumped === undefined || dumped.start === dumped.end) return [gap]
-  const before = { start: gap.start, end: Math.min(gap.end, dumped.start) }
-  const after = { start: Math.max(gap.start, dumped.end), end: gap.end }
-  return [before, after].filter(({ start, end }) => start < end)
 }

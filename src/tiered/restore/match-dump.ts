@@ -8,6 +8,7 @@ import { unlessLost } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { piecesFrom } from '../metadata/lineage.ts'
 import type { ClaimContent } from '../owner/claims.ts'
+import { notesIn, RESTORING_NOTE } from '../owner/notes.ts'
 import { CachedStore } from '../read/cached-store.ts'
 import { seekOffset } from '../read/seek.ts'
 import { type DumpedRecords, type PartitionInDump, partitionIn, type TopicInDump } from './dumped-records.ts'
@@ -22,6 +23,8 @@ export interface DumpMatch {
   readonly joined: Map<string, TopicInDump>
   /** The topics whose records and group offsets are left out. All others are for the load of the dump. */
   readonly dropped: string[]
+  /** Where the stored records begin in joined topics that may be other ones than those of the dump. */
+  readonly unproven: { readonly topic: string; readonly partition: number; readonly offset: number }[]
   readonly notes: string[]
   /** Why a topic is dropped although it is not known to be deleted. */
   readonly problems: string[]
@@ -33,8 +36,10 @@ export async function matchDump(
   topics: readonly FoundTopic[],
   gone: ClaimContent['gone'] = {},
 ): Promise<DumpMatch> {
-  const match: DumpMatch = { joined: new Map(), dropped: [], notes: [], problems: [] }
+  const match: DumpMatch = { joined: new Map(), dropped: [], unproven: [], notes: [], problems: [] }
   const store = new CachedStore(context)
+  // An interrupted restore has added the dump's records to the store, which then prove nothing.
+  const isResumed = notesIn(context.cluster.image()).has(RESTORING_NOTE)
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   for (const dumped of dump?.topics ?? []) {
     const { name, id, records, groups } = dumped
@@ -45,22 +50,28 @@ export async function matchDump(
       )
     }
     const stored = byName.get(name)
+    const verdict = stored && (await compare(store, dump!, dumped, stored))
     if (id !== undefined && gone[id] === 'deleted') drop(match.notes, 'is left out: it was deleted after the dump')
     else if (stored === undefined) match.notes.push(...earlierOffsetsLost(dumped))
-    else if (!(await isAnother(store, dump!, dumped, stored))) match.joined.set(name, dumped)
+    else if (verdict !== 'other') match.joined.set(name, dumped)
     else if (id === stored.id) drop(match.problems, 'has other records than the store at the same offsets')
     else if (dump!.takenMs > stored.seenMs)
       drop(match.problems, 'is a later one than the topic of that name in the store')
     else drop(match.notes, 'is left out: it was deleted after the dump, and the store has a new one of that name')
+    if (id === undefined && match.joined.has(name) && (verdict === 'unknown' || isResumed))
+      match.unproven.push(...firstStoredOffsets(stored!))
   }
-  const unsure = [...match.joined.values()].filter(({ id }) => id === undefined).map(({ name }) => name)
+  const unsure = [...new Set(match.unproven.map(({ topic }) => topic))]
   if (unsure.length > 0)
     match.notes.push(
-      `the dump has no topic ids, so its records and group offsets go to the topics with the same names: ${listed(unsure)}; ` +
-        'if one was created again after the dump, its groups skip records',
+      `the dump has no topic ids, and nothing shows whether these topics were created again: ${listed(unsure)}; ` +
+        'they get its records, and its groups read the stored ones again',
     )
   return match
 }
+
+const firstStoredOffsets = ({ name: topic, partitions }: FoundTopic): DumpMatch['unproven'] =>
+  partitions.flatMap(({ start, end }, partition) => (start < end ? { topic, partition, offset: start } : []))
 
 function earlierOffsetsLost({ name, configs, partitions }: TopicInDump): string[] {
   if (configs['remote.storage.enable']?.toLowerCase() !== 'true') return []
@@ -69,19 +80,30 @@ function earlierOffsetsLost({ name, configs, partitions }: TopicInDump): string[
   return [`the store does not have the tiered topic ${name}, so it is loaded from the dump${lacking}`]
 }
 
-async function isAnother(store: CachedStore, dump: DumpedRecords, dumped: TopicInDump, stored: FoundTopic) {
-  if ((dumped.id ?? stored.id) !== stored.id || dumped.partitions.length > stored.partitions.length) return true
+type Verdict = 'same' | 'other' | 'unknown'
+
+async function compare(
+  store: CachedStore,
+  dump: DumpedRecords,
+  dumped: TopicInDump,
+  stored: FoundTopic,
+): Promise<Verdict> {
+  if ((dumped.id ?? stored.id) !== stored.id || dumped.partitions.length > stored.partitions.length) return 'other'
+  // No other topic has had the name between two times at which this one had it.
+  const spansDump = dump.takenMs <= stored.seenMs && stored.partitions.some((one) => one.firstUploadMs < dump.takenMs)
+  const verdicts = new Set<Verdict>(spansDump ? ['same'] : [])
   for (const [index, found] of stored.partitions.entries()) {
     const partition = partitionIn(dump, dumped, index)
-    if (partition !== undefined && (await differs(store, found, partition))) return true
+    if (partition !== undefined) verdicts.add(await compareRecords(store, found, partition))
+    if (verdicts.has('other')) return 'other'
   }
-  return false
+  return verdicts.has('same') ? 'same' : 'unknown'
 }
 
 /** Compares the last record that both have. An unclean election or an earlier restore gives out offsets again. */
-async function differs(store: CachedStore, found: FoundPartition, dumped: PartitionInDump): Promise<boolean> {
+async function compareRecords(store: CachedStore, found: FoundPartition, dumped: PartitionInDump): Promise<Verdict> {
   const piece = piecesFrom(found.catalog, found.epochs, found.start).findLast(({ start }) => start < dumped.end)
-  if (piece === undefined) return false
+  if (piece === undefined) return 'unknown'
   const end = Math.min(piece.end, dumped.end)
   let last: BatchView | undefined
   for await (const batch of dumped.batches(Math.max(piece.start, end - COMPARED_OFFSETS))) {
@@ -89,9 +111,10 @@ async function differs(store: CachedStore, found: FoundPartition, dumped: Partit
     if (!batch.isControl && batch.recordCount > 0) last = batch
   }
   const record = last && [...readRecords(last)].findLast(({ offset }) => piece.start <= offset && offset < end)
-  if (record === undefined) return false
+  if (record === undefined) return 'unknown'
   const stored = await unlessLost(textAt(store, piece.segment, record.offset))
-  return stored !== undefined && stored !== textOf(record)
+  if (stored === undefined) return 'unknown'
+  return stored === textOf(record) ? 'same' : 'other'
 }
 
 const textOf = ({ timestamp, key, value }: DecodedRecord): string =>

@@ -11,7 +11,7 @@ import { type Damage, findDamage, withoutDamage } from './damage.ts'
 import { type DumpedRecords, type PartitionInDump, partitionIn } from './dumped-records.ts'
 import { takeInventory } from './inventory.ts'
 import { type Losses, lossesOf } from './losses.ts'
-import { matchDump } from './match-dump.ts'
+import { type DumpMatch, matchDump } from './match-dump.ts'
 import { repeated } from './repeated.ts'
 import { type ChosenSource, chooseSource, ensureAbandoned, patienceMs } from './source.ts'
 import type { FoundPartition } from './survey.ts'
@@ -29,7 +29,7 @@ export interface RestoreChoices {
 
 export interface PlannedPartition extends FoundPartition, Losses {
   readonly additions: readonly Addition[]
-  /** The segments that the additions replace. They are not in the catalog. */
+  /** The catalog has only those of these segments that are mended. The additions replace the others. */
   readonly damage: readonly Damage[]
 }
 
@@ -47,7 +47,7 @@ export interface RestorePlan {
   readonly takesOver: boolean
   readonly topics: readonly PlannedTopic[]
   /** The topics of the dump that are not for its load: those of the store, and those that are left out. */
-  readonly ofDump: { readonly joined: readonly string[]; readonly dropped: readonly string[] }
+  readonly ofDump: Pick<DumpMatch, 'dropped' | 'unproven'> & { readonly joined: readonly string[] }
   /** Sentences about all that is lost, left out or guessed. */
   readonly notes: readonly string[]
 }
@@ -90,7 +90,8 @@ export async function planRestore(
     ...(choices.rehearses ? partitions.flatMap(unservedText) : []),
     ...problems.map((problem) => `${problem}; the loss is accepted`),
   ]
-  return { source, takesOver, topics, ofDump: { joined: [...match.joined.keys()], dropped: match.dropped }, notes }
+  const { joined, dropped, unproven } = match
+  return { source, takesOver, topics, ofDump: { joined: [...joined.keys()], dropped, unproven }, notes }
 }
 
 type Settings = Pick<FoundTopic, 'name' | 'id' | 'configs' | 'retention'>
@@ -131,8 +132,8 @@ async function planTopic(
     const damage = dumped ? await findDamage(context, found, dumped) : []
     const intact = await withoutDamage(context, found, damage)
     const additions = await planAdditions(context, intact, dumped)
-    // The damage loses no offset, and still shows how far the uploads had come.
-    const losses = lossesOf({ ...found, flawOfEnd: intact.flawOfEnd }, dumped, additions)
+    // A damaged segment still shows how far the uploads had come.
+    const losses = lossesOf({ ...found, flawOfEnd: intact.flawOfEnd }, dumped, additions, damage)
     partitions.push({ ...intact, ...losses, additions, damage })
   }
   const segments = partitions.flatMap(({ catalog, epochs, start }) =>
@@ -147,16 +148,19 @@ async function planTopic(
   }
 }
 
-const damageText = ({ segment: { topic, partition, startOffset, endOffset }, reason }: Damage): string =>
-  `the dump replaces the stored ${offsetRange(startOffset, endOffset + 1)} of ${topic}-${partition}, since ${reason}`
+const damageText = ({ segment: { topic, partition, startOffset, endOffset }, reason, mended }: Damage): string =>
+  `the dump ${mended ? 'is joined with what is intact of' : 'replaces'} the stored ${offsetRange(startOffset, endOffset + 1)} of ${topic}-${partition}, since ${reason}`
 
-const unservedText = ({ catalog: { partition: at }, gaps }: PlannedPartition): string[] =>
-  gaps
-    .slice(-1)
-    .map(
-      ({ end }) =>
-        `a rehearsal cannot fill the gaps of ${at.topic}-${at.partition}, and serves it from offset ${end} on`,
-    )
+/** A rehearsal can neither fill a gap nor mend a segment, so its log begins behind the last. */
+export const rehearsedStart = ({ start, gaps, damage }: PlannedPartition): number =>
+  Math.max(gaps.at(-1)?.end ?? start, ...damage.flatMap(({ mended }) => mended?.wreck.end ?? []))
+
+function unservedText(planned: PlannedPartition): string[] {
+  const { topic, partition } = planned.catalog.partition
+  const start = rehearsedStart(planned)
+  if (start === planned.start) return []
+  return [`a rehearsal cannot fill the gaps of ${topic}-${partition}, and serves it from offset ${start} on`]
+}
 
 function refusalText(problems: readonly string[], isOfDump: boolean): string {
   const more = problems.length - MAX_NAMED_PROBLEMS

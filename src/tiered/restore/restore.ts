@@ -16,6 +16,7 @@ import {
   REHEARSAL_NOTE,
   RESTORING_NOTE,
 } from '../owner/notes.ts'
+import { storeSalvage } from '../scrub/give-up.ts'
 import { batchesOf } from './additions.ts'
 import type { DumpedRecords } from './dumped-records.ts'
 import {
@@ -25,6 +26,7 @@ import {
   planRestore,
   type RestoreChoices,
   type RestorePlan,
+  rehearsedStart,
 } from './plan.ts'
 import { repeated } from './repeated.ts'
 import { ensureNoNewClaim } from './source.ts'
@@ -39,6 +41,8 @@ const UPLOADS_AT_A_TIME = 4
 export interface Tail {
   readonly topic: string
   readonly partition: number
+  /** The log start offset. */
+  readonly startOffset: number
   batches(logEndOffset: number): AsyncIterable<BatchView>
 }
 
@@ -73,7 +77,11 @@ export async function restore(context: TieringContext, options: RestoreOptions):
     await repeated(context, () => ownership.takeOver(content))
     await forEach(partitions, UPLOADS_AT_A_TIME, async (one) => {
       for (const addition of one.additions) await storeAddition(context, one, addition)
-      for (const { segment, reason } of one.damage) await repeated(context, () => store.setAside(segment, reason))
+      for (const { segment, reason, mended } of one.damage) {
+        if (mended) one.catalog.assume(await repeated(context, () => storeSalvage(context, mended)))
+        await repeated(context, () => store.setAside(segment, reason))
+        one.catalog.drop(segment)
+      }
     })
   }
   await forEach(partitions, LISTINGS_AT_A_TIME, (one) => repeated(context, () => listSegments(context, one, rehearses)))
@@ -134,12 +142,12 @@ async function listSegments(
   rehearses: boolean,
 ): Promise<void> {
   const { catalog, epochs, end } = planned
-  // A rehearsal cannot fill the gaps, so its log begins behind the last.
-  const start = rehearses ? (planned.gaps.at(-1)?.end ?? planned.start) : planned.start
+  const start = rehearses ? rehearsedStart(planned) : planned.start
   assert(gapsIn(catalog, epochs, start, end).length === 0, 'a restored log has a segment for each offset')
   await metadata.partitionOf(catalog.partition)!.refresh()
   const listed = new Set(metadata.known(catalog.partition).finished.map(({ segmentId }) => segmentId))
-  const wanted = catalog.finished.filter(({ endOffset }) => !rehearses || endOffset >= start)
+  // The leader continues behind the last segment, also if a rehearsal serves none of it.
+  const wanted = catalog.finished.filter(({ endOffset }) => !rehearses || endOffset >= Math.min(start, end - 1))
   await metadata.add(wanted.filter(({ segmentId }) => !listed.has(segmentId)))
 }
 
@@ -167,8 +175,11 @@ async function ensureServed({ cluster }: TieringContext, { catalog, start }: Pla
 }
 
 const tailsOf = (partitions: readonly PlannedPartition[], nowMs: number): Tail[] =>
-  partitions.flatMap(({ catalog: { partition }, additions }) =>
-    additions
-      .filter(({ isTail }) => isTail)
-      .map((tail) => ({ ...partition, batches: (from: number) => batchesOf(tail, nowMs, from) })),
-  )
+  partitions.flatMap((planned) => {
+    const tail = planned.additions.find(({ isTail }) => isTail)
+    if (tail === undefined && planned.damage.length === 0) return []
+    async function* batches(from: number) {
+      if (tail) yield* batchesOf(tail, nowMs, from)
+    }
+    return { ...planned.catalog.partition, startOffset: rehearsedStart(planned), batches }
+  })

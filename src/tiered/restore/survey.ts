@@ -4,7 +4,7 @@ import type { TaskQueue } from '../../base/task-queue.ts'
 import type { TieringContext } from '../context.ts'
 import { isLoss, unlessLost } from '../failures.ts'
 import { inQueue } from '../job.ts'
-import { Catalog, type RemoteSegment } from '../metadata/catalog.ts'
+import { Catalog } from '../metadata/catalog.ts'
 import { type Epochs, gapsIn, type Piece, storedLog } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
 import { loadSnapshot } from '../scrub/verify.ts'
@@ -39,6 +39,8 @@ export interface FoundPartition {
   readonly flaws: readonly Flaw[]
   /** Why the transactions that are open at `end` are not known. */
   readonly flawOfEnd: string | undefined
+  /** The earliest upload that a manifest notes, or infinity. */
+  readonly firstUploadMs: number
 }
 
 export async function surveyPartition(
@@ -49,7 +51,9 @@ export async function surveyPartition(
 ): Promise<FoundPartition> {
   const catalog = new Catalog(of)
   const inUse = listed.filter(({ sizes }) => !sizes.has(SET_ASIDE))
-  const flaws = (await Promise.all(inUse.map((one) => inQueue(queue, () => addTo(context, catalog, one))))).flat()
+  const added = await Promise.all(inUse.map((one) => inQueue(queue, () => addTo(context, catalog, one))))
+  const flaws = added.flatMap(({ flaw }) => flaw ?? [])
+  const firstUploadMs = added.reduce((first, { uploadMs = first }) => Math.min(first, uploadMs), Infinity)
   // A running owner notes a new log start before it deletes segments, so this order explains all that have vanished.
   const start = await inQueue(queue, () => readLogStart(context.store.objects, of))
   const stored = storedLog(catalog)
@@ -57,7 +61,7 @@ export async function surveyPartition(
   const [first = { epoch: 0, startOffset: start }, ...later] = stored?.epochs ?? []
   const epochs = [{ ...first, startOffset: Math.min(start, first.startOffset) }, ...later]
   const last = stored && { segment: stored.last, end: stored.last.endOffset + 1 }
-  return { ...(await inQueue(queue, () => extentOf(context, catalog, epochs, start, last))), flaws }
+  return { ...(await inQueue(queue, () => extentOf(context, catalog, epochs, start, last))), flaws, firstUploadMs }
 }
 
 /** Describes a stored log that ends with the piece `last`. */
@@ -67,33 +71,37 @@ export async function extentOf(
   epochs: Epochs,
   start: number,
   last: Piece | undefined,
-): Promise<Omit<FoundPartition, 'flaws'>> {
+): Promise<Omit<FoundPartition, 'flaws' | 'firstUploadMs'>> {
   const end = Math.max(start, last?.end ?? 0)
   const flawOfEnd = start < end ? await reasonOfLoss(loadSnapshot(context, last!.segment)) : undefined
   return { catalog, epochs, start, end, gaps: gapsIn(catalog, epochs, start, end), flawOfEnd }
 }
 
-async function addTo(context: TieringContext, catalog: Catalog, listed: ListedSegment): Promise<Flaw[]> {
+async function addTo(
+  context: TieringContext,
+  catalog: Catalog,
+  listed: ListedSegment,
+): Promise<{ uploadMs?: number | undefined; flaw?: Flaw }> {
   const { store } = context
   const hasManifest = listed.sizes.has(MANIFEST)
   try {
-    const segment = await describe(context, listed, hasManifest)
+    const described = await manifestOf(context, listed, hasManifest)
+    const segment = described ? { ...described, customMetadata: null } : await describeByReading(context, listed)
     const problem = problemOfListed(store, segment, listed)
     if (problem !== undefined) throw damaged(segment, problem)
     catalog.assume(segment)
-    return []
+    return { uploadMs: described?.eventTimestampMs }
   } catch (error) {
     if (!isLoss(error)) throw error
     const isWhole = error.code !== 'missing' && store.needed.every((suffix) => listed.sizes.has(suffix))
-    return [{ startOffset: listed.startOffset, reason: error.message, hasManifest, isWhole }]
+    return { flaw: { startOffset: listed.startOffset, reason: error.message, hasManifest, isWhole } }
   }
 }
 
-async function describe(context: TieringContext, listed: ListedSegment, hasManifest: boolean): Promise<RemoteSegment> {
-  const { store } = context
-  if (store.addManifest === undefined) return { ...(await store.describe(listed)), customMetadata: null }
-  const described = hasManifest ? await unlessLost(store.describe(listed)) : undefined
-  return described ? { ...described, customMetadata: null } : describeByReading(context, listed)
+/** Returns undefined if the manifest is lost, and the layout can do without it. */
+async function manifestOf({ store }: TieringContext, listed: ListedSegment, hasManifest: boolean) {
+  if (store.addManifest === undefined) return store.describe(listed)
+  return hasManifest ? unlessLost(store.describe(listed)) : undefined
 }
 
 /** Returns undefined if the read succeeds. */

@@ -75,6 +75,10 @@ async function* contentOf(
   { parts, wreck }: Pick<Salvage, 'parts' | 'wreck'>,
 ): AsyncGenerator<Buffer> {
   for (const part of parts) {
+    if (typeof part === 'function') {
+      for await (const { bytes } of part()) yield bytes
+      continue
+    }
     if (!('end' in part)) {
       yield part
       continue

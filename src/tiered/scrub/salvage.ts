@@ -20,18 +20,21 @@ import { loadSnapshot, READ_BYTES, sourceOf } from './verify.ts'
 export const INDEX_INTERVAL_BYTES = 64 * 1024
 const MAGIC_AT = 16
 
-/** Offsets of a log. `segment` begins at `start` and had them, unless none is listed. */
+/** Offsets of a log. `segment` had them, unless none is listed. */
 export interface Wreck extends Offsets {
   readonly log: Catalog
   readonly epochs: Epochs
   readonly segment: RemoteSegment | undefined
 }
 
+/** Yields batches from elsewhere for offsets that a segment has lost, and the same ones each time. */
+export type Filler = (hole: Offsets) => AsyncIterable<BatchView>
+
 export interface Salvage {
   readonly wreck: Wreck
   readonly lost: Offsets[]
-  /** The new segment: runs of intact batches in the old one, and markers that replace lost ones. */
-  readonly parts: (Buffer | { readonly from: OffsetPosition; end: number })[]
+  /** The new segment: runs of intact batches in the old one, markers that replace lost ones, and a filler's batches. */
+  readonly parts: (Buffer | { readonly from: OffsetPosition; end: number } | (() => AsyncIterable<BatchView>))[]
   /** The places of some batches in the new segment. */
   readonly index: OffsetPosition[]
   readonly aborts: readonly AbortedTxn[]
@@ -40,21 +43,23 @@ export interface Salvage {
   readonly maxTimestampMs: number
 }
 
-export async function salvage(context: TieringContext, wreck: Wreck): Promise<Salvage> {
+export async function salvage(context: TieringContext, wreck: Wreck, filler?: Filler): Promise<Salvage> {
   const { log, epochs, segment, start, end } = wreck
   const earlier = pieceAt(log, epochs, start - 1)?.segment
   const before = await unlessLost(earlier && loadSnapshot(context, earlier))
   const txnIndex = segment?.txnIndexEmpty
     ? Buffer.alloc(0)
     : await unlessLost(segment && loadTxnIndex(context, segment))
-  const plan = new Plan(wreck, before, txnIndex && decodeTxnIndex(txnIndex).filter((one) => one.lastOffset < end))
+  const aborts =
+    txnIndex && decodeTxnIndex(txnIndex).filter(({ lastOffset }) => start <= lastOffset && lastOffset < end)
+  const plan = new Plan(wreck, before, aborts, filler)
   if (segment !== undefined) {
     const listed = (await context.store.list(segment)).find(({ segmentId }) => segmentId === segment.segmentId)
     const stored = { ...segment, sizeBytes: Math.min(segment.sizeBytes, listed?.sizes.get(LOG) ?? 0) }
     await addIntact(context, stored, plan)
     if (stored.sizeBytes < segment.sizeBytes) plan.isAfterDamage = true
   }
-  return { ...plan.finish(), wreck, snapshot: await unlessLost(segment && loadSnapshot(context, segment)) }
+  return { ...(await plan.finish()), wreck, snapshot: await unlessLost(segment && loadSnapshot(context, segment)) }
 }
 
 async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {
@@ -66,7 +71,7 @@ async function addIntact(context: TieringContext, segment: RemoteSegment, plan: 
       at = { ...at, position: await nextHeader(context, segment, at) }
       continue
     }
-    for (const batch of read.batches) plan.add(batch, at.position + batch.start)
+    for (const batch of read.batches) await plan.add(batch, at.position + batch.start)
     release(read.bytes)
     at = read.next
   }
@@ -90,6 +95,7 @@ async function nextHeader(context: TieringContext, segment: RemoteSegment, after
 class Plan {
   isAfterDamage: boolean
   readonly #wreck: Wreck
+  readonly #filler: Filler | undefined
   readonly #lost: Offsets[] = []
   readonly #parts: Salvage['parts'] = []
   readonly #index: OffsetPosition[] = []
@@ -100,7 +106,13 @@ class Plan {
   #offset: number
   #sizeBytes = 0
 
-  constructor(wreck: Wreck, snapshotBefore: Buffer | undefined, storedAborts: readonly AbortedTxn[] | undefined) {
+  constructor(
+    wreck: Wreck,
+    snapshotBefore: Buffer | undefined,
+    storedAborts: readonly AbortedTxn[] | undefined,
+    filler: Filler | undefined,
+  ) {
+    this.#filler = filler
     this.#wreck = wreck
     this.#offset = wreck.start
     this.#storedAborts = storedAborts
@@ -109,16 +121,15 @@ class Plan {
       if (entry.currentTxnFirstOffset >= 0) this.#open.set(entry.producerId, entry.currentTxnFirstOffset)
   }
 
-  add(batch: BatchView, position: number): void {
+  async add(batch: BatchView, position: number): Promise<void> {
     const { baseOffset, lastOffset, producerId, sizeInBytes } = batch
     if (lastOffset >= this.#wreck.end) return
-    this.#skipTo(baseOffset)
+    await this.#skipTo(baseOffset)
+    if (baseOffset < this.#wreck.start) return
     const last = this.#parts.at(-1)
     if (last !== undefined && 'end' in last && last.end === position) last.end += sizeInBytes
     else this.#parts.push({ from: { offset: baseOffset, position }, end: position + sizeInBytes })
-    if (this.#sizeBytes - (this.#index.at(-1)?.position ?? 0) > INDEX_INTERVAL_BYTES)
-      this.#index.push({ offset: lastOffset, position: this.#sizeBytes })
-    this.#sizeBytes += sizeInBytes
+    this.#place(batch)
     this.#offset = lastOffset + 1
     if (batch.isControl) {
       for (const record of readRecords(batch))
@@ -126,8 +137,14 @@ class Plan {
     } else if (batch.isTransactional && !this.#open.has(producerId)) this.#open.set(producerId, baseOffset)
   }
 
-  finish(): Omit<Salvage, 'wreck' | 'snapshot'> {
-    this.#skipTo(this.#wreck.end)
+  #place({ lastOffset, sizeInBytes }: BatchView): void {
+    if (this.#sizeBytes - (this.#index.at(-1)?.position ?? 0) > INDEX_INTERVAL_BYTES)
+      this.#index.push({ offset: lastOffset, position: this.#sizeBytes })
+    this.#sizeBytes += sizeInBytes
+  }
+
+  async finish(): Promise<Omit<Salvage, 'wreck' | 'snapshot'>> {
+    await this.#skipTo(this.#wreck.end)
     const aborts = this.#storedAborts ?? this.#aborts
     const maxTimestampMs = this.#wreck.segment?.maxTimestampMs ?? 0
     return {
@@ -149,7 +166,7 @@ class Plan {
   }
 
   /** Without its abort marker, a consumer would drop the producer's next transaction too. */
-  #skipTo(end: number): void {
+  async #skipTo(end: number): Promise<void> {
     const start = this.#offset
     const isLost = this.isAfterDamage && start < end
     this.isAfterDamage = false
@@ -158,12 +175,24 @@ class Plan {
     const ended =
       this.#storedAborts?.filter(({ lastOffset }) => start <= lastOffset && lastOffset < end) ??
       [...this.#open.keys()].slice(0, end - start).map((producerId, i) => ({ producerId, lastOffset: start + i }))
+    let next = start
     for (const { producerId, lastOffset: baseOffset } of ended) {
+      await this.#fill({ start: next, end: baseOffset })
+      next = baseOffset + 1
       const header = { producerId, producerEpoch: 0, coordinatorEpoch: 0, partitionLeaderEpoch: -1, timestamp: -1 }
       const marker = buildMarker({ ...header, baseOffset, isCommit: false })
       this.#parts.push(marker)
       this.#sizeBytes += marker.length
       this.#end(producerId, baseOffset, true)
     }
+    await this.#fill({ start: next, end })
+  }
+
+  /** The batches are read again for the upload, since a hole can be as large as its segment. */
+  async #fill(hole: Offsets): Promise<void> {
+    const filler = this.#filler
+    if (filler === undefined || hole.start === hole.end) return
+    for await (const batch of filler(hole)) this.#place(batch)
+    this.#parts.push(() => filler(hole))
   }
 }

@@ -97,6 +97,11 @@ export class AivenLayout implements SegmentStore {
     for (const suffix of SUFFIXES) await this.objects.delete(keyOf(segment, suffix))
   }
 
+  async deleteSetAside(segment: SegmentName): Promise<void> {
+    await this.delete(segment)
+    await this.objects.delete(keyOf(segment, SET_ASIDE))
+  }
+
   close(): void {
     this.objects.close()
   }

@@ -94,6 +94,11 @@ export class LocalLayout implements SegmentStore {
     for (const suffix of Object.values(SUFFIXES)) await this.objects.delete(keyOf(segment, suffix))
   }
 
+  async deleteSetAside(segment: SegmentName): Promise<void> {
+    await this.delete(segment)
+    await this.objects.delete(keyOf(segment, SET_ASIDE))
+  }
+
   close(): void {
     this.objects.close()
   }

@@ -82,6 +82,8 @@ export interface SegmentStore {
   setAside(segment: SegmentName, reason: string): Promise<void>
   /** Removes those objects of the segment that exist. */
   delete(segment: SegmentName): Promise<void>
+  /** Like `delete`, and removes the mark last. */
+  deleteSetAside(segment: SegmentName): Promise<void>
   close(): void
 }
 

@@ -85,13 +85,13 @@ async function fillTails(view: ClusterView, client: Client, tails: readonly Tail
   const topics = [...new Set(tails.map(({ topic }) => topic))]
   await applied(view, (image) => topics.every((name) => image.topics.byName.has(name)))
   await withLocalLeaders(view, client, topics, async () => {
-    for (const { topic, partition, batches } of tails) {
+    for (const { topic, partition, startOffset, batches } of tails) {
       const { log } = (await view.leaderOf(topic, partition)).partition
       const { logEndOffset } = log
       await fillPartition(view, {
         topic,
         partition,
-        startOffset: 0,
+        startOffset,
         logEndOffset,
         chunks: singly(batches(logEndOffset)),
       })

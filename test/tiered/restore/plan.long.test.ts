@@ -5,6 +5,7 @@ import { checksumOf } from '../../../src/tiered/owner/claims.ts'
 import type { RestorePlan } from '../../../src/tiered/restore/plan.ts'
 import { batchOf } from '../../api/harness.ts'
 import { numbered, TIERED, type TieredTopic } from '../harness.ts'
+import { range } from './model.ts'
 import { beginTransaction, dumpOf, endTransaction, loseDisk, removeAll, restore, simulated } from './simulated.ts'
 
 const configsOf = ({ cluster }: TieredTopic, name = 't') =>
@@ -206,7 +207,7 @@ t.test('the timestamps of records do not make a topic count as deleted', async (
   )
 })
 
-t.test('only the segments of which the dump has all retained offsets are verified', async (t) => {
+t.test('only the segments of which the dump has a retained offset are verified', async (t) => {
   const topic = await simulated(t)
   await topic.fill(16)
   const all = await batchesIn(topic)
@@ -215,17 +216,46 @@ t.test('only the segments of which the dump has all retained offsets are verifie
   const { id } = topic.cluster.topic()
   await loseDisk(topic)
   for (const key of topic.keys()) topic.bucket.objects.get(key)!.fill(0)
-  const replacedBy = async (from: number, to: number) => {
-    let starts: number[] = []
+  const damageWith = async (from: number, to: number) => {
+    let damage: string[] = []
     const prepare = async ({ topics }: RestorePlan) => {
-      starts = topics[0]!.partitions[0]!.damage.map(({ segment }) => segment.startOffset)
+      damage = topics[0]!.partitions[0]!.damage.map(
+        ({ segment, lost }) => `${segment.startOffset} lacks [${lost.flatMap(({ start, end }) => range(start, end))}]`,
+      )
       throw new Error('planned')
     }
-    await t.rejects(restore(topic, { dump: dumpOf(topic, all.slice(from, to), id), prepare }), /planned/)
-    return starts
+    const dump = dumpOf(topic, all.slice(from, to), id)
+    await t.rejects(restore(topic, { dump, acceptsLoss: true, prepare }), /planned/)
+    return damage
   }
-  t.same([await replacedBy(4, 11), await replacedBy(5, 12), await replacedBy(15, 16)], [[3, 6], [6, 9], []])
+  t.same(await damageWith(4, 11), ['3 lacks []', '6 lacks []', '9 lacks [11]'])
+  t.same(await damageWith(5, 12), ['3 lacks [4]', '6 lacks []', '9 lacks []'])
+  t.same(await damageWith(15, 16), [])
 })
+
+for (const hasIndex of [true, false]) {
+  t.test(
+    `a damaged segment ${hasIndex ? 'with' : 'without'} its transaction index leaves no aborted record visible`,
+    async (t) => {
+      const topic = await simulated(t)
+      await beginTransaction(topic, 'v0000')
+      await endTransaction(topic, false)
+      await topic.write(numbered(2, 7))
+      await topic.offloaded()
+      const all = await batchesIn(topic)
+      const dump = dumpOf(topic, all.slice(2), topic.cluster.topic().id)
+      await loseDisk(topic)
+      const { objects } = topic.bucket
+      objects.get(topic.keys()[0]!)![all[0]!.length + all[1]!.length - 2]! ^= 1
+      if (!hasIndex) objects.get(topic.keys('.txnindex')[0]!)![5]! ^= 1
+      await t.rejects(restore(topic, { dump }), hasIndex ? /t-0 lacks the offset 1,/ : /t-0 lacks the offsets 0 to 1,/)
+      await restore(topic, { dump, acceptsLoss: true })
+      t.equal((await topic.poll(0)).abortedTransactions!.length, hasIndex ? 1 : 0)
+      const values = (await topic.read(0)).filter((value) => value.startsWith('v'))
+      t.same(values, [...(hasIndex ? ['v0000'] : []), ...numbered(2, 7)])
+    },
+  )
+}
 
 t.test('a topic that the cluster rejects ends the restore at once, and the store stays as it is', async (t) => {
   const topic = await simulated(t)
@@ -334,10 +364,16 @@ t.test('a dump is joined only with the same topic and the same records', async (
     return restore(topic, { dump: { ...dump, takenMs: dump.takenMs + dumps[age] }, acceptsLoss, prepare }).catch(String)
   }
   const counts = "the dump's topic t, with 10 records and the offsets of 1 group,"
-  t.equal(await planOf(same, id, 'older'), '[{"joined":["t"],"dropped":[]},[]]')
-  t.match(await planOf(same, undefined, 'older'), /"joined":\["t"\].*the dump has no topic ids/)
-  t.match(await planOf(other, undefined, 'older'), `"dropped":["t"]},["${counts} is left out: it was deleted`)
-  t.match(await planOf(same, 'B'.repeat(22), 'older'), `"dropped":["t"]},["${counts} is left out: it was deleted`)
+  t.equal(await planOf(same, id, 'older'), '[{"joined":["t"],"dropped":[],"unproven":[]},[]]')
+  t.equal(await planOf(same, undefined, 'older'), await planOf(same, id, 'older'), 'equal records stand in for the id')
+  t.match(
+    await planOf(other, undefined, 'older'),
+    `"dropped":["t"],"unproven":[]},["${counts} is left out: it was deleted`,
+  )
+  t.match(
+    await planOf(same, 'B'.repeat(22), 'older'),
+    `"dropped":["t"],"unproven":[]},["${counts} is left out: it was deleted`,
+  )
   t.match(await planOf(same, 'B'.repeat(22), 'newer'), `Error: ${counts} is a later one`)
   t.match(await planOf(other, id, 'older'), `Error: ${counts} has other records than the store`)
   t.match(await planOf(other, id, 'older', true), /"dropped":\["t"\].*the loss is accepted/)

@@ -53,17 +53,20 @@ async function backUp(random: SeededRandom, path: (name: string) => string, layo
   return { lives: history.lives, atDump, damaged, isSlow }
 }
 
-/** Damages one of the stored segments that the dump covers, and returns its key. */
-function damageCovered(random: SeededRandom, store: string, life: Life, dumped: Dumped | undefined): string[] {
-  const covered = [...objectsIn(store)].filter(([key, bytes]) => {
-    if (dumped === undefined || !key.includes(life.id) || !key.endsWith('.log')) return false
+/** Damages a batch in some of the stored segments of which the dump has offsets. Returns their keys with its offsets. */
+function damageTouched(random: SeededRandom, store: string, life: Life, dumped: Dumped | undefined) {
+  return [...objectsIn(store)].flatMap(([key, bytes]): [string, number[]][] => {
+    if (dumped === undefined || !key.includes(life.id) || !key.endsWith('.log')) return []
     const all = [...batches(bytes)]
-    return dumped.startOffset <= all[0]!.baseOffset && all.at(-1)!.nextOffset <= dumped.endOffset
+    const [start, end] = [all[0]!.baseOffset, all.at(-1)!.nextOffset]
+    const shared = Math.min(end, dumped.endOffset) - Math.max(start, dumped.startOffset)
+    // Few segments have an end of the dump.
+    const percent = shared < end - start ? 80 : 20
+    if (shared <= 0 || random.below(100) >= percent) return []
+    const index = random.below(all.length)
+    damageLog(store, key, index)
+    return [[key, range(all[index]!.baseOffset, all[index]!.nextOffset)]]
   })
-  if (covered.length === 0 || random.below(3) === 0) return []
-  const [key] = random.pick(covered)
-  damageLog(store, key)
-  return [key]
 }
 
 function namedAsLost(lines: readonly string[], name: string): number[] {
@@ -84,10 +87,9 @@ async function runCase(seed: number): Promise<void> {
   const manifest = load === undefined ? undefined : (await Dump.open(load)).manifest
   const dumpedOf = ({ id }: Life) => manifest?.topics.find((topic) => topic.id === id)?.partitions[0]
   const rehearses = random.below(3) === 0
-  const replaceable = lives.flatMap((life) => damageCovered(random, path('copy'), life, dumpedOf(life)))
+  const flipped = new Map(lives.flatMap((life) => damageTouched(random, path('copy'), life, dumpedOf(life))))
   const objects = objectsIn(path('copy'))
-  const heldOf = (life: Life) =>
-    holdingsOf(life, objects, { layout, damaged: [...damaged, ...replaceable], dumped: dumpedOf(life) })
+  const heldOf = (life: Life) => holdingsOf(life, objects, { layout, damaged, flipped, dumped: dumpedOf(life) })
   const start = (acceptsLoss: boolean) =>
     startOn({ dataDir: path('new'), store: path('copy'), layout, load, restore: { acceptsLoss, rehearses } })
   let refusal: string | undefined
@@ -96,7 +98,10 @@ async function runCase(seed: number): Promise<void> {
     assert.deepEqual(objectsIn(path('copy')), objects, 'a refused restore changes nothing')
     if (/is empty|has no tiered topics/.test(message)) return undefined
     assert.ok(
-      isSlow || damaged.length > 0 || lives.some((life) => life.hasLeftStore),
+      isSlow ||
+        damaged.length > 0 ||
+        lives.some((life) => heldOf(life).inDamage.some((at) => !heldOf(life).inDump.has(at))) ||
+        lives.some((life) => life.hasLeftStore),
       `an intact store is refused: ${message}`,
     )
     assert.match(message, /--accept-loss/)
@@ -130,6 +135,7 @@ async function runCase(seed: number): Promise<void> {
     const fromDump = {
       start: dumped?.startOffset ?? 0,
       inStore: new Set<number>(),
+      inDamage: [],
       inDump: new Set(dumped && range(dumped.startOffset, dumped.endOffset)),
     }
     const { required, allowed, lost, hasGap, end } = owed(life, isOfStore ? held : fromDump, dumped)

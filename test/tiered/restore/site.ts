@@ -1,6 +1,7 @@
 // Real brokers around a store in a directory.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
+import { batches } from '../../../protocol/records/batch.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { formatHostPort } from '../../../src/net/listener.ts'
@@ -45,10 +46,10 @@ export function keysIn(store: string): string[] {
 export const objectsIn = (store: string): Map<string, Buffer> =>
   new Map(keysIn(store).map((key) => [key, readFileSync(join(rootOf(store), key))]))
 
-/** Changes a byte of the last record in a stored log. */
-export function damageLog(store: string, key: string): void {
+/** Changes a byte of the last record in a batch of a stored log. */
+export function damageLog(store: string, key: string, batchIndex = -1): void {
   const bytes = readFileSync(join(rootOf(store), key))
-  bytes[bytes.length - 2]! ^= 1
+  bytes[[...batches(bytes)].at(batchIndex)!.end - 2]! ^= 1
   writeFileSync(join(rootOf(store), key), bytes)
 }
 

@@ -1,6 +1,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { batches } from '../../../protocol/records/batch.ts'
 import { startBroker, startCluster } from '../../../src/index.ts'
 import { Uploads } from '../../../src/tools/initial-data/load-dump/uploads.ts'
 import { runCommand } from '../../entry/cli/command.ts'
@@ -128,8 +129,75 @@ for (const layout of ['directory', 'bucket'] as const) {
     )
     const again = await start('again', { layout, restore: {} })
     t.same(valuesOf(await again.messages('events')), numbered(0, 13), 'the next restore needs no dump')
+    await again.command(
+      layout === 'directory'
+        ? 'topics delete events'
+        : 'configs alter topic events --add-config remote.storage.enable=false --add-config remote.log.delete.on.disable=true',
+    )
+    await until(async () => {
+      await again.settle()
+      return keysIn(path('store')).every((key) => key.startsWith('odradek/'))
+    })
   })
 }
+
+for (const [at, lacking] of [
+  ['inside', []],
+  ['outside', [0, 5]],
+] as const) {
+  t.test(`the segments in which a dump begins and ends are joined with it, if damaged ${at} it`, async (t) => {
+    const { path, start } = siteOf(t)
+    const lost = await start('lost')
+    await create(lost, 'events', TIERED, numbered(0, 7))
+    await lost.stop()
+    const all = keysIn(path('store')).flatMap((key) => (key.endsWith('.log') ? [key] : []))
+    const stored = all.flatMap((key) => [...batches(objectsIn(path('store')).get(key)!)])
+    const partitions = [stored.slice(1, 5)]
+    const load = makeDump(path('dump'), [{ name: 'events', partitions }])
+    for (const [index, key] of all.entries()) damageLog(path('store'), key, at === 'inside' ? 1 : 2 * index)
+    const before = objectsIn(path('store'))
+    if (lacking.length > 0) {
+      await t.rejects(start('new', { restore: {}, load }), /events-0 lacks the offset 0, .* lacks the offset 5, since/)
+      t.same(objectsIn(path('store')), before)
+    }
+    const restore = { acceptsLoss: lacking.length > 0 }
+    const trial = await start('trial', { restore: { ...restore, rehearses: true }, load })
+    await trial.produce('events', ['mine'])
+    t.match(trial.lines.join(), /serves it from offset 6 on/)
+    t.match(await trial.messages('events'), { length: 1, 0: { offset: 6 } })
+    await trial.stop()
+    const restored = await start('new', { restore, load })
+    const expected = numbered(0, 6).filter((_, offset) => !lacking.some((one) => one === offset))
+    t.match(restored.lines.join(), /the dump is joined with what is intact of the stored offsets 0 to 2 of events-0/)
+    t.same(valuesOf(await restored.messages('events')), expected)
+    t.match(await restored.command('scrub --read-store'), /\b2 segments/)
+    await restored.stop()
+    t.same(valuesOf(await (await start('again', { restore: {} })).messages('events')), expected)
+  })
+}
+
+t.test(
+  'the offsets in a dump without topic ids hold only where the store shows that the topic is the same',
+  async (t) => {
+    const { path, start } = siteOf(t)
+    const lost = await start('lost')
+    for (const name of ['same', 'again']) await create(lost, name, TIERED, numbered(0, 4))
+    const dumped = (name: string) => ({ name, partitions: [4] })
+    const groups = [groupAt('billing', 'same', 4), groupAt('audit', 'again', 4)]
+    const uploadedMs = Date.now()
+    await until(() => Date.now() > uploadedMs + 1)
+    const createdAt = new Date().toISOString()
+    const load = makeDump(path('dump'), ['same', 'again'].map(dumped), { groups, createdAt })
+    await lost.command('topics delete again')
+    await create(lost, 'again', TIERED, numbered(0, 7))
+    await lost.stop()
+    const restored = await start('new', { restore: {}, load })
+    t.same(await positionsOf(restored.servers, 'billing'), ['same-0@4 note'])
+    t.same(await positionsOf(restored.servers, 'audit'), ['again-0@0 note'])
+    t.match(restored.lines[0], /no topic ids, and nothing shows whether these topics were created again: again;/)
+    t.match(restored.lines.at(-1), /^group audit reads again-0 from offset 0 instead of 4, since/)
+  },
+)
 
 t.test('a dump that cannot be loaded is refused before the store is taken over, and so is a late one', async (t) => {
   const { path, start } = siteOf(t)

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import type { Disk } from '../../../base/disk.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
+import type { RestorePlan } from '../../../tiered/restore/plan.ts'
 import type { Dump } from '../../dump/reader.ts'
 import { unfinishedLoadFile } from '../backup.ts'
 
@@ -9,6 +10,8 @@ export interface LoadPlan {
   readonly topics: readonly TopicToCreate[]
   /** The dump's topics that a restore has brought back, which get only their group offsets. */
   readonly joined?: readonly string[]
+  /** No group offset of the dump may lie beyond these. */
+  readonly unproven?: RestorePlan['ofDump']['unproven']
 }
 
 interface LoadNote extends LoadPlan {

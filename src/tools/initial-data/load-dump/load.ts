@@ -24,7 +24,7 @@ import { applied, creationOf } from '../local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
 import { FillError, fillPartition } from '../local-cluster/fill-partition.ts'
 import type { ComingLoad } from '../restore.ts'
-import { fittingOffsets } from './group-offsets.ts'
+import { fittingOffsets, rewound } from './group-offsets.ts'
 import { clientOf, RETRY_FOR_MS, releaseClients } from './load-client.ts'
 import { type LoadPlan, LoadRecord } from './load-record.ts'
 import { loadedBatches } from './loaded-batches.ts'
@@ -71,8 +71,8 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     let planned: LoadPlan | undefined
     await restoring?.({
       dump,
-      async plan({ joined, dropped }) {
-        planned = { topics: await load.planTopics([...joined, ...dropped]), joined }
+      async plan({ joined, dropped, unproven }) {
+        planned = { topics: await load.planTopics([...joined, ...dropped]), joined, unproven }
         await load.validate(planned.topics)
       },
       begin: () => record?.begin(planned!),
@@ -92,7 +92,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     record?.begin(plan)
     await load.createTopics(plan.topics)
     await load.fillTopics()
-    await load.commitGroups(plan.joined)
+    await load.commitGroups(plan)
     if (record !== undefined) await load.flush()
     record?.finish()
     await releaseClients(view, load.client)
@@ -297,15 +297,15 @@ class Load {
     }
   }
 
-  /** @param joined is not known if the restore was an earlier one, or that of an earlier release */
-  async commitGroups(joined?: readonly string[]): Promise<void> {
+  /** `joined` is not known if the restore was an earlier one, or that of an earlier release. */
+  async commitGroups({ joined, unproven = [] }: LoadPlan): Promise<void> {
     const { client } = this
     const { dump, restoring, logger } = this.#options
     const isSame = ({ name, id }: DumpedTopic) => id === undefined || id === this.#view.topic(name).id
     const topics = [...new Set([...this.#names, ...(joined ?? this.#ofStore.filter(isSame).map(({ name }) => name))])]
     const fitted = (restoring ?? joined) && (await fittingOffsets(client, topics, logger))
     for (const dumped of dump.manifest.groups) {
-      const group = fitted?.(dumped) ?? dumped
+      const group = fitted ? fitted(rewound(dumped, unproven, logger)) : dumped
       if (group.offsets.length === 0) continue
       const commit = async () => alterOffsets(await client.coordinator(group.groupId), group, group.offsets)
       await retrying(client, commit, { forMs: RETRY_FOR_MS, passes: isPassingForTopic })
