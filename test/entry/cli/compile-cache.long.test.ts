@@ -16,7 +16,7 @@ const [CACHE = ''] = readdirSync('dist/program')
 
 t.test('at startup the program uses the V8 compile cache that the build has generated', async (t) => {
   const result = await run(['-e', SHOW, 'odradek', '--version'], { command: [process.execPath] })
-  t.match(result, { code: 0, stdout: /^\d+\.\d+\.\d+\n$/, stderr: 'false\n' })
+  t.match(result, { code: 0, stdout: /^\d+\.\d+\.\d+\+[\w.]+\n$/, stderr: 'false\n' })
 })
 
 /**
