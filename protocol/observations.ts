@@ -204,42 +204,27 @@ export interface GroupEvidence {
     | undefined
   /** The other committed offsets, as they were at `PAST_AGES_MS`. Older releases leave this field out. */
   readonly moving?: readonly { topic: string; partition: number; past: readonly number[] }[]
-  /**
-   * The clients that are probably new to a topic: they asked for the group's committed offset of a partition, and there
-   * was none.
-   */
-  readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
-  /** The last members that have gone, oldest first, and the client ids of the last that joined. */
-  readonly departures?: readonly Departure[]
-  readonly clientIds?: readonly string[]
+  /** `odradek doctor` of older releases fails without this list. */
+  readonly newReaders: readonly []
 }
 
-export interface Departure {
-  readonly atMs: number
-  /** False if the coordinator has removed the member. */
-  readonly hasLeft: boolean
-}
-
-/** The offsets from `from` up to `to` that one connection of a consumer may have received, the first at `sinceMs`. */
-export interface Receipt {
-  readonly clientId: string
-  readonly from: number
-  readonly to: number
-  readonly sinceMs: number
-}
-
-/** Where a client reads a partition. Each offset is the highest among the connections with this client id. */
-export interface ReaderPosition {
-  readonly clientId: string
-  /** The offset of the first fetch. */
-  readonly from: number
-  /** The lowest offset of a first fetch, if the connections began at different offsets. */
-  readonly lowestFrom?: number | undefined
-  /** The time of the first fetch, if it was at the end offset that the client had just asked for. */
-  readonly beganAtEndMs?: number | undefined
-  /** The offset of the last fetch, and the time at which that offset changed. */
+/** The offset of a connection's last Fetch in a partition, and the time at which that offset changed. */
+export interface FetchPosition {
+  /** The number that the connection has in the broker's journal. */
+  readonly connection: number
   readonly offset: number
   readonly movedMs: number
+}
+
+/** What a broker has seen of the producer with a transactional id. */
+export interface TransactorEvidence {
+  readonly transactionalId: string
+  readonly clientId: string
+  readonly isConnected: boolean
+  /** When the client ended its last connection to this broker. */
+  readonly goneMs?: number | undefined
+  /** The group that has asked for its offsets in vain, because the producer's open transaction holds some. */
+  readonly waitingGroupId?: string | undefined
 }
 
 /** What the leader of a partition has observed about its consumers and its compaction. */
@@ -252,23 +237,16 @@ export interface PartitionEvidence {
   readonly pastEnds?: readonly number[] | undefined
   /** The last time at which a consumer went back to an earlier offset. */
   readonly rewoundMs?: number | undefined
-  /** What the latest connections have received. It is set only with odradek.findings.repeats.enable. */
-  readonly receipts?: readonly Receipt[] | undefined
-  /** The clients that have fetched the partition. It is set only together with `earlierEnd`. */
-  readonly readers?: readonly ReaderPosition[] | undefined
-  /**
-   * Describes records that no consumer has read, because the partition's first consumer started at the end of the log.
-   * `offset` is where that consumer started. `skip` is cleared as soon as any consumer reads an earlier record.
-   */
-  readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
+  /** Those of the latest connections. They are set together with `earlierEnd`, or with `judgesRepeats`. */
+  readonly positions?: readonly FetchPosition[] | undefined
   /**
    * The recent fetches that asked for records that had already been deleted. `from` is the requested offset, and `to`
    * is the log start offset at that time.
    */
-  readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
+  readonly gaps?: readonly { clientId: string; connection?: number; from: number; to: number }[] | undefined
   /**
-   * Set if an open transaction is holding back a read_committed consumer that has recently fetched from this partition.
-   * The value is the consumer's client id. If several consumers are held back, the one that fetched last is reported.
+   * Set if an open transaction is holding back a read_committed consumer that is connected and has fetched from this partition.
+   * The value is the consumer's client id. If several consumers are held back, the newest is reported.
    */
   readonly committedReader?: string | undefined
   /** Set if the partition's compaction is at least ten minutes overdue. */
@@ -317,6 +295,10 @@ export interface Evidence {
   readonly budgets?: readonly BudgetUse[]
   /** Those of the last 30 minutes. Older releases leave this field out. */
   readonly refusals?: readonly LoggedRefusal[]
+  /** The value of odradek.findings.repeats.enable. Older releases, which have no journal, leave this field out. */
+  readonly judgesRepeats?: boolean
+  /** They are kept only with `judgesRepeats`. */
+  readonly transactors?: readonly TransactorEvidence[]
 }
 
 /** How full one of a broker's memory budgets is, and who spends it. */

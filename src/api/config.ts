@@ -28,7 +28,11 @@ export const apiConfig = configTable({
   }),
   'odradek.findings.repeats.enable': boolean({
     default: false,
-    doc: 'Whether the broker notes which records each consumer has received, so that odradek doctor names a crashing consumer after three tries instead of ten minutes.',
+    doc: 'Whether odradek doctor judges at once what otherwise takes minutes: a crashing consumer at its third try, members that a reload has left behind, and a transaction whose producer has gone. Setting it to true also makes true the default of odradek.journal.traffic.enable, which this needs.',
+  }),
+  'odradek.narrator.enable': boolean({
+    default: false,
+    doc: 'Whether the log of the program tells of created topics, of where groups begin, and of each finding once. These lines may quote a record. A broker that a test starts has none.',
   }),
   'odradek.journal.traffic.enable': boolean({
     default: false,

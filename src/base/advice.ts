@@ -48,6 +48,7 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
         '--execute',
       ),
     takeOverStore: () => line('storage', 'take-over'),
+    terminateTransaction: (transactionalId: string) => line('transactions', 'terminate', transactionalId),
     truncate: (at: Partition, offset: number) => line('topics', 'truncate', placeOf(at), '--to-offset', offset),
   }
 }

@@ -8,8 +8,17 @@ import { batchOf, Wire } from '../api/harness.ts'
 import { runCommand, wordsOf } from '../entry/cli/command.ts'
 import { QUICK_TIERING } from '../soak/tiering.ts'
 import { temporaryDir } from '../temporary-dir.ts'
-import { connect, consume, doctor, fetched, findingOf, KEEP_SESSIONS } from '../tools/findings/setup.ts'
-import { start } from '../tools/instruments/setup.ts'
+import {
+  connect,
+  consume,
+  doctor,
+  fetched,
+  findingOf,
+  KEEP_SESSIONS,
+  producerOf,
+  send,
+} from '../tools/findings/setup.ts'
+import { clientOf, start } from '../tools/instruments/setup.ts'
 import { until } from '../until.ts'
 
 const GROUP = 'a group'
@@ -32,6 +41,7 @@ const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands
   listTransactions: [[], /TransactionalId/],
   findHanging: [['open'], /open\s+0\s+7/],
   abortTransaction: [[{ topic: 'open', partition: 0 }, 0], /^$/],
+  terminateTransaction: [['checkout'], /^$/],
   scrub: [[], /no damage/],
   giveUpStored: [['cold'], /No records of cold are lost/],
   takeOverStore: [[], /now owns/],
@@ -61,15 +71,24 @@ for (const profile of ['development', 'production'] as const)
         'transaction.partition.verification.enable': false,
         'default.replication.factor': 2,
         'offsets.topic.replication.factor': 2,
+        'transaction.state.log.replication.factor': 2,
+        'transaction.state.log.num.partitions': 1,
         'offsets.topic.num.partitions': 1,
         'rlmm.config.remote.log.metadata.topic.replication.factor': 2,
       },
-      topics: { orders: { seed: ['a', 'b', 'c'] }, open: {}, cold: { config: { 'remote.storage.enable': true } } },
+      topics: {
+        orders: { seed: ['a', 'b', 'c'] },
+        open: {},
+        checked: {},
+        cold: { config: { 'remote.storage.enable': true } },
+      },
     })
     const client = await connect(t, cluster.node(1).port)
     const [open] = await client.topics(['open'])
     const { leaderId } = open!.partitions[0]!
     await leaveTransactionOpen(cluster.node(leaderId).port)
+    const producer = await producerOf(t, clientOf(cluster), { transactionalId: 'checkout' })
+    await send(await producer.transaction(), 'checked')
     for (const [name, [args, output]] of Object.entries(USES)) {
       const line = Reflect.apply(client.commands[name as keyof ClusterCommands], null, args)
       t.match(await run(line), { code: 0, stdout: output }, line)

@@ -14,6 +14,8 @@ export interface NotebookOptions {
   keepsTraffic(): boolean
 }
 
+type Extensible = Pick<OfClient, 'isTool'> & { kind: Fact['kind']; revision: number; atMs: number; lastMs?: number }
+
 export const clientOf = ({ clientId, connection, number, isTool }: Link): OfClient => ({
   clientId,
   host: connection.remote.host,
@@ -24,6 +26,8 @@ export const clientOf = ({ clientId, connection, number, isTool }: Link): OfClie
 /** Writes facts into a broker's journal, and into its log at the level `trace`. */
 export class Notebook {
   journal: Journal
+  /** Is called for each fact that is noted or extended, unless it is of a tool. */
+  onFact: ((kind: Fact['kind']) => void) | undefined
   readonly #options: NotebookOptions
 
   constructor(options: NotebookOptions) {
@@ -51,15 +55,17 @@ export class Notebook {
     const isTool = 'isTool' in fact && fact.isTool === true
     if (!isTool && this.isTracing)
       this.#options.logger.trace(fact.kind, { ...fact, kind: undefined, lastMs: undefined })
+    if (!isTool) this.onFact?.(fact.kind)
     return this.journal.add<Kind>(isTool ? 'tools' : shelf, fact)
   }
 
   /** Returns whether an entry can take what happens now. If so, it counts as changed, and the caller must change it. */
-  extends(entry: { revision: number; atMs: number; lastMs?: number }, pauseMs = RUN.pauseMs): boolean {
+  extends(entry: Extensible, pauseMs = RUN.pauseMs): boolean {
     const { nowMs } = this
     const isOver = nowMs - (entry.lastMs ?? entry.atMs) > pauseMs || nowMs - entry.atMs > RUN.ageMs
     if (isOver || entry.revision === 0 || this.isTracing) return false
     this.journal.revise(entry)
+    if (!entry.isTool) this.onFact?.(entry.kind)
     entry['lastMs' in entry ? 'lastMs' : 'atMs'] = nowMs
     return true
   }

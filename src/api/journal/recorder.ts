@@ -92,6 +92,11 @@ export class JournalRecorder implements Facts {
     return { ...journal.page(after, (entry) => visiblePart(entry, may)), hasTraffic }
   }
 
+  /** Tells `listener`, in place of an earlier one, the kind of each fact that is not of a tool. */
+  listen(listener: (kind: Entry['kind']) => void): void {
+    this.#notebook.onFact = listener
+  }
+
   clear(): void {
     for (const part of [this.#notebook, this.#records, this.groups]) part.clear()
   }

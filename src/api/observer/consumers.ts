@@ -1,9 +1,10 @@
+import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { Commit, Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
 import type { ClientHistory } from './clients.ts'
 import type { GroupHistories } from './groups.ts'
-import type { ObserverOptions } from './observer.ts'
 import type { PartitionHistories } from './partitions.ts'
+import type { FetchOptions, IsOpen } from './positions.ts'
 
 /** A reset replaces the histories. */
 interface Histories {
@@ -15,37 +16,32 @@ interface Histories {
 /** Enters what the witness tells of consumers into the histories of groups and partitions. Tools are left out. */
 export class Consumers implements Facts {
   readonly #histories: Histories
-  readonly #broker: ObserverOptions
+  readonly #clock: Clock
+  readonly #open = new Set<number>()
 
-  constructor(histories: Histories, broker: ObserverOptions) {
+  constructor(histories: Histories, clock: Clock) {
     this.#histories = histories
-    this.#broker = broker
+    this.#clock = clock
   }
 
-  listed(link: Link, { topic, index }: Place, offset: number, isEnd: boolean): void {
-    const partition = isEnd && led(link, this.#broker.replicas().partition(topic, index))
-    if (partition) this.#histories.partitions().toldEnd(partition, link.clientId, offset)
+  connected({ number }: Link): void {
+    this.#open.add(number)
   }
 
-  fetching(link: Link, { replica, offset }: Cursor, options: { isCommitted: boolean; hasRack: boolean }): void {
+  disconnected({ number }: Link): void {
+    this.#open.delete(number)
+  }
+
+  readonly isOpen: IsOpen = (connection) => this.#open.has(connection)
+
+  fetching(link: Link, { replica, offset }: Cursor, options: FetchOptions): void {
     const partition = led(link, replica)
-    if (partition === undefined) return
-    const [partitions, nowMs] = [this.#histories.partitions(), this.#nowMs]
-    partitions.fetched(partition, link.clientId, offset, options.isCommitted, nowMs)
-    // A consumer with a rack may go on at a follower (KIP-392), where the leader does not see its progress.
-    if (!options.hasRack)
-      partitions.positionsOf(partition).fetched(link.connection.remote.port, link.clientId, offset, nowMs)
+    if (partition) this.#histories.partitions().positionsOf(partition).fetched(link, offset, options, this.#nowMs)
   }
 
   fetchFailed(link: Link, { replica, offset }: Cursor): void {
     const partition = led(link, replica)
-    if (partition) this.#histories.partitions().fetchFailed(partition, link.clientId, offset, this.#nowMs)
-  }
-
-  delivered(link: Link, { replica, offset }: Cursor): void {
-    const partition = this.#broker.keepsReceipts() && led(link, replica)
-    if (partition)
-      this.#histories.partitions().served(partition, link.connection.remote.port, link.clientId, offset, this.#nowMs)
+    if (partition) this.#histories.partitions().fetchFailed(partition, link, offset, this.#nowMs)
   }
 
   heard(link: Link, { groupId }: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
@@ -76,12 +72,11 @@ export class Consumers implements Facts {
     offset: number,
     isOfMember: boolean,
   ): void {
-    if (!link.isTool)
-      this.#histories.groups().sawOffset(groupId, link.clientId, { topic, partition, offset }, this.#nowMs, isOfMember)
+    if (!link.isTool) this.#histories.groups().sawOffset(groupId, { topic, partition, offset }, this.#nowMs, isOfMember)
   }
 
   get #nowMs(): number {
-    return this.#broker.clock.wallMs()
+    return this.#clock.wallMs()
   }
 }
 

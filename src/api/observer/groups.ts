@@ -1,6 +1,5 @@
 import {
   CRASH_PAUSE_MS,
-  type Departure,
   type GroupEvidence,
   type ObservedGroupEvent,
   RECENT_MS,
@@ -16,9 +15,6 @@ import { PastOffsets } from './past-offsets.ts'
 const MAX_GROUPS = 2000
 const MAX_EVENTS = 40
 const MAX_DROPOUTS = 10
-const MAX_NEW_READERS = 10
-const MAX_DEPARTURES = 10
-const MAX_CLIENT_IDS = 10
 /** The maximum number of committed offsets that are tracked for diagnostics, over all groups together. */
 const MAX_OFFSETS = 20_000
 const MINUTE_MS = 60_000
@@ -62,9 +58,6 @@ interface GroupHistory {
   readonly dropouts: GroupEvidence['dropouts'][number][]
   /** The times of the group's most recent rebalances, each as whole minutes since 1970. */
   readonly minutes: number[]
-  readonly newReaders: GroupEvidence['newReaders'][number][]
-  readonly departures: Departure[]
-  readonly clientIds: string[]
 }
 
 type OffsetHistory = GroupEvidence['stalled'][number] & {
@@ -92,8 +85,7 @@ export class GroupHistories {
     }
     if (groupId.length > MAX_TEXT) return undefined
     const times = { activeSinceMs: nowMs, activeMs: nowMs, changedMs: nowMs }
-    const lists = { events: [], dropouts: [], minutes: [], newReaders: [], departures: [], clientIds: [] }
-    const group = { groupId, ...times, returns: 0, ...lists }
+    const group = { groupId, ...times, returns: 0, events: [], dropouts: [], minutes: [] }
     this.#groups.set(groupId, group)
     return group
   }
@@ -120,18 +112,11 @@ export class GroupHistories {
     if (isLate) addDropout(group, shortened(reason), nowMs)
   }
 
-  /** Notes that the coordinator has removed a member whose client had disconnected. */
-  dropped(groupId: string, nowMs: number): void {
-    const group = this.#groups.get(groupId)
-    if (group !== undefined) pushBounded(group.departures, { atMs: nowMs, hasLeft: false }, MAX_DEPARTURES)
-  }
-
   left(groupId: string, connection: ClientConnection, client: ClientHistory, nowMs: number): void {
     const group = this.#groups.get(groupId)
     if (group === undefined) return
     this.#left.set(connection, group)
     group.leftMs = nowMs
-    pushBounded(group.departures, { atMs: nowMs, hasLeft: true }, MAX_DEPARTURES)
     this.heard(groupId, connection, client, nowMs)
   }
 
@@ -141,8 +126,6 @@ export class GroupHistories {
    * new connection.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
-    const { clientIds } = this.#groups.get(groupId) ?? {}
-    if (clientIds?.includes(clientId) === false) pushBounded(clientIds, clientId, MAX_CLIENT_IDS)
     const group = this.#left.get(connection)
     if (group?.groupId !== groupId) return
     this.#left.delete(connection)
@@ -152,15 +135,12 @@ export class GroupHistories {
   /** Notes the committed offset of a partition, which is -1 if the group has not committed one. */
   sawOffset(
     groupId: string,
-    clientId: string,
     { topic, partition, offset }: { topic: string; partition: number; offset: number },
     nowMs: number,
     isMemberCommit = false,
   ): void {
     const group = this.#groups.get(groupId)
     if (group === undefined) return
-    if (offset < 0 && !group.newReaders.some((known) => known.topic === topic && known.clientId === clientId))
-      pushBounded(group.newReaders, { clientId, topic }, MAX_NEW_READERS)
     const key = `${partition} ${topic} ${groupId}`
     const known = this.#offsets.get(key)
     if (isMemberCommit && known?.group === group && offset < known.offset) addSetback(known, offset, nowMs)
@@ -218,9 +198,7 @@ export class GroupHistories {
       stalled: stalled.get(group)!,
       moving: moving.get(group)!,
       setbacks: group.setbacks && may.topic(group.setbacks.topic) ? recentSetbacks(group, nowMs) : undefined,
-      departures: group.departures,
-      clientIds: group.clientIds,
-      newReaders: group.newReaders.filter(({ topic }) => may.topic(topic)),
+      newReaders: [],
     }))
   }
 }

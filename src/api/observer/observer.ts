@@ -31,6 +31,7 @@ import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
 import { READERS } from './readers.ts'
 import { RefusalLog } from './refusal-log.ts'
+import { Transactors } from './transactors.ts'
 import { OffsetTrends, type TrendOptions } from './trends.ts'
 import { Truncations } from './truncations.ts'
 
@@ -48,7 +49,7 @@ export interface ObserverOptions {
   connections(): Iterable<ClientConnection>
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
-  keepsReceipts(): boolean
+  judgesRepeats(): boolean
   budgets(): readonly BudgetUse[]
   tiering(): readonly LedTieredPartition[]
   store?(task: StoreTask | undefined): Promise<StoreEvidence> | undefined
@@ -73,7 +74,9 @@ export class Observer implements Facts {
   readonly #trends: OffsetTrends
   #clients = new ClientHistories()
   #groups = new GroupHistories()
-  #partitions = new PartitionHistories()
+  #partitions: PartitionHistories
+  readonly #consumers: Consumers
+  readonly #transactors: Transactors
   /** The topics that were created automatically, by topic id. */
   readonly #autoCreated = new BoundedMap<string, Evidence['autoCreated'][number]>(MAX_AUTO_CREATED)
   #truncations = new Truncations()
@@ -97,7 +100,10 @@ export class Observer implements Facts {
       groups: () => this.#groups,
       partitions: () => this.#partitions,
     }
-    this.listeners = [this, new Consumers(histories, options)]
+    this.#consumers = new Consumers(histories, options.clock)
+    this.#partitions = new PartitionHistories(this.#consumers.isOpen)
+    this.#transactors = new Transactors(options.clock, options.judgesRepeats)
+    this.listeners = [this, this.#consumers, this.#transactors]
   }
 
   answered(link: Link, { incoming, request, response, error, failure }: Exchange): void {
@@ -176,10 +182,6 @@ export class Observer implements Facts {
     return (await this.#options.store?.(task)) ?? null
   }
 
-  memberDropped(groupId: string): void {
-    this.#groups.dropped(groupId, this.#options.clock.wallMs())
-  }
-
   clients(may: Rights): ObservedClient[] {
     const clients = [...this.#clients.all(this.#options.connections())]
     return clients.map(([client, connections]) => client.summary(connections, may))
@@ -234,7 +236,8 @@ export class Observer implements Facts {
     this.#refusalLog.clear()
     this.#clients = new ClientHistories()
     this.#groups = new GroupHistories()
-    this.#partitions = new PartitionHistories()
+    this.#partitions = new PartitionHistories(this.#consumers.isOpen)
+    this.#transactors.clear()
     this.#truncations = new Truncations()
     this.#sampler?.cancel()
     this.#sampler = undefined
@@ -247,18 +250,20 @@ export class Observer implements Facts {
   }
 
   evidence(may: Rights): Evidence {
-    const { clock, connections, isCleanerOn } = this.#options
+    const { clock, connections, isCleanerOn, judgesRepeats } = this.#options
     const nowMs = clock.wallMs()
     const connected = this.#clients.all(connections())
     const clients = [...connected.keys()].filter(({ isInspector }) => !isInspector)
     return {
       nowMs,
+      judgesRepeats: judgesRepeats(),
+      transactors: this.#transactors.evidence(may),
       clients: clients.map((client) => client.evidence(may, nowMs)),
       refusals: visibleOf(this.#refusalLog.recent(nowMs), may),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()
-        .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
+        .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), judgesRepeats(), nowMs) ?? [])
         .filter(({ topic }) => may.topic(topic)),
       truncations: this.#truncations.evidence(nowMs).filter(({ topic }) => may.topic(topic)),
       budgets: this.#options.budgets().map(({ holder, ...use }) => {

@@ -1,14 +1,9 @@
-import {
-  type CompactionObstacle,
-  type PartitionEvidence,
-  RECENT_MS,
-  type Receipt,
-  STALL_MS,
-} from '../../../protocol/observations.ts'
+import { type CompactionObstacle, type PartitionEvidence, RECENT_MS, STALL_MS } from '../../../protocol/observations.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Partition } from '../../replica/partition.ts'
+import type { Link } from '../witness/facts.ts'
 import { PastOffsets } from './past-offsets.ts'
-import { Positions } from './positions.ts'
+import { type IsOpen, Positions } from './positions.ts'
 
 type Log = Partition['log']
 
@@ -17,28 +12,16 @@ type Log = Partition['log']
  * fetched a deleted offset.
  */
 const MAX_CLIENTS = 8
-const MAX_RECEIPTS = 16
 
 class PartitionHistory {
-  /**
-   * Maps each client id to the end offset that the client got from ListOffsets. These offsets reveal whether the
-   * partition's first consumer started at the end and so skipped all existing records.
-   */
-  ends: Map<string, number> | undefined = undefined
-  isFetched = false
-  skip: PartitionEvidence['skip'] = undefined
-  /** Maps each client id to its last attempt to fetch from an offset that had already been deleted. */
-  gaps: Map<string, { readonly from: number; readonly to: number; readonly atMs: number }> | undefined = undefined
-  committedReader: string | undefined = undefined
-  committedReadMs = 0
+  /** Maps each connection to its last attempt to fetch from an offset that had already been deleted. */
+  gaps: Map<number, { clientId: string; from: number; to: number; atMs: number }> | undefined = undefined
   /**
    * Periodic samples of the partition's last stable offset, oldest first. They tell how long a record has been
    * readable, which is needed to detect stalled consumers.
    */
   readonly samples = new PastOffsets()
   positions: Positions | undefined = undefined
-  /** The key is the client's port. */
-  receipts: Map<number, Receipt> | undefined = undefined
   /**
    * The pending compaction, if any. It became due at the time `sinceMs`, and must cover the log up to the offset `to`.
    */
@@ -53,6 +36,11 @@ class PartitionHistory {
  */
 export class PartitionHistories {
   readonly #histories = new WeakMap<Log, PartitionHistory>()
+  readonly #isOpen: IsOpen
+
+  constructor(isOpen: IsOpen) {
+    this.#isOpen = isOpen
+  }
 
   #of({ log }: Partition): PartitionHistory {
     let history = this.#histories.get(log)
@@ -63,41 +51,9 @@ export class PartitionHistories {
     return history
   }
 
-  toldEnd(partition: Partition, clientId: string, offset: number): void {
-    this.positionsOf(partition).toldEnd = { clientId, offset }
-    const history = this.#of(partition)
-    if (history.isFetched || offset <= partition.log.logStartOffset) return
-    history.ends ??= new BoundedMap(MAX_CLIENTS)
-    history.ends.set(clientId, offset)
-  }
-
-  fetched(partition: Partition, clientId: string, offset: number, isCommitted: boolean, nowMs: number): void {
-    const history = this.#of(partition)
-    if (isCommitted) {
-      history.committedReader = clientId
-      history.committedReadMs = nowMs
-    }
-    if (history.skip !== undefined && offset < history.skip.offset) history.skip = undefined
-    if (history.isFetched) return
-    history.isFetched = true
-    if (history.ends?.get(clientId) === offset) history.skip = { clientId, offset, atMs: nowMs }
-    history.ends = undefined
-  }
-
-  /** Notes that a Fetch from `offset` has been answered. */
-  served(partition: Partition, port: number, clientId: string, offset: number, nowMs: number): void {
-    const history = this.#of(partition)
-    const known = history.receipts?.get(port)
-    const isKnown = known?.clientId === clientId && known.from <= offset
-    const to = partition.highWatermark
-    if (!isKnown && offset >= to) return
-    history.receipts ??= new BoundedMap(MAX_RECEIPTS)
-    history.receipts.set(port, isKnown ? { ...known, to } : { clientId, from: offset, to, sinceMs: nowMs })
-  }
-
   positionsOf(partition: Partition): Positions {
     const history = this.#of(partition)
-    history.positions ??= new Positions()
+    history.positions ??= new Positions(this.#isOpen)
     return history.positions
   }
 
@@ -105,12 +61,12 @@ export class PartitionHistories {
    * Records that a client tried to fetch from below the log start offset. A fetch at offset 0 is ignored, because many
    * clients simply begin there.
    */
-  fetchFailed(partition: Partition, clientId: string, from: number, atMs: number): void {
+  fetchFailed(partition: Partition, { clientId, number }: Link, from: number, atMs: number): void {
     const to = partition.log.logStartOffset
     if (from <= 0 || from >= to) return
     const history = this.#of(partition)
     history.gaps ??= new BoundedMap(MAX_CLIENTS)
-    history.gaps.set(clientId, { from, to, atMs })
+    history.gaps.set(number, { clientId, from, to, atMs })
   }
 
   /**
@@ -123,7 +79,6 @@ export class PartitionHistories {
     if (log.logEndOffset === 0) return
     const history = this.#of(partition)
     history.samples.add(end, atMs)
-    history.positions?.maybeClear()
     if (!log.config['cleanup.policy'].includes('compact')) history.due = undefined
     else if (history.due === undefined || compactedTo(log) >= history.due.to) {
       const to = dueEnd(log, ageMs)
@@ -152,23 +107,29 @@ export class PartitionHistories {
    * Returns what the broker has observed about a partition, or undefined if it has observed nothing. The checks in
    * `src/tools/findings` use this data to diagnose problems.
    */
-  evidence(partition: Partition, isCleanerOn: boolean, nowMs: number): PartitionEvidence | undefined {
+  evidence(
+    partition: Partition,
+    isCleanerOn: boolean,
+    judgesRepeats: boolean,
+    nowMs: number,
+  ): PartitionEvidence | undefined {
     const { log, topic, index } = partition
     const history = this.#histories.get(log)
     if (history === undefined) return undefined
-    const { samples, skip, due } = history
+    const { samples, positions, due } = history
     const isHeldUp = partition.lastStableOffset < partition.highWatermark
     const gaps = [...(history.gaps ?? [])].filter(([, { atMs }]) => nowMs - atMs <= RECENT_MS)
     const past = samples.before(nowMs)
     const facts = {
-      gaps: gaps.length > 0 ? gaps.map(([clientId, { from, to }]) => ({ clientId, from, to })) : undefined,
+      gaps:
+        gaps.length > 0
+          ? gaps.map(([connection, { clientId, from, to }]) => ({ clientId, connection, from, to }))
+          : undefined,
       earlierEnd: past?.[0],
       pastEnds: past?.[0] === partition.lastStableOffset ? undefined : past,
-      receipts: history.receipts && [...history.receipts.values()],
-      rewoundMs: history.positions?.rewoundMs,
-      readers: past && history.positions?.byClient(),
-      skip: skip && nowMs - skip.atMs <= RECENT_MS ? skip : undefined,
-      committedReader: isHeldUp && nowMs - history.committedReadMs <= RECENT_MS ? history.committedReader : undefined,
+      rewoundMs: positions?.rewoundMs,
+      positions: past || judgesRepeats ? positions?.all() : undefined,
+      committedReader: isHeldUp ? positions?.committedReader() : undefined,
       compaction:
         due && nowMs - due.sinceMs >= STALL_MS && compactedTo(log) < due.to
           ? { dueSinceMs: due.sinceMs, dirtyBytes: dirtyBytes(log), obstacle: obstacleOf(log, due.to, isCleanerOn) }

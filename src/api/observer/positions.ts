@@ -1,59 +1,59 @@
-import type { ReaderPosition } from '../../../protocol/observations.ts'
-import { groupBy } from '../../base/group-by.ts'
+import type { FetchPosition } from '../../../protocol/observations.ts'
+import type { Link } from '../witness/facts.ts'
 
 const MAX_CONNECTIONS = 16
 
-type Position = Pick<ReaderPosition, 'clientId' | 'from' | 'beganAtEndMs'> & { offset: number; movedMs: number }
+export interface FetchOptions {
+  readonly isCommitted: boolean
+  readonly hasRack: boolean
+}
 
-/** The offsets at which clients fetch one partition. They show where a group is that has not committed there. */
+/** Returns whether the connection with this number is open. A position must not keep a closed one in memory. */
+export type IsOpen = (connection: number) => boolean
+
+interface Position extends FetchOptions {
+  readonly clientId: string
+  offset: number
+  movedMs: number
+}
+
+/** The offsets at which connections fetch one partition. The journal tells the group of each. */
 export class Positions {
-  /** The key is the client's port, which tells connections apart without keeping closed ones in memory. */
-  readonly #byPort = new Map<number, Position>()
-  #isComplete = true
+  readonly #byConnection = new Map<number, Position>()
+  readonly #isOpen: IsOpen
   /** The last time at which a connection went back to an earlier offset. */
   rewoundMs: number | undefined = undefined
-  /** The last answer to a request for the end offset. */
-  toldEnd: { readonly clientId: string; readonly offset: number } | undefined = undefined
 
-  fetched(port: number, clientId: string, offset: number, nowMs: number): void {
-    const known = this.#byPort.get(port)
-    if (known?.clientId !== clientId) this.#add(port, clientId, offset, nowMs)
-    else if (known.offset !== offset) {
+  constructor(isOpen: IsOpen) {
+    this.#isOpen = isOpen
+  }
+
+  fetched({ number, clientId }: Link, offset: number, options: FetchOptions, nowMs: number): void {
+    const known = this.#byConnection.get(number)
+    if (known === undefined) {
+      if (this.#makeRoom()) this.#byConnection.set(number, { clientId, ...options, offset, movedMs: nowMs })
+    } else if (known.offset !== offset) {
       if (offset < known.offset) this.rewoundMs = nowMs
       known.offset = offset
       known.movedMs = nowMs
     }
   }
 
-  #add(port: number, clientId: string, offset: number, nowMs: number): void {
-    const beganAtEndMs = this.toldEnd?.offset === offset && this.toldEnd.clientId === clientId ? nowMs : undefined
-    if (this.#byPort.size < MAX_CONNECTIONS)
-      this.#byPort.set(port, { clientId, from: offset, beganAtEndMs, offset, movedMs: nowMs })
-    else this.#isComplete &&= [...this.#byPort.values()].some((one) => one.clientId === clientId && one.from === offset)
-  }
-
-  /** Starts again if a position has found no room, which also drops those of closed connections. */
-  maybeClear(): void {
-    if (!this.#isComplete) this.#byPort.clear()
-    this.#isComplete = true
-  }
-
-  byClient(): ReaderPosition[] {
-    if (!this.#isComplete) return []
-    return Array.from(
-      groupBy([...this.#byPort.values()], ({ clientId }) => clientId),
-      ([clientId, all]) => {
-        const highest = (field: 'from' | 'offset' | 'movedMs') => Math.max(...all.map((one) => one[field]))
-        const offset = highest('offset')
-        // A consumer in a crash loop asks for the same offset on each new connection, which is no progress.
-        const movedMs = all.every((one) => one.offset === offset)
-          ? Math.min(...all.map((one) => one.movedMs))
-          : highest('movedMs')
-        const from = highest('from')
-        const lowestFrom = Math.min(...all.map((one) => one.from))
-        const beginning = lowestFrom < from ? { lowestFrom } : { beganAtEndMs: all[0]!.beganAtEndMs }
-        return { clientId, from, ...beginning, offset, movedMs }
-      },
+  /** A consumer with a rack may go on at a follower (KIP-392), where the leader does not see its progress. */
+  all(): FetchPosition[] {
+    return [...this.#byConnection].flatMap(([connection, { offset, movedMs, hasRack }]) =>
+      hasRack ? [] : { connection, offset, movedMs },
     )
+  }
+
+  /** Returns the id of the latest client that is connected and reads with read_committed. */
+  committedReader(): string | undefined {
+    return [...this.#byConnection].findLast(([number, one]) => one.isCommitted && this.#isOpen(number))?.[1].clientId
+  }
+
+  #makeRoom(): boolean {
+    if (this.#byConnection.size < MAX_CONNECTIONS) return true
+    for (const number of this.#byConnection.keys()) if (!this.#isOpen(number)) return this.#byConnection.delete(number)
+    return false
   }
 }

@@ -30,7 +30,6 @@ interface Options {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  readonly onDropped?: ((groupId: string) => void) | undefined
   partitionFor(groupId: string): number
 }
 
@@ -183,7 +182,6 @@ export class Departures {
   /** A static member with a successor only gives up its instance id, so that the successor gets its partitions. */
   #drop(groupId: string, memberId: string, { sessionTimeoutMs = 0 }: AnyMember, isSucceeded: boolean): Promise<void> {
     remember(this.#removed, keyOf(groupId, memberId))
-    this.#options.onDropped?.(groupId)
     const instead = isSucceeded ? 'refused its successor with UNRELEASED_INSTANCE_ID for' : 'waited for it for'
     let note = `Apache Kafka would have ${instead} up to ${sessionTimeoutMs / 1000} s`
     if (sessionTimeoutMs > 0 && !this.#advised.has(groupId)) {

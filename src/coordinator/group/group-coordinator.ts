@@ -66,8 +66,6 @@ export interface GroupCoordinatorOptions {
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
   readonly onExpelled?: ((expulsion: Expulsion) => void) | undefined
-  /** Called when a member is removed because its client has disconnected. */
-  readonly onDropped?: (groupId: string) => void
 }
 
 interface GroupCounts {

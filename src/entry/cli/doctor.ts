@@ -1,8 +1,7 @@
 import type { Argv } from 'yargs'
 import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
-import { printable } from '../../base/words.ts'
 import { FINDING_KINDS } from '../../tools/findings/finding.ts'
-import type { Report } from '../../tools/findings/report.ts'
+import { reportText } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
@@ -55,28 +54,4 @@ async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<type
   process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
   if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
   else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
-}
-
-const section = (title: string, items: readonly string[] = []): string[] =>
-  items.length > 0 ? [title, ...items.map((item) => `  - ${item}`), ''] : []
-
-function reportText({ findings, unchecked, failures, undecided, refused }: Report): string {
-  const errors = findings.filter(({ severity }) => severity === 'error').length
-  const scope = unchecked.length === 0 ? '' : ' in what could be checked'
-  const doubt = undecided ? ' The undecided groups may still be stuck.' : ''
-  const nothingFound =
-    failures.length === 0 ? `No findings${scope}.` : 'Some checks have failed, and the other checks found nothing.'
-  const lines = [
-    ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
-      `${severity} [${kind}] ${summary}`,
-      ...evidence.map((line) => `  - ${line}`),
-      `  ${advice}`,
-      '',
-    ]),
-    ...section('Undecided:', undecided),
-    ...section('Refused recently:', refused),
-    ...section('Not checked:', unchecked),
-    findings.length === 0 ? nothingFound + doubt : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
-  ]
-  return lines.map((line) => `${printable(line)}\n`).join('')
 }

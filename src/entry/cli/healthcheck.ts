@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { Argv } from 'yargs'
+import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
 import { createSystem } from '../../base/system/create-system.ts'
 import { systemClock } from '../../base/system/time.ts'
 import { formatHostPort } from '../../net/listener.ts'
@@ -49,7 +50,7 @@ async function checkHealth({ bootstrapServer, container }: ArgumentsOf<typeof he
       properties === undefined
         ? bootstrapServer.security
         : await clientSecurity(createSystem(), readPropertiesFile(properties))
-    await withClient({ servers, security, timeoutMs }, (client) => client.topics([]))
+    await withClient({ servers, security, timeoutMs }, (client) => client.topics([]), DOCTOR_CLIENT_ID)
   }
   process.stdout.write('healthy\n')
 }

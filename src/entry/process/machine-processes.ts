@@ -8,6 +8,7 @@ import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { noteListener } from '../docker/container/readiness.ts'
 import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
+import { attend } from './narrator/attend.ts'
 import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, reportReady } from './ready-line.ts'
@@ -52,6 +53,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   noteListener(node, logger, clientDir)
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values, await openConsole())
+  attend({ nodes: () => [node], addresses: [own], hasOthers: true, config: first.config.values, options, logger, end })
   if (options.owned) reportReady(node.clusterId, [own, ...reports.map(({ addresses }) => addresses)], options)
   else announce(banner(node, own, { ...first, clientDir }, reports))
 }

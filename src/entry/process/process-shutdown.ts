@@ -37,9 +37,13 @@ export class ProcessShutdown {
     if (owned) onInputEnd(() => this.begin())
   }
 
+  get hasBegun(): boolean {
+    return this.#stoppingSinceMs !== undefined
+  }
+
   /** Begins the clean stop, unless it has begun already. */
   begin(): void {
-    if (this.#stoppingSinceMs === undefined) this.#onSignal()
+    if (!this.hasBegun) this.#onSignal()
   }
 
   /**

@@ -9,7 +9,7 @@ import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
 import type { ClusterLayout } from '../../node/config/cluster-layout.ts'
-import { resolveConfig } from '../../node/config/config.ts'
+import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
 import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
@@ -23,6 +23,7 @@ import { awaitedLogLines, noteListener } from '../docker/container/readiness.ts'
 import { Cluster } from '../library/cluster.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { halt, NO_ROOM } from './halt.ts'
+import { attend } from './narrator/attend.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
@@ -56,7 +57,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
   const plain = setUp(completed)
-  const setup = { ...plain, backup: options.backup, loadsWhileServing: !isWholeCluster(plain) }
+  const hasOthers = !isWholeCluster(plain)
+  const setup = { ...plain, backup: options.backup, loadsWhileServing: hasOthers }
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
@@ -65,6 +67,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
+  const config = setup.config.values
+  attend({ nodes: () => [node], addresses: [addresses], hasOthers, config, options, logger, end })
   if (options.owned) reportReady(node.clusterId, [addresses], options)
   else announce(banner(node, addresses, { ...setup, clientDir: options.clientDir }))
   const awaited = awaitedLogLines(setup.config.values['node.id'])
@@ -155,18 +159,17 @@ export async function startClusterProcess(options: ProcessOptions & ClusterLayou
   const end = new ProcessShutdown(options)
   limitYoungGeneration()
   allowFreeingBuffers()
-  const { cluster, data, start, fail } = await prepareCluster(options)
+  const { cluster, data, config, logger, start, fail } = await prepareCluster(options)
   const starting = start()
+  const running = () => cluster.nodes.flatMap(({ broker }) => broker ?? [])
   end.stopWith(
     starting,
-    () => {
-      const nodes = cluster.nodes.flatMap(({ broker }) => broker ?? [])
-      return stopOrHalt(data.temporary ? [] : nodes, () => cluster.stop(), fail)
-    },
+    () => stopOrHalt(data.temporary ? [] : running(), () => cluster.stop(), fail),
     HAND_OVER_WITHIN_MS,
     () => cluster.flushedLogs,
   )
   const nodes = await starting
+  attend({ nodes: running, addresses: nodes, hasOthers: false, config, options, logger, end })
   const first = cluster.nodes[0]!.broker!
   if (options.owned) reportReady(first.clusterId, nodes, options)
   else announce(clusterBanner(first, nodes, data))
@@ -176,6 +179,9 @@ export async function startClusterProcess(options: ProcessOptions & ClusterLayou
 export interface PreparedCluster {
   readonly cluster: Cluster
   readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }
+  /** The settings that all nodes share. */
+  readonly config: BrokerConfig
+  readonly logger: Logger
   /** Starts the nodes. Resolves with their addresses once they are ready to serve clients. */
   start(): Promise<NodeAddresses[]>
   /** Logs the error, and ends the process. */
@@ -231,7 +237,7 @@ export async function prepareCluster(
       ),
     )
   }
-  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, start, fail }
+  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, config: values, logger, start, fail }
 }
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */

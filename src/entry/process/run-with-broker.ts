@@ -13,6 +13,7 @@ import { variablesOf, whyNotStarted } from './user-command.ts'
 
 /** The time that processes which outlive the command get between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000
+const FINDINGS_WITHIN_MS = 10_000
 
 class RunError extends ExpectedError {}
 
@@ -24,6 +25,8 @@ interface Broker {
   readonly ready: Promise<Ready | undefined>
   /** Resolves with 0 after a clean stop, and otherwise with 1. */
   readonly ended: Promise<number>
+  /** Resolves with what `odradek doctor` would print, or with '' if that is nothing or takes too long. */
+  findings(): Promise<string>
   stop(): void
 }
 
@@ -48,7 +51,10 @@ export async function runWithBroker(flags: readonly string[], words: readonly st
     // Node gives its children the default action for every signal.
     const line = ignoresHangUp ? ['nohup', ...words] : words
     const command = startCommand(line, variablesOf(ready.nodes, ready.schemaRegistry, ready.clientDir), relay)
-    onSignal = (signal) => relay.pass(signal)
+    onSignal = (signal) => {
+      if (signal !== 'SIGHUP' || !ignoresHangUp) interruptedBy = signal
+      relay.pass(signal)
+    }
     await Promise.race([command.ended, broker.ended])
     await relay.close()
     const impatience = new AbortController()
@@ -57,8 +63,13 @@ export async function runWithBroker(flags: readonly string[], words: readonly st
     const isStopped = command.isRunning()
     await endTree(command.tree, GRACE_MS)
     if (isStopped) throw new RunError('The broker has ended before the command, so the command was stopped.')
+    const ending = await command.ended
+    const isInterrupted = interruptedBy !== undefined || ending === 'SIGINT'
+    const findings = ending === 0 || isInterrupted ? '' : await broker.findings()
+    if (findings !== '')
+      process.stderr.write(`odradek: the command has failed, and the broker has seen this:\n${findings}`)
     broker.stop()
-    return (await command.ended) || (await broker.ended)
+    return ending || (await broker.ended)
   } finally {
     broker.stop()
     await Promise.all([broker.ended, relay.close()])
@@ -79,7 +90,21 @@ function startBroker(flags: readonly string[]): Broker {
       if (message?.odradekReady) resolve(message.odradekReady)
     })
   })
-  return { ready: Promise.race([ready, ended.then(() => undefined)]), ended, stop: () => void child.stdin!.destroy() }
+  const findings = () =>
+    new Promise<string>((resolve) => {
+      child.on('message', (message: { odradekFindings?: string } | null) => {
+        if (typeof message?.odradekFindings === 'string') resolve(message.odradekFindings)
+      })
+      child.send({ odradekAsks: 'findings' }, () => {})
+      setTimeout(resolve, FINDINGS_WITHIN_MS, '').unref()
+      void ended.then(() => resolve(''))
+    })
+  return {
+    ready: Promise.race([ready, ended.then(() => undefined)]),
+    ended,
+    findings,
+    stop: () => void child.stdin!.destroy(),
+  }
 }
 
 interface Command {

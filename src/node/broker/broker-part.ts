@@ -530,7 +530,6 @@ export class BrokerPart {
         setup.hooks?.onGroupEvent(event)
         if (event.event === 'rebalance') this.fetchWaits.hurry()
       },
-      onDropped: (groupId) => this.observer.memberDropped(groupId),
       onExpelled: (expulsion) => this.journal.groups.expelled(expulsion, expulsion.clientId, expulsion.reason),
       shortcuts,
       clients: this.clients,

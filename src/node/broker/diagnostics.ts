@@ -60,7 +60,7 @@ function createObserver(resources: NodeResources, broker: BrokerPart, { clock, t
     tiering: () => broker.tiering?.status() ?? statusWithoutStore(logs.all(), logs.environment.clock.wallMs()),
     store: (task) => broker.tiering?.ask(task),
     setAsideDirs: () => [...logs.environment.setAside.list(), ...logs.strays.reported].map(({ dir }) => dir),
-    keepsReceipts: () => live.values['odradek.findings.repeats.enable'],
+    judgesRepeats: () => live.values['odradek.findings.repeats.enable'],
     isCleanerOn: () => live.values['log.cleaner.enable'],
     trends: { time: system, offsets: currentOffsets, isServing: () => !broker.lifecycle.isFenced },
   })

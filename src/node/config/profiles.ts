@@ -40,6 +40,7 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.auto.create.topics.answer': 'warn' },
   { 'odradek.findings.repeats.enable': true },
   { 'odradek.journal.traffic.enable': true },
+  { 'odradek.narrator.enable': true },
 ]
 
 /** Returns the profile that the settings name. Without one, a node that has a quorum configuration is in production. */
@@ -57,5 +58,11 @@ export function defaultsOfProfile(settings: ReadonlyMap<string, string>): Partia
   // A client at a breakpoint is told from a dead one by its connections, so they must stay open.
   if (settings.get(BREAKPOINTS_KEY)?.trim() === 'on') rows.push({ 'connections.max.idle.ms': -1 })
   const unset = rows.filter((row) => Object.keys(row).every((name) => !settings.has(name)))
-  return Object.assign({ [PROFILE_KEY]: profile }, ...unset)
+  // Repeats are found in the journal's reads and commits.
+  const judgesRepeats = settings.get('odradek.findings.repeats.enable')?.trim().toLowerCase() === 'true'
+  return Object.assign(
+    { [PROFILE_KEY]: profile },
+    judgesRepeats && { 'odradek.journal.traffic.enable': true },
+    ...unset,
+  )
 }

@@ -9,6 +9,7 @@ import { deletedRecords } from './checks/deleted-records.ts'
 import { failingConsumers } from './checks/failing-consumers.ts'
 import { growingLag } from './checks/growing-lag.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
+import { undecidedMembers } from './checks/leftover-members.ts'
 import { lostRecords } from './checks/lost-records.ts'
 import { idleMembers, rebalancingGroups, unreadPartitions } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
@@ -24,12 +25,12 @@ import { openTransactionsOf } from './checks/transactions.ts'
 import { twinTopics } from './checks/twin-topics.ts'
 import { unassignedPartitions } from './checks/unassigned.ts'
 import { undecidedGroups } from './checks/undecided-groups.ts'
-import type { StateOptions } from './cluster-state.ts'
 import type { Finding, FindingKind } from './finding.ts'
+import { isLogged } from './logged.ts'
 import { type Report, reportOf } from './report.ts'
-import { Survey } from './survey.ts'
+import { Survey, type SurveyOptions } from './survey.ts'
 
-export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
+export interface ExamineOptions extends SurveyOptions {
   /**
    * True if this client connects from the same network as the user's applications. In that case, unreachable brokers
    * are reported as a problem, since the applications cannot reach them either.
@@ -40,8 +41,8 @@ export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
    * groups even on brokers that keep no history of group progress.
    */
   readonly watchMs?: number | undefined
-  /** Gives the nodes more than the usual time to answer. */
-  readonly timeoutMs?: number | undefined
+  /** Leaves out the findings that the nodes have logged by themselves. */
+  readonly omitsLogged?: boolean
   /** The kinds of problems to leave out of the report. */
   readonly ignore?: readonly FindingKind[] | undefined
 }
@@ -54,9 +55,9 @@ type Check = (survey: Survey) => Finding[] | Promise<Finding[]>
  */
 export async function examine(
   client: Client,
-  { isLikeApplications, watchMs, ignore = [], canAsk, timeoutMs }: ExamineOptions = {},
+  { isLikeApplications, watchMs, ignore = [], omitsLogged, ...options }: ExamineOptions = {},
 ): Promise<Report> {
-  const take = () => Survey.take(client, canAsk, timeoutMs)
+  const take = () => Survey.take(client, options)
   const watch = watchMs === undefined ? undefined : await firstLook(await take(), watchMs)
   // A broker that restarts at this moment must not waste the time of the watch.
   const survey = await (watch ? retrying(client, take) : take())
@@ -81,9 +82,9 @@ export async function examine(
     'Missed records': missedRecords,
     Rebalances: rebalancingGroups,
     'Stuck groups': async () => {
+      const named = failing?.findings ?? []
       const stuck = await stuckGroups(survey, watch)
-      const others = failing?.findings.filter(({ groupId }) => !stuck.some((one) => one.groupId === groupId))
-      return [...stuck, ...(others ?? [])]
+      return [...named, ...stuck.filter(({ groupId }) => !named.some((one) => one.groupId === groupId))]
     },
     'Growing lag': growingLag,
     'Idle members': idleMembers,
@@ -96,14 +97,18 @@ export async function examine(
   const found: (readonly Finding[])[] = [survey.state.findings]
   for (const [about, check] of Object.entries(checks))
     found.push((await survey.attempt(about, () => check(survey))) ?? [])
-  const wanted = found.flat().filter(({ kind }) => !ignore.includes(kind))
-  const undecided = ignore.includes('group-stuck')
+  const wanted = found.flat().filter((one) => !ignore.includes(one.kind) && !(omitsLogged && isLogged(survey, one)))
+  const maybeStuck = ignore.includes('group-stuck')
     ? []
     : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted, failing?.undecided))
+  const undecided = [
+    ...(maybeStuck ?? []),
+    ...(ignore.includes('idle-members') ? [] : undecidedMembers(survey, wanted)),
+  ]
   const refused = ignore.includes('client-refused') ? [] : recentRefusals(survey, wanted)
   return {
     ...reportOf(wanted, survey.unchecked),
-    ...(undecided?.length ? { undecided } : {}),
+    ...(undecided.length > 0 ? { undecided } : {}),
     ...(refused.length > 0 && { refused }),
   }
 }

@@ -1,6 +1,7 @@
-import { CRASH_PAUSE_MS, type GroupEvidence, type ReaderPosition, STALL_MS } from '../../../protocol/observations.ts'
-import { partitionKey } from '../client/topic-partitions.ts'
+import { CRASH_PAUSE_MS, type GroupEvidence, STALL_MS } from '../../../protocol/observations.ts'
+import { partitionKey, type TopicPartition } from '../client/topic-partitions.ts'
 import type { GroupOffset } from './groups.ts'
+import { isLookingGroup } from './looks.ts'
 import type { Survey } from './survey.ts'
 
 /** The check for stuck groups reads unconsumed records from at most this many partitions. */
@@ -12,8 +13,6 @@ export const MAX_READ = 200
 export const RESTART_MS = 60_000
 /** A group that has rebalanced in this many recent minutes is in a crash loop, whose pauses grow longer. */
 const CRASH_LOOP_MINUTES = 5
-/** A new consumer begins to fetch within this time after it has found no committed offset. */
-const FIRST_FETCH_MS = 60_000
 
 /** A committed offset that has not moved for `forMs` milliseconds. */
 export interface Stall extends GroupOffset {
@@ -52,7 +51,7 @@ export function isRestarting({ groups, groupHistory, nowMs }: Survey, { groupId,
 
 export const recordedStalls = ({ partitionHistory, nowMs }: Survey, groups: Iterable<GroupEvidence>): Stall[] =>
   [...groups]
-    .filter(({ activeSinceMs }) => nowMs - activeSinceMs >= STALL_MS)
+    .filter(({ groupId, activeSinceMs }) => nowMs - activeSinceMs >= STALL_MS && !isLookingGroup(groupId))
     .flatMap(({ groupId, stalled }) =>
       stalled.map(({ sinceMs, ...place }) => {
         const end = partitionHistory.get(partitionKey(place))?.earlierEnd ?? 0
@@ -60,33 +59,46 @@ export const recordedStalls = ({ partitionHistory, nowMs }: Survey, groups: Iter
       }),
     )
 
-/** Returns the ids of the clients that read a partition for a group that has no commit there. */
-export function ownersOf(survey: Survey, { groupId, topic, partition }: Stall): string[] {
-  const { members = [], isStable } = survey.groups.get(groupId) ?? {}
-  const { newReaders } = survey.groupHistory.get(groupId) ?? survey.deserted.get(groupId)!
-  const owners = isStable
-    ? members.filter(({ partitions }) => partitions.some((one) => one.partition === partition && one.topic === topic))
-    : newReaders
-  return owners.map(({ clientId }) => clientId)
+/** Returns whether a member may have the partition. While the group is not stable, any member may. */
+export function isOwned({ groups }: Survey, { groupId, topic, partition }: Stall): boolean {
+  const { members = [], isStable } = groups.get(groupId) ?? {}
+  const isIt = (one: TopicPartition) => one.partition === partition && one.topic === topic
+  return !isStable || members.some(({ partitions }) => partitions.some(isIt))
 }
 
-/** Returns the position of the owner that has fetched furthest. */
-export function readerOf(survey: Survey, stall: Stall): ReaderPosition | undefined {
-  const owners = ownersOf(survey, stall)
-  return (survey.partitionHistory.get(partitionKey(stall))?.readers ?? [])
-    .filter(({ clientId }) => owners.includes(clientId))
-    .sort((one, other) => other.offset - one.offset)[0]
+/** Where a group reads a partition at its present leader. */
+export interface ReaderPosition {
+  /** The highest and the lowest offset at which one of its connections began. */
+  readonly from: number
+  readonly lowestFrom: number
+  /** Whether they all began at one offset, which was the end. */
+  readonly beganAtEnd: boolean
+  /** The highest offset that it has asked for, and since when it is there. */
+  readonly offset: number
+  readonly movedMs: number
+}
+
+/** Returns undefined if the position of the group's latest connection is unknown. */
+export function readerOf(survey: Survey, place: GroupOffset): ReaderPosition | undefined {
+  const { nodeId } = survey.partitionHistory.get(partitionKey(place)) ?? {}
+  const readings = survey.chronicle.readingsOf(place).filter(({ began }) => began.nodeId === nodeId)
+  if (readings.length === 0 || survey.positionOf(readings.at(-1)!) === undefined) return undefined
+  const starts = readings.map(({ began }) => began.offset)
+  const [from, lowestFrom] = [Math.max(...starts), Math.min(...starts)]
+  const all = readings.map((one) => survey.positionOf(one) ?? { offset: one.began.offset, movedMs: one.began.atMs })
+  const offset = Math.max(...all.map((one) => one.offset))
+  const times = all.map(({ movedMs }) => movedMs)
+  // A consumer in a crash loop asks for the same offset on each new connection, which is no progress.
+  const movedMs = all.every((one) => one.offset === offset) ? Math.min(...times) : Math.max(...times)
+  return { from, lowestFrom, beganAtEnd: from === lowestFrom && readings[0]!.began.reason === 'end', offset, movedMs }
 }
 
 /**
  * Returns whether a group can have received nothing below `offset`. The first fetch that a leader has seen does not
  * prove this, because the client may have prefetched from an earlier leader.
  */
-export function isBeginning(survey: Survey, stall: Stall, reader: ReaderPosition, offset: number): boolean {
-  if (offset === survey.spans.get(partitionKey(stall))?.start) return true
-  const { from, beganAtEndMs = Number.POSITIVE_INFINITY } = reader
-  return offset === from && Math.abs(beganAtEndMs - (survey.nowMs - stall.forMs)) <= FIRST_FETCH_MS
-}
+export const isBeginning = ({ spans }: Survey, stall: Stall, reader: ReaderPosition, offset: number): boolean =>
+  offset === spans.get(partitionKey(stall))?.start || (offset === reader.from && reader.beganAtEnd)
 
 export const skipCommand = ({ client }: Survey, stall: Omit<Stall, 'forMs' | 'end'>): string =>
   client.commands.skipRecord(stall.groupId, stall, stall.isFetched ? stall.offset : undefined)

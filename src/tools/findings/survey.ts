@@ -3,9 +3,11 @@ import type {
   BudgetUse,
   ClientEvidence,
   Evidence,
+  FetchPosition,
   GroupEvidence,
   LoggedRefusal,
   PartitionEvidence,
+  TransactorEvidence,
   TruncationEvidence,
 } from '../../../protocol/observations.ts'
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
@@ -16,6 +18,7 @@ import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
+import { Chronicle, type Reading } from './chronicle.ts'
 import { type ClusterState, clusterState, type StateOptions } from './cluster-state.ts'
 import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 import { Unchecked } from './report.ts'
@@ -36,6 +39,13 @@ export interface Span extends LedPartition {
   readonly end: number
 }
 
+export interface SurveyOptions extends Pick<StateOptions, 'canAsk'> {
+  /** Gives the nodes more than the usual time to answer. */
+  readonly timeoutMs?: number | undefined
+  /** That of an earlier look with the same client, so that only the new events are read. */
+  readonly chronicle?: Chronicle
+}
+
 /**
  * A snapshot of a cluster's state, as any Kafka broker reports it through the protocol. If the brokers run Odradek, the
  * snapshot also includes what they have recorded about the recent behavior of clients, groups and partitions.
@@ -44,6 +54,10 @@ export class Survey {
   readonly client: Client
   /** The state of the cluster's nodes, and any problems found with them. */
   readonly state: ClusterState
+  /** What the brokers' journals tell of groups and their readers. */
+  readonly chronicle: Chronicle
+  /** Whether a broker has odradek.findings.repeats.enable. */
+  judgesRepeats = false
   readonly unchecked = new Unchecked()
   topics: ReadonlyMap<string, TopicMetadata> = new Map()
   /**
@@ -58,7 +72,9 @@ export class Survey {
    * What each partition's leader has recently observed, such as fetches of deleted offsets or overdue compaction. The
    * map's keys come from `partitionKey()`.
    */
-  readonly partitionHistory = new Map<string, PartitionEvidence>()
+  readonly partitionHistory = new Map<string, PartitionEvidence & { readonly nodeId: number }>()
+  /** A producer has one entry for each broker that has seen it. */
+  readonly transactors: TransactorEvidence[] = []
   readonly refusals: LoggedRefusal[] = []
   readonly budgets: (BudgetUse & { readonly nodeId: number })[] = []
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
@@ -75,18 +91,21 @@ export class Survey {
   /** Maps the id of each Odradek broker to the time that the broker's clock showed when the broker was queried. */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
+  readonly #withJournal: number[] = []
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
   #offsets: Promise<GroupOffset[]> | undefined
 
-  private constructor(client: Client, state: ClusterState) {
+  private constructor(client: Client, state: ClusterState, chronicle: Chronicle) {
+    this.chronicle = chronicle
     this.client = client
     this.state = state
   }
 
   /** Takes a snapshot of a cluster's state by querying all its brokers. Throws only if the bootstrap server fails. */
-  static async take(client: Client, canAsk?: StateOptions['canAsk'], timeoutMs = 0): Promise<Survey> {
+  static async take(client: Client, options: SurveyOptions = {}): Promise<Survey> {
+    const { canAsk, timeoutMs = 0, chronicle = new Chronicle(client) } = options
     const state = await clusterState(client, { withinMs: Math.max(NODES_WITHIN_MS, timeoutMs), canAsk })
-    const survey = new Survey(client, state)
+    const survey = new Survey(client, state, chronicle)
     survey.unchecked.include(state)
     const topics = await client.topics(null)
     survey.topics = new Map(topics.map((topic) => [topic.name, topic]))
@@ -98,6 +117,9 @@ export class Survey {
         new ClientError('The broker is down.'),
       )
     await Promise.all(ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions)))
+    for (const event of await chronicle.update(survey.#withJournal))
+      if (event.kind === 'gap' && event.cause === 'unreachable')
+        survey.unchecked.add(`The journal of broker ${event.nodeId}`, new ClientError(event.message!))
     return survey
   }
 
@@ -118,6 +140,11 @@ export class Survey {
     return this.#clocks.size === this.client.brokers.size
   }
 
+  /** Whether the journals know of every reader since the brokers started. */
+  get hasAllReaders(): boolean {
+    return this.#withJournal.length === this.client.brokers.size && !this.chronicle.hasForgotten
+  }
+
   /**
    * Returns whether a group has been stable for at least `forMs`. A group with no recorded history normally gives
    * false. But if some broker supplied no history at all, such a group only has to be stable now.
@@ -134,6 +161,12 @@ export class Survey {
       ({ topic }) => topic,
     )
     return this.#subscriptions.get(topic)?.map(({ group }) => group.groupId) ?? []
+  }
+
+  /** Returns where the connection of a reading has last fetched, if it is still known to the partition's leader. */
+  positionOf({ began }: Reading): FetchPosition | undefined {
+    const { nodeId, positions } = this.partitionHistory.get(partitionKey(began)) ?? {}
+    return nodeId === began.nodeId ? positions?.find(({ connection }) => connection === began.connection) : undefined
   }
 
   /** Returns the committed offsets of all groups. */
@@ -231,6 +264,10 @@ export class Survey {
     // Older releases of Odradek report too little about client activity for the checks. Treat such a broker like an
     // Apache Kafka broker, which reports no client activity at all.
     if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
+    if (evidence.judgesRepeats !== undefined) this.#withJournal.push(nodeId)
+    else this.unchecked.add('Where groups began', new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`))
+    this.judgesRepeats ||= evidence.judgesRepeats === true
+    this.transactors.push(...(evidence.transactors ?? []))
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
     for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
@@ -238,7 +275,7 @@ export class Survey {
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)
-    for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)
+    for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), { ...partition, nodeId })
     for (const group of groups) if (group.isDeserted) this.deserted.set(group.groupId, group)
     // Keep only the groups that this broker coordinates now, because the broker's history may still list groups that
     // were deleted or have moved to another coordinator.

@@ -75,7 +75,7 @@ function notChecked(evidence: readonly string[]): Finding {
  * Wraps an in-process transport so that it sends DescribeQuorum straight to the active controller. Brokers forward that
  * request for network clients, but not for in-process ones.
  */
-function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
+export function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
   const send: Transport['send'] = async (key, body, options) => {
     if (key !== DescribeQuorumRequest.key) return transport.send(key, body, options)
     const leader = view.findController()

@@ -2,6 +2,7 @@
 // that the cluster simply does not support.
 import t, { type Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../../protocol/api/index.ts'
+import { observationKey } from '../../../protocol/observation-requests.ts'
 import { PeerError } from '../../../src/net/peer.ts'
 import { Client, Connection } from '../../../src/tools/client/client.ts'
 import { ClientError, NotOffered } from '../../../src/tools/client/client-error.ts'
@@ -48,6 +49,19 @@ t.test(
     t.match(await patientDoctor(broker.bootstrapServers), { code: 0, stdout })
   },
 )
+
+t.test('on a release without a journal, `odradek doctor` says what it cannot check, and fails no check', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  const older = { nowMs: 0, clients: [], groups: [], partitions: [], autoCreated: [], truncations: [], acksOne: [] }
+  const configs = [{ name: observationKey('evidence'), value: JSON.stringify(older) }]
+  intercept(t, (key, body) =>
+    key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes(configs[0]!.name)
+      ? Promise.resolve({ results: [{ errorCode: 0, configs }] })
+      : withoutHistory(key, body),
+  )
+  const stdout = 'Where groups began could not be checked. Broker 1 runs an older release of Odradek.'
+  t.match(await patientDoctor(broker.bootstrapServers), { code: 0, stdout })
+})
 
 t.test(
   '`odradek doctor` exits with code 0 for a healthy broker that does not support DescribeCluster, DescribeQuorum or DescribeLogDirs',

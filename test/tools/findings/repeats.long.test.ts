@@ -1,14 +1,17 @@
 import type { Kafka } from 'kafkajs'
 import t, { type Test } from 'tap'
 import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { start } from '../instruments/setup.ts'
-import { consume, doctor, kindsOf, onlyFinding } from './setup.ts'
+import { consume, doctor, kindsOf, onlyFinding, producerOf, send, values } from './setup.ts'
+
+const KEY = 'odradek.findings.repeats.enable'
 
 /** Runs a consumer until it crashes at the value `oops`, as one that parses JSON does. */
-async function crash(t: Test, kafka: Kafka, autoCommit = true): Promise<void> {
+async function crash(t: Test, kafka: Kafka): Promise<void> {
   const eachMessage = async ({ message }: { message: { value: Buffer | null } }) => JSON.parse(String(message.value))
-  const consumer = await consume(t, kafka, 'orders', { eachMessage, autoCommit })
+  const consumer = await consume(t, kafka, 'orders', { eachMessage })
   await new Promise((resolve) => consumer.on(consumer.events.CRASH, resolve))
 }
 
@@ -33,14 +36,83 @@ t.test('a consumer that crashes at one record for the third time is named at onc
   })
 })
 
-t.test('a crash loop of a group that never commits is undecided', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', ['oops'])
-  for (const _ of [1, 2, 3]) await crash(t, kafka, false)
-  t.match(await doctor(broker.bootstrapServers), {
-    code: 0,
-    stdout: /^Undecided:\n.*offset 0 of orders-0.*3 times.*"oops"/,
+t.test('a crash loop at the first record of a group is named too, after any number of looks', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['oops'] } })
+  for (const _ of [1, 2, 3]) await crash(t, kafka)
+  await runCommand(['consume', 'orders', '--exit', '-b', broker.bootstrapServers])
+  t.match(await onlyFinding(t, broker), {
+    summary: 'Group billing keeps coming back to offset 0 of orders-0.',
+    offset: 0,
   })
+})
+
+t.test('a group that reads all records at each start, and never commits, is only undecided', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['1'] } })
+  for (const _ of [1, 2, 3]) {
+    const consumer = await consume(t, kafka, 'orders', { autoCommit: false })
+    await new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, resolve))
+    await new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve))
+    await consumer.disconnect()
+  }
+  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: /^Undecided:\n.*offset 0 of orders-0.*3 times/ })
+})
+
+t.test('a new group whose consumer has ended at its first record is undecided as soon as its lag grows', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['oops'] } })
+  await crash(t, kafka)
+  await broker.produce('orders', ['2'])
+  const stdout = /^Undecided:\n {2}- The last member of group billing left .* offset 0 of orders-0.*"oops"/
+  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout })
+  const consumer = await consume(t, kafka, 'orders', { fromBeginning: false })
+  await new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve))
+  t.match((await doctor(broker.bootstrapServers)).stdout, /missed 1 record.*has begun again behind it.*"oops"/s)
+})
+
+for (const codec of ['snappy', 'lz4', 'zstd'])
+  t.test(`a kafkajs consumer that has ended at a batch with ${codec} is told of the codec`, async (t) => {
+    const { broker, kafka } = await start(t, { orders: { config: { 'compression.type': codec } } })
+    await send(await producerOf(t, kafka), 'orders', { value: '1' })
+    await crash(t, kafka)
+    t.match((await doctor(broker.bootstrapServers)).stdout, `with ${codec} compression, which kafkajs reads only`)
+  })
+
+/** Runs a consumer that commits the offset of each record plus `step`, until it has handled the one at `last`. */
+async function commitEach(t: Test, kafka: Kafka, step: number, last: number): Promise<void> {
+  let handled = -1
+  const consumer = await consume(t, kafka, 'orders', {
+    autoCommit: false,
+    async eachMessage({ topic, partition, message }) {
+      await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + step) }])
+      handled = Number(message.offset)
+    },
+  })
+  await until(() => handled === last)
+  await consumer.disconnect()
+}
+
+t.test('a consumer that commits the offset of its record is told to add 1, with or without new records', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: values(3) } })
+  const expected = { kind: 'group-stuck', severity: 'warning', advice: /^Commit the offset plus 1/ }
+  for (const _ of [1, 2, 3, 4]) await commitEach(t, kafka, 0, 2)
+  t.match(await onlyFinding(t, broker), expected)
+  await broker.produce('orders', values(2))
+  await commitEach(t, kafka, 0, 4)
+  t.match(await onlyFinding(t, broker), expected)
+  await commitEach(t, kafka, 1, 4)
+  t.equal((await doctor(broker.bootstrapServers)).stdout, 'No findings.\n')
+})
+
+t.test('a consumer that crashes at the last record is not told to add 1', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['1', 'oops'] } })
+  for (const _ of [1, 2, 3]) await crash(t, kafka)
+  t.match(await onlyFinding(t, broker), { severity: 'error', summary: /keeps coming back to offset 1/ })
+})
+
+t.test('a crashing group is told apart from a healthy one with the same client id', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['1', 'oops', '3'] } })
+  await consume(t, kafka, 'orders', { groupId: 'audit' })
+  for (const _ of [1, 2, 3]) await crash(t, kafka)
+  t.match(await onlyFinding(t, broker), { groupId: 'billing', evidence: [/3 times/] })
 })
 
 t.test('a consumer that has ended at a record is undecided as soon as its lag grows', async (t) => {
@@ -65,9 +137,14 @@ t.test('a healthy consumer that is restarted often, and stopped while records co
   t.equal((await doctor(broker.bootstrapServers)).stdout, 'No findings.\n', 'nor before its next commit')
 })
 
-t.test('in production, repeats alone name no consumer', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} }, { profile: 'production' })
-  await broker.produce('orders', ['1', 'oops'])
-  for (const _ of [1, 2, 3]) await crash(t, kafka)
-  t.same(await kindsOf(broker), [])
-})
+for (const [profile, config, kinds] of [
+  ['production', {}, []],
+  ['production', { [KEY]: true }, ['group-stuck']],
+  ['development', { [KEY]: false }, []],
+] as const)
+  t.test(`in ${profile} with ${JSON.stringify(config)}, repeats name ${kinds.length} consumers`, async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} }, { profile, config })
+    await broker.produce('orders', ['1', 'oops'])
+    for (const _ of [1, 2, 3]) await crash(t, kafka)
+    t.same(await kindsOf(broker), kinds)
+  })

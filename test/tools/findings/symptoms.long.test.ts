@@ -156,7 +156,7 @@ t.test('a group that began at the end owes no commit for older records, which an
   await staysHealthy(t, broker)
 })
 
-t.test('no skip is offered if a group without a commit may have fetched ahead of its handler', async (t) => {
+t.test('the position of a group without a commit is not that of another with its client id', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2 })
   const write = () => broker.produce('orders', [{ value: 'x', partition: 1 }])
   let handled = 0
@@ -165,6 +165,23 @@ t.test('no skip is offered if a group without a commit may have fetched ahead of
   await consume(t, kafka, 'orders', { groupId: 'audit', fromBeginning: false, eachMessage: async () => void handled++ })
   await until(() => write().then(() => handled))
   await broker.waitForNoLag('audit')
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  t.match(await onlyFinding(t, broker), { summary: 'Group billing is stuck at offset 0 of orders-1.', offset: 0 })
+})
+
+t.test('no skip is offered if a group without a commit may have fetched ahead of its handler', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  const write = () => broker.produce('orders', [{ value: 'x', partition: 1 }])
+  let handled = 0
+  const consumer = await consume(t, kafka, 'orders', { autoCommit: false, eachMessage: async () => void handled++ })
+  await write()
+  await until(() => handled === 1)
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0' }])
+  await write()
+  await until(() => handled === 2)
+  await new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve))
+  consumer.seek({ topic: 'orders', partition: 1, offset: '1' })
+  await until(() => handled === 3)
   await broker.clock.advance('15m', KEEP_SESSIONS)
   const { summary, advice, offset } = await onlyFinding(t, broker)
   t.match(summary, 'billing is stuck at or before')

@@ -1,5 +1,10 @@
 import type { Client } from '../../../tools/client/client.ts'
-import { listTransactions, transactionInfo } from '../../../tools/client/transaction-info.ts'
+import {
+  fenceProducer,
+  listTransactions,
+  type TransactionInfo,
+  transactionInfo,
+} from '../../../tools/client/transaction-info.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer, tabbedTable } from '../common/options.ts'
@@ -60,9 +65,26 @@ async function describe({ bootstrapServer, transactionalIds }: ArgumentsOf<typeo
   })
 }
 
-async function describedRow(client: Client, transactionalId: string): Promise<(string | number)[]> {
+const terminateOptions = (yargs: ClusterArgv) =>
+  yargs.positional('transactional-id', { type: 'string', demandOption: true, describe: 'id of the producer' })
+
+async function terminate({ bootstrapServer, transactionalId }: ArgumentsOf<typeof terminateOptions>): Promise<void> {
+  await withClient(bootstrapServer, async (client) => {
+    const info = await existing(client, transactionalId)
+    if (info.transactionState !== 'Ongoing')
+      throw new CommandError(`${transactionalId} has no open transaction: its state is ${info.transactionState}.`)
+    await fenceProducer(client, info)
+  })
+}
+
+async function existing(client: Client, transactionalId: string): Promise<TransactionInfo> {
   const info = await transactionInfo(client, transactionalId)
   if (info === undefined) throw new CommandError(`Transactional id ${transactionalId} does not exist.`)
+  return info
+}
+
+async function describedRow(client: Client, transactionalId: string): Promise<(string | number)[]> {
+  const info = await existing(client, transactionalId)
   const { transactionStartTimeMs: startMs } = info
   return [
     info.coordinatorId,
@@ -77,7 +99,7 @@ async function describedRow(client: Client, transactionalId: string): Promise<(s
 }
 
 /**
- * Defines `odradek transactions list|describe|find-hanging|abort`. It has the same options and table columns as
+ * Defines `odradek transactions list|describe|find-hanging|abort|terminate`. It has the same options and table columns as
  * kafka-transactions.
  */
 export const transactionsCommand = commandGroup(
@@ -89,5 +111,11 @@ export const transactionsCommand = commandGroup(
     command('describe [transactional-ids..]', 'show the state of transactional ids', describeOptions, describe),
     command('find-hanging', 'find open transactions that no coordinator will end', findHangingOptions, findHanging),
     command('abort', 'abort a hanging transaction in one partition', abortOptions, abort),
+    command(
+      'terminate <transactional-id>',
+      'abort an open transaction, and fence its producer',
+      terminateOptions,
+      terminate,
+    ),
   ],
 )

@@ -53,12 +53,16 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
  * would miss most of these gaps, because a consumer soon resets its offset and commits past the gap.
  */
 const passedGaps = (survey: Survey): Gap[] =>
-  [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>
-    gaps.flatMap(({ clientId, from, to }) => {
-      const [groupId, other] = survey
-        .groupsOf(topic)
-        .filter((id) => survey.groups.get(id)!.members.some((member) => member.clientId === clientId))
-      // Report nothing if several groups use this client id, because the fetch cannot be attributed to one of them.
+  [...survey.partitionHistory.values()].flatMap(({ topic, partition, nodeId, gaps = [] }) =>
+    gaps.flatMap(({ clientId, connection, from, to }) => {
+      const reading = survey.chronicle.readings
+        .get(partitionKey({ topic, partition }))
+        ?.findLast(({ began }) => began.nodeId === nodeId && began.connection === connection)
+      const [groupId, other] = reading?.groupIds ?? (survey.hasAllReaders ? [] : groupsWith(survey, topic, clientId))
       return groupId === undefined || other !== undefined ? [] : { groupId, topic, partition, from, to }
     }),
   )
+
+/** A busy journal forgets the start of a consumer that has run for weeks, and just such a one falls behind retention. */
+const groupsWith = (survey: Survey, topic: string, clientId: string): string[] =>
+  survey.groupsOf(topic).filter((id) => survey.groups.get(id)!.members.some((member) => member.clientId === clientId))

@@ -1,25 +1,42 @@
-import type { Departure, Receipt } from '../../../../protocol/observations.ts'
+import { Codec, codecName } from '../../../../protocol/compression/codec.ts'
+import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { partitionKey } from '../../client/topic-partitions.ts'
+import { fetchPartitions } from '../../client/fetch.ts'
+import { ISOLATION } from '../../client/offsets.ts'
+import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
+import type { Departure } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
-import { MAX_READ, RESTART_MS, skipCommand } from '../stalls.ts'
-import type { Survey } from '../survey.ts'
-import { count, duration } from '../words.ts'
+import { libraryOf } from '../setting-for.ts'
+import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
+import type { Span, Survey } from '../survey.ts'
+import { count, duration, listed } from '../words.ts'
 
 /** A consumer that has failed at a record this often, and is back at it, is in a crash loop. */
 const FAILURES = 2
 const SHOWN_BYTES = 100
+const NOT_IN_KAFKAJS: readonly number[] = [Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
+/** What kafkajs fetches of a partition by default. */
+const FETCH_BYTES = 1 << 20
 
-/** The first record that a group has not committed, and what its consumers have done since they first received it. */
-interface Attempts extends GroupOffset {
-  readonly record: DecodedRecord
+/** A member has gone, and had received the offsets up to `end`. `followsShort` is `isShort` of the one before it. */
+type Failure = Departure & Departure['uncommitted'][number] & { readonly followsShort: boolean }
+
+/** Where a group would begin: at its commit, or else where its last member with uncommitted records had begun. */
+interface Suspect extends GroupOffset {
+  readonly span: Span
   readonly isCommitted: boolean
-  /** The departures of members that had received the record. */
-  readonly failures: readonly Departure[]
-  /** The last time that the record was received. */
-  readonly last: Receipt
+}
+
+/** The first record that a group has not committed, and what its consumers have done with it. */
+interface Attempts extends Suspect {
+  readonly record: DecodedRecord
+  readonly failures: readonly Failure[]
+  /** Whether no connection of the group has asked for a later record. Most libraries do so before they handle this one. */
+  readonly hasStopped: boolean
+  /** The codecs in the received batches that the client's library may lack. */
+  readonly codecs: readonly string[]
 }
 
 export interface FailingConsumers {
@@ -28,111 +45,139 @@ export interface FailingConsumers {
   readonly undecided: ReadonlyMap<string, string>
 }
 
-/**
- * Judges consumers by repeats, without waiting for minutes to pass. Brokers keep the evidence only with
- * odradek.findings.repeats.enable.
- */
+/** Judges consumers by repeats, without waiting for minutes to pass, if odradek.findings.repeats.enable asks for that. */
 export async function failingConsumers(survey: Survey): Promise<FailingConsumers> {
   const findings: Finding[] = []
   const undecided = new Map<string, string>()
-  for (const [groupId, ofGroup] of groupBy(await attemptsOf(survey), ({ groupId }) => groupId)) {
-    const loops = ofGroup.filter((one) => isLoop(one) && isRunning(survey, one))
-    const certain = loops.find(
-      (one) => one.isCommitted && one.failures.filter(({ hasLeft }) => hasLeft).length >= FAILURES,
-    )
+  const all = survey.judgesRepeats ? await attemptsOf(survey) : []
+  all.sort((one, other) => other.codecs.length - one.codecs.length)
+  for (const [groupId, ofGroup] of groupBy(all, ({ groupId }) => groupId)) {
+    const short = ofGroup.find(commitsTooFew)
+    const loops = ofGroup.filter((one) => isLoop(survey, one) && isRunning(survey, one))
+    const certain = loops.find(isCertain)
     const dead = ofGroup.find((one) => isDead(survey, one))
-    if (certain) findings.push(findingOf(survey, certain))
+    const dropped = ofGroup.find((one) => isDropped(survey, one))
+    if (short) findings.push(findingOfCommits(short))
+    else if (certain) findings.push(findingOfLoop(survey, certain))
     else if (loops[0]) undecided.set(groupId, doubtOfLoop(loops[0]))
     else if (dead) undecided.set(groupId, doubtOfEnd(survey, dead))
+    else if (dropped) undecided.set(groupId, doubtOfDrop(dropped))
   }
   return { findings, undecided }
 }
 
-const isLoop = ({ failures, last }: Attempts): boolean =>
-  failures.length > FAILURES || (failures.length === FAILURES && last.sinceMs > failures.at(-1)!.atMs)
+/** One such commit is also that of a consumer which fails at the last record. That one commits nothing when it returns. */
+function commitsTooFew({ isCommitted, failures }: Attempts): boolean {
+  return isCommitted && failures.at(-1)!.isShort && failures.at(-1)!.followsShort
+}
+
+function isLoop({ chronicle }: Survey, one: Attempts): boolean {
+  const { failures, record } = one
+  if (failures.length !== FAILURES) return failures.length > FAILURES
+  return chronicle
+    .readingsOf(one)
+    .some(({ began, firstReceivedMs = 0 }) => began.offset <= record.offset && firstReceivedMs > failures.at(-1)!.atMs)
+}
+
+/** A group without a commit may need none, so it must also have stopped at the record. */
+const isCertain = ({ isCommitted, hasStopped, failures }: Attempts): boolean =>
+  (isCommitted || hasStopped) && failures.filter(({ how }) => how === 'left').length >= FAILURES
 
 const isRunning = ({ groups, nowMs }: Survey, { groupId, failures }: Attempts): boolean =>
   groups.get(groupId)?.members.length !== 0 || nowMs - failures.at(-1)!.atMs <= RESTART_MS
 
-/** Returns whether the last member has left with the record, and more records have come since. */
-function isDead({ groups, groupHistory, spans }: Survey, one: Attempts): boolean {
-  const hasEnded = one.failures.at(-1) === groupHistory.get(one.groupId)!.departures!.at(-1)
-  const isEmpty = groups.get(one.groupId)?.members.length === 0
-  return one.isCommitted && isEmpty && hasEnded && spans.get(partitionKey(one))!.stable > one.last.to
+/** Returns whether the last member has gone with the record, and more records have come since, or it lacks a codec. */
+function isDead(survey: Survey, { groupId, span, failures, isCommitted, hasStopped, codecs }: Attempts): boolean {
+  const last = failures.at(-1)!
+  const hasEnded = last.memberId === survey.chronicle.groups.get(groupId)!.departures.at(-1)!.memberId
+  const isEmpty = survey.groups.get(groupId)?.members.length === 0
+  // kafkajs asks for more only when it has handled what it got.
+  const hasHandled = !isCommitted && !hasStopped && libraryOf(survey, last.clientId) === 'kafkajs'
+  return isEmpty && hasEnded && !hasHandled && (span.stable > last.end || codecs.length > 0)
+}
+
+/** Returns whether a member has gone without asking for a later record, and its successor has begun behind this one. */
+function isDropped(survey: Survey, one: Attempts): boolean {
+  const [former, last] = survey.chronicle.readingsOf(one).slice(-2)
+  if (one.isCommitted || last?.began.reason !== 'end' || last.began.offset <= one.record.offset) return false
+  return (survey.positionOf(former!)?.offset ?? Number.POSITIVE_INFINITY) <= one.record.offset
 }
 
 async function attemptsOf(survey: Survey): Promise<Attempts[]> {
-  const suspects = await suspectsOf(survey)
   const all: Attempts[] = []
-  for (const place of survey.firstOf(suspects, MAX_READ, 'uncommitted record')) {
-    const span = survey.spans.get(partitionKey(place))
-    const [record] = span ? await survey.firstRecords(span, place.offset, span.stable) : []
+  for (const place of survey.firstOf(await suspectsOf(survey), MAX_READ, 'uncommitted record')) {
+    const [record] = await survey.firstRecords(place.span, place.offset, place.span.stable)
     const failures = record ? failuresAt(survey, place, record.offset) : []
-    if (record && failures.length > 0)
-      all.push({ ...place, record, failures, last: receiptsOf(survey, place, record.offset).at(-1)! })
+    const last = failures.at(-1)
+    if (record === undefined || last === undefined) continue
+    const askedFor = readerOf(survey, place)?.offset
+    const hasStopped = askedFor !== undefined && askedFor <= record.offset
+    const mayLackCodec = hasStopped && libraryOf(survey, last.clientId) === 'kafkajs'
+    const codecs = mayLackCodec ? await unreadCodecs(survey, place, last.end) : []
+    all.push({ ...place, record, failures, hasStopped, codecs })
   }
   return all
 }
 
-/**
- * Returns where a group would begin, at its commit or where it has begun before, if it has lost a member there. A broker
- * can hold far more commits than receipts, so partitions without receipts are left out before anything is copied.
- */
-async function suspectsOf(survey: Survey): Promise<(GroupOffset & { readonly isCommitted: boolean })[]> {
-  const groups = [...survey.groupHistory.values()].filter(({ departures }) => departures?.length)
-  const partitions = [...survey.partitionHistory.values()].filter(({ receipts }) => receipts?.length)
-  if (groups.length === 0 || partitions.length === 0) return []
-  const keys = new Set(partitions.map(partitionKey))
-  const ofReceived = (await survey.offsets()).filter((one) => keys.has(partitionKey(one)))
-  const offsets = groupBy(ofReceived, ({ groupId }) => groupId)
-  const received = groupBy(partitions, ({ topic }) => topic)
-  return groups.flatMap(({ groupId, newReaders }) => {
-    const commits = offsets.get(groupId) ?? []
-    const committed = new Set(commits.map(partitionKey))
-    const beginnings = newReaders.flatMap(({ topic, clientId }) =>
-      (received.get(topic) ?? []).flatMap(({ partition, receipts }) => {
-        const offset = receipts?.findLast((one) => one.clientId === clientId)?.from
-        const place = { groupId, topic, partition, isCommitted: false }
-        return offset === undefined || committed.has(partitionKey(place)) ? [] : { ...place, offset }
-      }),
-    )
-    const places = [...commits.map((one) => ({ ...one, isCommitted: true })), ...beginnings]
-    return places.filter((place) => failuresAt(survey, place, place.offset).length > 0)
+/** A broker can hold far more commits than departures, so other groups are left out before anything is copied. */
+async function suspectsOf(survey: Survey): Promise<Suspect[]> {
+  const { chronicle, groups, spans, nowMs } = survey
+  const places = new Map<string, GroupOffset>()
+  const keyOf = (one: Omit<GroupOffset, 'offset'>) => `${partitionKey(one)} ${one.groupId}`
+  for (const [groupId, { departures }] of chronicle.groups) {
+    const recent = departures.filter(({ atMs }) => groups.has(groupId) && nowMs - atMs <= RECENT_MS)
+    for (const { topic, partition, start } of recent.flatMap(({ uncommitted }) => uncommitted))
+      places.set(keyOf({ groupId, topic, partition }), { groupId, topic, partition, offset: start })
+  }
+  if (places.size === 0) return []
+  const commits = new Map(
+    (await survey.offsets()).filter((one) => one.offset >= 0 && places.has(keyOf(one))).map((one) => [keyOf(one), one]),
+  )
+  return [...places].flatMap(([key, beginning]) => {
+    const place = commits.get(key) ?? beginning
+    const span = spans.get(partitionKey(place))
+    const isSuspect = span !== undefined && failuresAt(survey, place, place.offset).length > 0
+    return isSuspect ? { ...place, span, isCommitted: commits.has(key) } : []
   })
 }
 
-/** Returns the connections of a group's clients that have received an offset, oldest first. */
-function receiptsOf({ partitionHistory, groupHistory }: Survey, place: GroupOffset, offset: number): Receipt[] {
-  const { clientIds = [] } = groupHistory.get(place.groupId)!
-  return (partitionHistory.get(partitionKey(place))?.receipts ?? [])
-    .filter(({ clientId, from, to }) => clientIds.includes(clientId) && from <= offset && offset < to)
-    .sort((one, other) => one.sinceMs - other.sinceMs)
+/** Returns the departures of members that had received an offset, oldest first. */
+function failuresAt({ chronicle }: Survey, place: GroupOffset, offset: number): Failure[] {
+  const all = chronicle.groups.get(place.groupId)!.departures.flatMap((departure) => {
+    const range = departure.uncommitted.find((one) => one.topic === place.topic && one.partition === place.partition)
+    return range ? { ...departure, ...range } : []
+  })
+  return all
+    .map((one, at) => ({ ...one, followsShort: all[at - 1]?.isShort === true }))
+    .filter(({ start, end }) => start <= offset && offset < end)
 }
 
-/** Returns the departures that ended a connection with the offset. Each connection explains one departure at most. */
-function failuresAt(survey: Survey, place: GroupOffset, offset: number): Departure[] {
-  const receipts = receiptsOf(survey, place, offset)
-  return survey.groupHistory.get(place.groupId)!.departures!.filter(({ atMs }, index, all) => {
-    const earlierMs = all[index - 1]?.atMs ?? 0
-    return receipts.some(({ sinceMs }) => earlierMs < sinceMs && sinceMs <= atMs)
-  })
+/** kafkajs decodes a whole response before it hands out a record. A commit within a batch shows that it can. */
+async function unreadCodecs({ client }: Survey, { span, offset }: Suspect, end: number): Promise<string[]> {
+  const options = { isolationLevel: ISOLATION.READ_COMMITTED, maxBytes: FETCH_BYTES }
+  const { partitions } = await fetchPartitions(await leaderOf(client, span), [{ ...span, offset }], options)
+  const batches = partitions.flatMap((one) => one.batches.map(({ batch }) => batch))
+  const known = batches.find(({ baseOffset }) => baseOffset < offset)?.codec
+  const unread = batches.filter(({ baseOffset, codec }) => baseOffset < end && codec !== known)
+  return [...new Set(unread.flatMap(({ codec }) => (NOT_IN_KAFKAJS.includes(codec) ? codecName(codec) : [])))]
 }
 
 const placeText = (one: Attempts): string => `offset ${one.record.offset} of ${partitionKey(one)}`
 
-function recordText({ record: { key, value } }: Attempts): string {
+function recordText({ record: { key, value }, codecs }: Attempts): string {
   const text = (bytes: Buffer | null) =>
     bytes === null
       ? 'null'
       : JSON.stringify(bytes.toString('utf8', 0, SHOWN_BYTES)) + (bytes.length > SHOWN_BYTES ? '...' : '')
-  return `That record has the key ${text(key)} and the value ${text(value)}.`
+  const codec = ` It came in a response with ${listed(codecs)} compression, which kafkajs reads only with a codec in CompressionCodecs.`
+  return `That record has the key ${text(key)} and the value ${text(value)}.${codecs.length > 0 ? codec : ''}`
 }
 
 const loopText = (one: Attempts): string =>
   `has received ${placeText(one)} and gone without committing it ${count(one.failures.length, 'time')}`
 
-function findingOf(survey: Survey, one: Attempts): Finding {
-  const { groupId, topic, partition, record } = one
+function findingOfLoop(survey: Survey, one: Attempts): Finding {
+  const { groupId, topic, partition, record, isCommitted } = one
   return {
     kind: 'group-stuck',
     severity: 'error',
@@ -144,6 +189,21 @@ function findingOf(survey: Survey, one: Attempts): Finding {
     groupId,
     topic,
     partition,
+    ...(!isCommitted && { offset: record.offset }),
+  }
+}
+
+function findingOfCommits(one: Attempts): Finding {
+  const { groupId, topic, partition, offset } = one
+  return {
+    kind: 'group-stuck',
+    severity: 'warning',
+    summary: `Group ${groupId} commits the offset of its last record in ${partitionKey(one)}, and so gets that record again at each start.`,
+    evidence: [`Its last two members each committed the last offset that they had received, the latest one ${offset}.`],
+    advice: 'Commit the offset plus 1: a commit is the offset of the next record to read.',
+    groupId,
+    topic,
+    partition,
   }
 }
 
@@ -151,7 +211,16 @@ const doubtOfLoop = (one: Attempts): string =>
   `Group ${one.groupId} ${loopText(one)}. ${recordText(one)} ` +
   'Either its consumer fails at this record or a later one, or it is restarted before it commits: see its log.'
 
-const doubtOfEnd = ({ nowMs }: Survey, one: Attempts): string =>
-  `The last member of group ${one.groupId} left ${duration(nowMs - one.failures.at(-1)!.atMs)} ago without committing ` +
-  `${placeText(one)}, which it had received, and the lag grows. ${recordText(one)} ` +
-  'Either the consumer has failed at this record, or it was stopped: see its log.'
+function doubtOfEnd({ nowMs }: Survey, one: Attempts): string {
+  const { atMs, how, end, isShort } = one.failures.at(-1)!
+  return (
+    `The last member of group ${one.groupId} ${how === 'expelled' ? 'was expelled' : 'left'} ${duration(nowMs - atMs)} ago ` +
+    `without committing ${placeText(one)}, which it had received${one.span.stable > end ? ', and the lag grows' : ''}. ` +
+    `${recordText(one)} Either the consumer has failed at this record, or it was stopped: see its log.` +
+    (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : '')
+  )
+}
+
+const doubtOfDrop = (one: Attempts): string =>
+  `A member of group ${one.groupId} has gone with ${placeText(one)}, and the group, which has no commit, has begun again behind it. ` +
+  `${recordText(one)} Either the consumer has failed at this record, or it was restarted just then: see its log.`

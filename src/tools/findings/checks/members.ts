@@ -5,6 +5,7 @@ import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
+import { LEFTOVER_ADVICE, leftoversOf } from './leftover-members.ts'
 
 const MIN_DROPOUTS = 3
 /**
@@ -52,7 +53,9 @@ export const idleMembers = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {
     const { groupId, members, isPlain } = group
     const idle = members.filter(({ partitions }) => partitions.length === 0)
-    if (idle.length === 0 || !isPlain || !survey.isSettled(group, SURPLUS_MS)) return []
+    if (idle.length === 0 || !isPlain) return []
+    const leftovers = leftoversOf(survey, group)
+    if (leftovers === undefined && !survey.isSettled(group, SURPLUS_MS)) return []
     const topics = [...topicsOf(group)]
     // The partition count is unknown for a topic that is missing or hidden by ACLs, so skip the group. Missing topics
     // are reported by another check.
@@ -60,6 +63,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []
     const add = survey.client.commands.alterTopic(topics[0]!, 'partitions', members.length)
+    const share = `each consumer is to get all records, give each its own group id. To share the work, add partitions: ${add}`
     return {
       kind: 'idle-members',
       severity: 'warning',
@@ -67,8 +71,9 @@ export const idleMembers = (survey: Survey): Finding[] =>
       evidence: [
         `${count(idle.length, 'member')} without a partition: client ${listed(idle.map(({ clientId }) => clientId))}.`,
         `The group subscribes to ${listed(topics)}.`,
+        ...(leftovers === undefined ? [] : [leftovers]),
       ],
-      advice: `If each consumer is to get all records, give each its own group id. To share the work, add partitions: ${add}`,
+      advice: leftovers === undefined ? `If ${share}` : `${LEFTOVER_ADVICE} If they all run on purpose and ${share}`,
       groupId,
     }
   })

@@ -5,6 +5,7 @@ import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
 import {
   isBeginning,
+  isOwned,
   isReading,
   isRestarting,
   MAX_READ,
@@ -60,7 +61,7 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
 function withoutCommit(survey: Survey, stall: Stall, commits: readonly GroupOffset[]): Stall | undefined {
   const { topic, partition } = stall
   const ofTopic = commits.filter((one) => one.topic === topic)
-  if (ofTopic.some((one) => one.partition === partition)) return undefined
+  if (ofTopic.some((one) => one.partition === partition) || !isOwned(survey, stall)) return undefined
   const reader = readerOf(survey, stall)
   if (reader === undefined || (ofTopic.length === 0 && survey.nowMs - reader.movedMs < STALL_MS)) return undefined
   const offset = ofTopic.length > 0 ? reader.from : reader.offset

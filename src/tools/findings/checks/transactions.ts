@@ -23,9 +23,40 @@ const TIMEOUT_SHARE = 0.5
 const HANGING_MS = 15 * 60_000
 /** This check asks the transaction coordinators for the details of at most this many transactions. */
 const MAX_ASKED = 200
+/** A producer that has only lost its connections is back within this time. */
+const RECONNECT_MS = 1000
 
-/** Finds transactions that have been open for a long time in a partition that has consumers. */
+interface Gone {
+  readonly clientId: string
+  readonly goneMs: number
+  readonly waitingGroupId: string | undefined
+}
+
+/** Finds the open transactions that hold up readers: those that are old, and those whose producer has gone. */
 export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
+  const gone = goneProducers(survey)
+  const findings = await inPartitions(survey, gone)
+  const withOffsets = [...gone].filter(
+    ([id, { waitingGroupId }]) => waitingGroupId && !findings.some((one) => one.transactionalId === id),
+  )
+  for (const [id, producer] of survey.firstOf(withOffsets, MAX_ASKED, 'open transaction'))
+    findings.push(...(await ongoing(survey, id, [], producer)))
+  return findings
+}
+
+/** Returns the producers that have ended their connections to all brokers, by transactional id. */
+function goneProducers({ transactors, nowMs, hasAllHistory, groups }: Survey): Map<string, Gone> {
+  const gone = new Map<string, Gone>()
+  for (const [id, all] of groupBy(hasAllHistory ? transactors : [], ({ transactionalId }) => transactionalId)) {
+    const goneMs = Math.max(...all.map((one) => one.goneMs ?? 0))
+    if (goneMs === 0 || nowMs - goneMs < RECONNECT_MS || all.some(({ isConnected }) => isConnected)) continue
+    const { waitingGroupId } = all.find((one) => groups.get(one.waitingGroupId ?? '')?.members.length) ?? {}
+    gone.set(id, { clientId: all[0]!.clientId, goneMs, waitingGroupId })
+  }
+  return gone
+}
+
+async function inPartitions(survey: Survey, gone: ReadonlyMap<string, Gone>): Promise<Finding[]> {
   const { client, spans } = survey
   const heldUp = [...spans.values()].filter((span) => span.stable < span.end && readersOf(survey, span).length > 0)
   if (heldUp.length === 0) return []
@@ -42,7 +73,7 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
   for (const producerId of producerIds) {
     const id = ids.get(producerId)
     const parts = open.get(producerId)!
-    findings.push(...(id === undefined ? hanging(survey, parts) : await longRunning(survey, id, parts)))
+    findings.push(...(id === undefined ? hanging(survey, parts) : await ongoing(survey, id, parts, gone.get(id))))
   }
   return findings
 }
@@ -65,14 +96,16 @@ const heldUpText = (survey: Survey, parts: readonly OpenTransaction[]): string[]
     return `${partitionKey(span)}: read_committed ends at offset ${span.stable}, before ${waiting}; read by ${listed(readersOf(survey, span))}.`
   })
 
-async function longRunning(
+async function ongoing(
   survey: Survey,
   transactionalId: string,
   parts: readonly OpenTransaction[],
+  gone: Gone | undefined,
 ): Promise<Finding[]> {
   const info = await transactionInfo(survey.client, transactionalId)
   if (info?.transactionState !== 'Ongoing') return []
   const openMs = survey.nowMs - info.transactionStartTimeMs
+  if (gone) return [abandoned(survey, transactionalId, parts, gone, info.transactionTimeoutMs - openMs)]
   if (openMs < Math.max(LONG_MS, TIMEOUT_SHARE * info.transactionTimeoutMs)) return []
   const { topic, partition } = parts[0]!
   return [
@@ -93,6 +126,37 @@ async function longRunning(
       partition,
     },
   ]
+}
+
+function abandoned(
+  survey: Survey,
+  transactionalId: string,
+  parts: readonly OpenTransaction[],
+  { clientId, goneMs, waitingGroupId: groupId }: Gone,
+  leftMs: number,
+): Finding {
+  const [first] = parts
+  const waiting = first ? `the readers of ${listed(parts.map(({ topic }) => topic))}` : `group ${groupId}`
+  return {
+    kind: 'open-transaction',
+    severity: 'error',
+    summary: `The producer of ${transactionalId} has gone, and its open transaction holds up ${waiting}.`,
+    evidence: [
+      `Client ${clientId} disconnected ${duration(survey.nowMs - goneMs)} ago, without a commit or an abort.`,
+      ...heldUpText(survey, parts),
+      ...(groupId === undefined
+        ? []
+        : [`Group ${groupId} cannot begin to read, since the transaction holds its offsets.`]),
+      `Its coordinator aborts it in ${duration(leftMs)}.`,
+    ],
+    advice:
+      'A producer that starts with the same transactional id ends the wait at once. Unless the application commits the ' +
+      `transaction after a restart, as Flink does, abort it: ${survey.client.commands.terminateTransaction(transactionalId)}`,
+    transactionalId,
+    clientId,
+    ...(first && { topic: first.topic, partition: first.partition }),
+    ...(groupId !== undefined && { groupId }),
+  }
 }
 
 function hanging(survey: Survey, parts: readonly OpenTransaction[]): Finding[] {

@@ -1,6 +1,7 @@
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
+import { isLookingClient, isLookingGroup } from '../looks.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
@@ -67,10 +68,13 @@ async function writingToTwin(survey: Survey, named: ReadonlySet<string>): Promis
     ({ topic, atMs }) => nowMs - atMs >= CREATION_MS && !named.has(topic) && written(survey, topic) > 0,
   )
   if (filled.length === 0) return []
-  const read = new Set(
-    [...clients.flatMap(({ reads }) => reads), ...(await survey.offsets())].map(({ topic }) => topic),
-  )
-  const isRead = (topic: string) => read.has(topic) || survey.groupsOf(topic).length > 0
+  const uses = [
+    ...clients.flatMap(({ clientId, reads }) => (isLookingClient(clientId) ? [] : reads)),
+    ...Array.from(survey.chronicle.readings.values(), ([first]) => first!.began),
+    ...(await survey.offsets()),
+  ]
+  const read = new Set(uses.map(({ topic }) => topic))
+  const isRead = (topic: string) => read.has(topic) || !survey.groupsOf(topic).every(isLookingGroup)
   const meant = new SimilarNames([...topics.keys()].filter((topic) => isRead(topic) || !autoCreated.has(topic)))
   const unread = filled.filter(({ topic }) => !isRead(topic))
   return survey.firstOf(unread, MAX_COMPARED, 'unread topic').flatMap(({ topic, clientId, atMs }): Finding | [] => {

@@ -4,10 +4,10 @@ import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import {
   isBeginning,
+  isOwned,
   isReading,
   isRestarting,
   MAX_READ,
-  ownersOf,
   readerOf,
   recordedStalls,
   type Stall,
@@ -71,9 +71,10 @@ function doubtOf(survey: Survey, stall: Stall): Doubt | undefined {
   if (span === undefined) return undefined
   const unread = { ...stall, offset: Math.max(stall.offset, span.start), to: span.end }
   if (stall.offset >= 0) return unread
+  if (!isOwned(survey, stall)) return undefined
   const reader = readerOf(survey, stall)
-  if (reader === undefined) return ownersOf(survey, stall).length > 0 ? unread : undefined
-  const offset = Math.max(reader.lowestFrom ?? reader.from, span.start)
+  if (reader === undefined) return unread
+  const offset = Math.max(reader.lowestFrom, span.start)
   // Java's consumer does not ask for the next offset while its handler hangs.
   if (hasLeft(survey, stall.groupId) && reader.offset <= offset) return { ...unread, offset }
   const mayBeAhead = !isBeginning(survey, stall, reader, offset)

@@ -1,0 +1,43 @@
+import { RECENT_MS } from '../../../../protocol/observations.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { clientKey } from '../../../journal/readers.ts'
+import type { Member } from '../chronicle.ts'
+import type { Finding } from '../finding.ts'
+import type { Group } from '../groups.ts'
+import type { Survey } from '../survey.ts'
+
+const MAX_DESCRIBED = 5
+
+export const LEFTOVER_ADVICE =
+  'A reload or an earlier test may have left the older ones connected, so that old code gets records: disconnect each ' +
+  'consumer before the next is created, and restart that process.'
+
+/**
+ * Describes the members of a group that have one client id and host, and joined one after another while none left.
+ * Returns undefined if there are none. Consumers that connect together belong to one start.
+ */
+export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: Group): string | undefined {
+  const story = chronicle.groups.get(group.groupId)
+  if (!judgesRepeats || story === undefined || !group.isPlain || !group.isStable) return undefined
+  const sinceMs = story.departures.at(-1)?.atMs ?? 0
+  const current = new Set(group.members.map(({ memberId }) => memberId))
+  const joined = [...story.members.values()].filter((one) => current.has(one.memberId) && one.joinedMs! >= sinceMs)
+  const isSeries = (same: readonly Member[]) =>
+    same.at(-1)!.connectedMs > same[0]!.joinedMs! && nowMs - same.at(-1)!.joinedMs! <= RECENT_MS
+  const series = [...groupBy(joined, clientKey).values()].find(isSeries)
+  if (series === undefined) return undefined
+  const { clientId, host } = series[0]!
+  return `${series.length} members with the client id ${clientId} on ${host} joined one after another, and none left.`
+}
+
+/** Describes such groups in which all members have work. Instances that were started on purpose look the same. */
+export function undecidedMembers(survey: Survey, findings: readonly Finding[]): string[] {
+  const named = new Set(findings.filter(({ kind }) => kind === 'idle-members').map(({ groupId }) => groupId))
+  const sentences = [...survey.groups.values()].flatMap((group) => {
+    const leftovers = named.has(group.groupId) ? undefined : leftoversOf(survey, group)
+    return leftovers === undefined
+      ? []
+      : `In group ${group.groupId}, ${leftovers} They may share the work on purpose. ${LEFTOVER_ADVICE}`
+  })
+  return sentences.slice(0, MAX_DESCRIBED)
+}

@@ -1,0 +1,190 @@
+import type { OfPartition } from '../../../protocol/journal.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
+import { BoundedMap, pushBounded } from '../../base/bounded.ts'
+import { groupBy } from '../../base/group-by.ts'
+import type { ClusterEvent } from '../../journal/events.ts'
+import { clientKey, connectionKey } from '../../journal/readers.ts'
+import type { Client } from '../client/client.ts'
+import { JournalReader } from '../client/journal.ts'
+import { partitionKey } from '../client/topic-partitions.ts'
+import { isLookingGroup } from './looks.ts'
+
+const MAX_READINGS = 20_000
+const MAX_GROUPS = 2000
+const MAX_MEMBERS = 1000
+const MAX_DEPARTURES = 10
+
+/** What one connection has read of a partition, from one start on. */
+export interface Reading {
+  readonly began: ClusterEvent<'began'>
+  /** Several mean "one of them". */
+  groupIds: readonly string[]
+  /** The offset after the last record that it is known to have received. */
+  position: number
+  firstReceivedMs?: number
+}
+
+export interface Member {
+  readonly memberId: string
+  readonly clientId: string
+  readonly host: string
+  /** Undefined if the journals do not reach back so far. */
+  readonly joinedMs: number | undefined
+  /** When its client id had last opened connections from its host, before it joined. */
+  readonly connectedMs: number
+  /** The partitions in which its commit is the offset of the last record that its group had received. */
+  readonly shortCommits: Set<string>
+}
+
+export interface Departure extends Pick<ClusterEvent<'departed'>, 'atMs' | 'memberId' | 'clientId' | 'how'> {
+  /** `isShort` marks a single record whose own offset the member has committed. */
+  readonly uncommitted: readonly (OfPartition & Offsets & { readonly isShort: boolean })[]
+}
+
+export interface GroupStory {
+  /** Those that are connected, in the order in which they joined. */
+  readonly members: Map<string, Member>
+  /** The last ones, oldest first. */
+  departures: Departure[]
+}
+
+const readerKey = (event: ClusterEvent<'began' | 'received'>): string =>
+  `${connectionKey(event)} ${partitionKey(event)}`
+
+/** What the events of a cluster's journals say about its groups, in bounded memory. Looks at the records are left out. */
+export class Chronicle {
+  readonly groups = new BoundedMap<string, GroupStory>(MAX_GROUPS)
+  /** From this time on, the journals have every read. */
+  readsSinceMs = 0
+  hasForgotten = false
+  readonly #reader: JournalReader
+  readonly #follower: ((events: readonly ClusterEvent[]) => void) | undefined
+  readonly #readings = new BoundedMap<Reading, true>(MAX_READINGS)
+  readonly #latest = new BoundedMap<string, Reading>(MAX_READINGS)
+  /** By partition and group. */
+  readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(MAX_READINGS)
+  readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
+  #byPartition: Map<string, Reading[]> | undefined
+
+  /** @param follower gets the new events of each update. Without one, there is only one update. */
+  constructor(client: Client, follower?: (events: readonly ClusterEvent[]) => void) {
+    this.#reader = new JournalReader(client, client.system.clock)
+    this.#follower = follower
+  }
+
+  /** Takes in what has happened since the last call, and returns these events. */
+  async update(nodeIds?: Iterable<number>): Promise<ClusterEvent[]> {
+    const events = await this.#reader.read(this.#follower === undefined, nodeIds)
+    for (const event of events) if (!('isTool' in event && event.isTool)) this.#take(event)
+    this.#follower?.(events)
+    this.#byPartition = undefined
+    return events
+  }
+
+  /** The readings that belong to groups, by `partitionKey`, oldest first. */
+  get readings(): ReadonlyMap<string, readonly Reading[]> {
+    this.#byPartition ??= groupBy(
+      [...this.#readings.keys()].filter(({ groupIds }) => !groupIds.every(isLookingGroup)),
+      ({ began }) => partitionKey(began),
+    )
+    return this.#byPartition
+  }
+
+  /** Returns the readings that are certain to be of a group, oldest first. */
+  readingsOf(place: OfPartition & { readonly groupId: string }): Reading[] {
+    const all = this.readings.get(partitionKey(place)) ?? []
+    return all.filter(({ groupIds }) => groupIds.length === 1 && groupIds[0] === place.groupId)
+  }
+
+  #take(event: ClusterEvent): unknown {
+    switch (event.kind) {
+      case 'began': {
+        const reading = { began: event, groupIds: event.groupIds, position: event.offset }
+        this.#readings.set(reading, true)
+        return this.#latest.set(readerKey(event), reading)
+      }
+      case 'received':
+        return this.#received(event)
+      case 'connected':
+        return this.#connectedMs.set(clientKey(event), event.atMs)
+      case 'assigned':
+        return this.#assigned(event)
+      case 'committed':
+        return this.#committed(event)
+      case 'departed':
+        return this.#departed(event)
+      case 'topic-deleted':
+        return this.#deleted(event.topic)
+      case 'gap':
+        return this.#gap(event)
+      default:
+        return undefined
+    }
+  }
+
+  #received(event: ClusterEvent<'received'>): void {
+    const reading = this.#latest.get(readerKey(event))
+    if (reading === undefined) return
+    reading.groupIds = event.groupIds
+    reading.position = Math.max(reading.position, event.end)
+    reading.firstReceivedMs ??= event.atMs
+    for (const groupId of event.groupIds) this.#lastReceived.set(`${partitionKey(event)} ${groupId}`, event)
+  }
+
+  #assigned(event: ClusterEvent<'assigned'>): void {
+    const { groupId, memberId, clientId, host, cause, atMs } = event
+    if (isLookingGroup(groupId)) return
+    const group = this.groups.get(groupId) ?? { members: new BoundedMap(MAX_MEMBERS), departures: [] }
+    this.groups.set(groupId, group)
+    if (group.members.has(memberId)) return
+    if (cause !== 'joined')
+      group.departures = group.departures.filter((one) => one.memberId !== memberId || one.how !== 'disconnected')
+    const times = {
+      joinedMs: cause === 'joined' ? atMs : undefined,
+      connectedMs: this.#connectedMs.get(clientKey(event)) ?? 0,
+    }
+    group.members.set(memberId, { memberId, clientId, host, ...times, shortCommits: new Set() })
+  }
+
+  #committed(event: ClusterEvent<'committed'>): void {
+    const { groupId, memberId, offset, atMs } = event
+    const key = partitionKey(event)
+    const last = this.#lastReceived.get(`${key} ${groupId}`)
+    const isShort = last?.end === offset + 1 && last.lastMs <= atMs
+    this.groups.get(groupId)?.members.get(memberId)?.shortCommits[isShort ? 'add' : 'delete'](key)
+  }
+
+  /** A member that disconnects and is expelled later has gone only once. */
+  #departed({ groupId, memberId, clientId, how, atMs, ...event }: ClusterEvent<'departed'>): void {
+    const group = this.groups.get(groupId)
+    const member = group?.members.get(memberId)
+    if (group === undefined || member === undefined) return
+    group.members.delete(memberId)
+    const uncommitted = event.uncommitted.map((one) => ({
+      ...one,
+      isShort: one.end === one.start + 1 && member.shortCommits.has(partitionKey(one)),
+    }))
+    pushBounded(group.departures, { atMs, memberId, clientId, how, uncommitted }, MAX_DEPARTURES)
+  }
+
+  #deleted(topic: string): void {
+    this.#forget((began) => began.topic === topic)
+    for (const group of this.groups.values())
+      group.departures = group.departures.filter(({ uncommitted }) => uncommitted.every((one) => one.topic !== topic))
+  }
+
+  #gap({ cause, atMs, nodeId }: ClusterEvent<'gap'>): void {
+    if (cause === 'no traffic') this.readsSinceMs = Number.POSITIVE_INFINITY
+    if (cause === 'forgotten') {
+      this.readsSinceMs = Math.max(this.readsSinceMs, atMs)
+      this.hasForgotten = true
+    }
+    if (cause !== 'restarted') return
+    this.#forget((began) => began.nodeId === nodeId)
+    this.groups.clear()
+  }
+
+  #forget(isGone: (began: Reading['began']) => boolean): void {
+    for (const reading of this.#readings.keys()) if (isGone(reading.began)) this.#readings.delete(reading)
+  }
+}

@@ -1,0 +1,28 @@
+import type { Finding, FindingKind } from './finding.ts'
+import type { Survey } from './survey.ts'
+
+/** A node logs the cause of these when it happens. */
+const LOGGED_KINDS: readonly FindingKind[] = [
+  'no-quorum',
+  'voter-abstains',
+  'broker-down',
+  'controller-down',
+  'stepped-back',
+  'disk-offline',
+  'disk-full',
+  'disk-slow',
+  'log-damaged',
+  'metadata-damaged',
+  'partition-waiting',
+  'replica-stuck',
+  'records-set-aside',
+  'remote-read-failed',
+  'store-barred',
+  'store-ahead',
+]
+
+/** Returns whether the log of a node has told of a finding already. */
+export const isLogged = ({ refusals }: Survey, { kind, clientId = '', topic }: Finding): boolean =>
+  kind === 'client-refused'
+    ? refusals.some((one) => one.clientId === clientId && one.topic === topic)
+    : LOGGED_KINDS.includes(kind)

@@ -1,0 +1,48 @@
+import t from 'tap'
+import { EventLines } from '../../../../src/entry/process/narrator/event-lines.ts'
+import { FindingLines } from '../../../../src/entry/process/narrator/finding-lines.ts'
+import type { ClusterEvent } from '../../../../src/journal/events.ts'
+import type { Finding } from '../../../../src/tools/findings/finding.ts'
+
+const began = (fields: Partial<ClusterEvent<'began'>>): ClusterEvent => ({
+  ...{ kind: 'began', atMs: 1, nodeId: 1, clientId: 'app', host: '', connection: 1, groupIds: ['billing'] },
+  ...{ topic: 'orders', partition: 0, offset: 5, logStart: 0, logEnd: 9, isEnd: false, reason: 'commit', commit: 5 },
+  ...fields,
+})
+
+t.test('the partitions of one start share a line, also if they arrive in two rounds', async (t) => {
+  const lines = new EventLines(0)
+  lines.add(began({ partition: 1, offset: 0, reason: 'start', commit: -1 }))
+  t.same(lines.take(), [])
+  lines.add(began({}))
+  t.same(lines.take(), [])
+  t.same(lines.take(), ['billing began orders-0 at 5, its commit; orders-1 at 0, the start, since it has no commit'])
+  t.notOk(lines.isWaiting)
+})
+
+t.test('a look, a seek and a new connection get no line, and a flood gets eleven', async (t) => {
+  const lines = new EventLines(0)
+  lines.add(began({ groupIds: [] }))
+  lines.add(began({ groupIds: ['console-consumer-7'] }))
+  lines.add(began({ reason: 'continued', commit: undefined }))
+  lines.add(began({ reason: 'seek', was: 7, commit: undefined }))
+  t.notOk(lines.isWaiting)
+  for (let at = 0; at < 100; at++) lines.add(began({ topic: `topic-${at}` }))
+  t.match([...lines.take(), ...lines.take()], { length: 11, 10: /^90 more/ })
+})
+
+t.test('a finding is told at its second report, and again only after a minute without it', async (t) => {
+  const lines = new FindingLines()
+  const told = (second: number, ...summaries: string[]) => {
+    const findings = summaries.map(
+      (summary): Finding => ({ kind: 'group-stuck', severity: 'error', summary, evidence: [], advice: '' }),
+    )
+    return lines.take({ findings, unchecked: [], failures: [] }, 1000 * second).length
+  }
+  const stuck = (offset: number, seconds: number) => `Group 7 is at offset ${offset} of a-0 for ${seconds} seconds.`
+  t.same([told(0, 'Passing.'), told(1), told(2, 'Passing.')], [0, 0, 0])
+  t.same([told(3, stuck(1, 3)), told(4, stuck(1, 4)), told(5, stuck(1, 5))], [0, 1, 0])
+  t.same([told(6), told(7, stuck(1, 7)), told(8, stuck(1, 8))], [0, 0, 0])
+  t.same([told(9, stuck(2, 9)), told(10, stuck(2, 10))], [0, 1], 'another offset is another finding')
+  t.same([told(70), told(71, stuck(1, 1)), told(72, stuck(1, 2))], [0, 0, 1])
+})
