@@ -87,6 +87,7 @@ export async function guard(settings: Settings): Promise<object> {
   if (settings.commit === null) throw new Error('guard needs a commit to compare with: npm run bench -- guard COMMIT')
   const workloads = chosen(settings.workloads)
   const other = buildCommit(settings.commit)
+  const flags = settings.profile === null ? [] : ['--profile', settings.profile]
   const result: Record<string, object> = {}
   const lost: string[] = []
   try {
@@ -98,7 +99,11 @@ export async function guard(settings: Settings): Promise<object> {
         const [outer, inner] = at % 2 === 0 ? (['other', 'own'] as const) : (['own', 'other'] as const)
         for (const version of [outer, inner, inner, outer])
           round[version].push(
-            await withBroker((broker) => workload(broker, settings), [], version === 'own' ? undefined : other.binary),
+            await withBroker(
+              (broker) => workload(broker, settings),
+              flags,
+              version === 'own' ? undefined : other.binary,
+            ),
           )
         rounds.push(round)
       }

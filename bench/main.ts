@@ -54,6 +54,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
   --seconds N          latency, console, idle, compare: seconds per round (default: 5; idle: 60; compare: 3)
+  --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
   --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
   --trial              compare: skip the warm-up and write no table, to try the rows
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
@@ -79,6 +80,7 @@ export interface Settings {
    * selects all workloads.
    */
   workloads: readonly string[]
+  profile: string | null
   /** These two fields say whether `--merge` and `--trial` were given. Only the `compare` benchmark uses them. */
   merges: boolean
   isTrial: boolean
@@ -119,6 +121,7 @@ const { values, positionals } = parseArgs({
     bootstrap: { type: 'string' },
     pid: { type: 'string' },
     against: { type: 'string' },
+    profile: { type: 'string' },
     merge: { type: 'boolean', default: false },
     trial: { type: 'boolean', default: false },
   },
@@ -145,6 +148,7 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     pid: values.pid === undefined ? null : Number(values.pid),
     commit: verb === 'guard' ? (words[0] ?? null) : (values.against ?? null),
     workloads: verb === 'guard' ? words.slice(1) : words,
+    profile: values.profile ?? null,
     merges: values.merge,
     isTrial: values.trial,
   })

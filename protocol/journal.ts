@@ -18,7 +18,7 @@ export interface OfPartition {
   readonly partition: number
 }
 
-export interface OfMember {
+interface OfMember {
   readonly groupId: string
   readonly memberId: string
 }
