@@ -33,7 +33,7 @@ interface Options {
   partitionFor(groupId: string): number
 }
 
-/** A request that a member who has gone would get in the way of. */
+/** A request that a member that has gone would get in the way of. */
 export type Need =
   | { readonly kind: 'join'; readonly instanceId: string | null }
   /** Tools describe a group before they reset it. */
@@ -115,7 +115,7 @@ export class Departures {
     if (holder === undefined || this.isConnected(groupId, holder.memberId)) return
     const seconds = this.find(groupId, holder.memberId)!.sessionTimeoutMs! / 1000
     this.#options.logger.warn(
-      `refused a static member, although the holder of its instance id has ${DISCONNECTED}. ` +
+      'refused a static member, although the holder of its instance id is no longer connected. ' +
         `The id is free ${seconds} s after the holder's last heartbeat`,
       { group: groupId, instance: instanceId },
     )

@@ -211,10 +211,10 @@ t.test('in production the successor is refused, and the log says when the id is 
   const [first, second] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
   await JOINS.consumer(first, 'killed', 'pod-1')
   await JOINS.consumer(second, 'twin', 'pod-1')
-  t.notMatch(log(), /has disconnected/)
+  t.notMatch(log(), /no longer connected/)
   await end(first)
   t.match(await JOINS.consumer(second, 'next', 'pod-1'), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
-  t.match(log(), /has disconnected without leaving\. The id is free 45 s after.*instance=pod-1/)
+  t.match(log(), /is no longer connected\. The id is free 45 s after.*instance=pod-1/)
 })
 
 t.test('a joining member of a consumer group gets the partitions of a killed one with its first answer', async (t) => {
