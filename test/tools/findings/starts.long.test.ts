@@ -1,7 +1,9 @@
 import type { Kafka } from 'kafkajs'
 import t, { type Test } from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { startCluster } from '../../../src/index.ts'
 import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import { Wire } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { clientOf, start } from '../instruments/setup.ts'
@@ -49,6 +51,21 @@ t.test('two groups with one client id are both named, whether they start togethe
   await Promise.all(['audit', 'billing'].map((groupId) => begin(t, kafka, { ...AT_END, groupId })))
   await begin(t, kafka, { ...AT_END, groupId: 'mail' })
   t.same(await summariesOf(broker), ['audit', 'billing', 'mail'].map(missed))
+})
+
+t.test('a reader that may be of either of two groups gets both named', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: values(3) }, users: {} })
+  const wire = await Wire.open(broker.port)
+  t.teardown(() => wire.close())
+  for (const groupId of ['audit', 'billing']) {
+    await begin(t, kafka, { groupId }, 'users')
+    await wire.send(API_KEY.OFFSET_FETCH, 7, { groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] })
+  }
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 3, partitionMaxBytes: 1000 }] }]
+  await wire.send(API_KEY.FETCH, 12, { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] })
+  const { summary, groupId } = await onlyFinding(t, broker)
+  t.equal(summary, 'One of the groups audit, billing began at the end of topic orders, and missed 3 records.')
+  t.equal(groupId, undefined)
 })
 
 t.test('a group is named when other brokers lead its partitions, until it has read the records', async (t) => {

@@ -21,7 +21,9 @@ export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: 
   if (!judgesRepeats || story === undefined || !group.isPlain || !group.isStable) return undefined
   const sinceMs = story.departures.at(-1)?.atMs ?? 0
   const current = new Set(group.members.map(({ memberId }) => memberId))
-  const joined = [...story.members.values()].filter((one) => current.has(one.memberId) && one.joinedMs! >= sinceMs)
+  const joined = [...story.members.values()].filter(
+    (one) => current.has(one.memberId) && (one.joinedMs ?? -1) >= sinceMs,
+  )
   const isSeries = (same: readonly Member[]) =>
     same.at(-1)!.connectedMs > same[0]!.joinedMs! && nowMs - same.at(-1)!.joinedMs! <= RECENT_MS
   const series = [...groupBy(joined, clientKey).values()].find(isSeries)
