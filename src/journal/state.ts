@@ -78,9 +78,11 @@ export class Ledger {
     this.#coverage = coverage
     for (const event of events) this.#take(event)
     const existing = new Set(groups.map(({ groupId }) => groupId))
-    // A consumer that chooses its partitions has no group until it commits. After that, a missing group was deleted.
+    // A consumer that chooses its partitions has no group until it commits. Any other missing group was deleted.
     const deleted = new Set(
-      events.flatMap((one) => (one.kind === 'committed' && !existing.has(one.groupId) ? one.groupId : [])),
+      events.flatMap((one) =>
+        (one.kind === 'committed' || one.kind === 'assigned') && !existing.has(one.groupId) ? one.groupId : [],
+      ),
     )
     for (const { groupIds, commits } of this.#topics.values())
       for (const groupId of groupIds) if (!deleted.has(groupId)) commits.set(groupId, new Map())
@@ -176,6 +178,7 @@ class Story {
   stateOf(groupId: string, commit: number, isWhole: boolean): GroupState {
     const { state, note, wasReceived, doubt, passedBy } = this.#progressOf(groupId)
     if (wasReceived && commit > this.#offset) return { groupId, state: 'committed', note }
+    if (state === 'skipped' && !isWhole) return { groupId, state, note: `${note}, but may have received it before` }
     if (state !== 'waiting') return { groupId, state, note }
     if (commit <= this.#offset) return { groupId, state, note: doubt ?? note }
     if (doubt !== null || !isWhole || (passedBy && this.#mayHaveRead(passedBy)))

@@ -42,12 +42,17 @@ t.test('a group waits for a record, receives it, and commits it', async (t) => {
   t.equal(statesOf([wrote(), received(['a']), committed(6)], { a: 6 }), 'a: committed')
   t.equal(statesOf([wrote(), received(['a'])]), 'a: received', 'a consumer that is no member has no group yet')
   t.equal(statesOf([wrote(), received(['a']), committed(6)]), '', 'a deleted group is left out')
+  const joined = { kind: 'assigned', groupId: 'a', assignment: [{ topic: 'orders', partitions: [0] }] }
+  t.equal(statesOf([joined, wrote()]), '', 'also if it has never committed')
   t.equal(statesOf([wrote(), received(['a']), committed(6), reset(0)], { a: 0 }), 'a: waiting', 'after a rewind')
 })
 
 t.test('a start or a commit beyond a record skips it, until the group goes back', async (t) => {
   t.equal(statesOf([wrote(), skips()], { a: -1 }), 'a: skipped (it began at 10)')
-  t.equal(statesOf([skips(), committed(11)], { a: 11 }, 9000), 'a: skipped (it began at 10)')
+  t.equal(
+    statesOf([skips(), committed(11)], { a: 11 }, 9000),
+    'a: skipped (it began at 10, but may have received it before)',
+  )
   t.equal(statesOf([wrote(), reset(10)], { a: 10 }), 'a: skipped (client admin committed 10)')
   t.equal(statesOf([wrote(), skips(), began(0)], { a: -1 }), 'a: waiting')
   t.equal(statesOf([wrote(), skips(), reset(5)], { a: 5 }), 'a: waiting')

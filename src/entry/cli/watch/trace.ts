@@ -17,7 +17,11 @@ import { contentsJson, decodeOptions, partText, registryFor } from './contents.t
 
 const MAX_LIMIT = 10_000
 const PROGRESS_MS = 250
-const TRANSACTIONS = { aborted: ', aborted', unstable: ', held back by an open transaction', committed: '' }
+const TRANSACTIONS = {
+  aborted: ', aborted, so read_committed drops it',
+  unstable: ', held back by an open transaction',
+  committed: '',
+}
 
 const traceOptions = (yargs: Argv) =>
   yargs

@@ -12,7 +12,8 @@ export interface Fates {
   readonly unknown: readonly string[]
 }
 
-const ONLY_COMMITS = 'The states then rest on commits: a waiting record may be received, and a committed one skipped.'
+const ONLY_COMMITS =
+  'The states then rest on starts and commits: a waiting or skipped record may be received, and a committed one skipped.'
 
 /** Returns for each record who has written it, and its state in each group that reads its topic. */
 export async function fatesOf(client: Client, records: readonly PlacedRecord[]): Promise<Fates> {

@@ -82,7 +82,11 @@ t.test('a trace marks the records of aborted and open transactions', async (t) =
   }
   t.same(
     (await look(broker, 'trace', 'k')).lines.map((line) => line.split('  ')[0]),
-    ['orders-0, offset 0, aborted', 'orders-0, offset 2', 'orders-0, offset 4, held back by an open transaction'],
+    [
+      'orders-0, offset 0, aborted, so read_committed drops it',
+      'orders-0, offset 2',
+      'orders-0, offset 4, held back by an open transaction',
+    ],
   )
 })
 
@@ -157,7 +161,7 @@ t.test('without writes in a journal, a trace rests on commits and says so', asyn
   t.match(await look(broker, 'trace', 'k'), {
     code: 0,
     lines,
-    stderr: /traffic\.enable=true adds them.*rest on commits/,
+    stderr: /traffic\.enable=true adds them.*rest on starts and commits/,
   })
   broker.faults.error('DescribeConfigs', 'INVALID_REQUEST')
   t.match(await look(broker, 'trace', 'k'), { code: 0, lines, stderr: /No journal can be read/ })
