@@ -79,6 +79,13 @@ export interface FactFields {
       readonly assignment: readonly TopicPartitions[]
       /** The number of further partitions of a very large assignment. */
       readonly omitted?: number | undefined
+      /** Its topics, if it names a few, and the size of its group. A topic that does not exist has 0 partitions. */
+      readonly subscription?:
+        | {
+            readonly topics: readonly { readonly topic: string; readonly partitions: number }[]
+            readonly members: number
+          }
+        | undefined
     }
   /** A member that has `disconnected` stays in its group until it is `expelled`. */
   departed: OfMember & {

@@ -48,7 +48,7 @@ export class Account {
       case 'connected':
       case 'disconnected':
         if (fact.kind === 'disconnected') this.#readers.closed(connectionKey(fact))
-        return fact.hasTraffic && this.#add(this.#connections.changed(fact, (event) => this.#untold.has(event)))
+        return fact.hasTraffic && this.#add(this.#connections.changed(fact, this.#untold))
       case 'wrote':
         return this.#add({ ...fieldsOf(fact), ...(this.#connections.wrote(fact) && { isNewConnection: true }) })
       case 'topic-created':

@@ -22,9 +22,9 @@ export class Connections {
 
   /**
    * Returns an event, unless the fact is part of the client's last one.
-   * @param isUntold whether an event can still be changed
+   * @param untold the events that can still be changed or taken back
    */
-  changed(fact: Seen<'connected' | 'disconnected'>, isUntold: (event: Change) => boolean): Change | undefined {
+  changed(fact: Seen<'connected' | 'disconnected'>, untold: Map<ClusterEvent, unknown>): Change | undefined {
     const client = this.#clientOf(fact)
     const { open, last } = client
     const key = connectionKey(fact)
@@ -34,8 +34,14 @@ export class Connections {
       client.wasUsed ||= fact.wasUsed
       open.delete(key)
     }
-    const isTogether = last?.kind === fact.kind && fact.atMs - last.atMs <= TOGETHER_MS
-    const joined = isTogether && isUntold(last) ? last : undefined
+    const isSoon = last !== undefined && fact.atMs - last.atMs <= TOGETHER_MS
+    // librdkafka and others end their first connection when they have learned of the brokers.
+    if (isSoon && fact.kind === 'connected' && last.kind === 'disconnected' && !last.wasUsed && untold.delete(last)) {
+      client.last = undefined
+      return undefined
+    }
+    const isTogether = isSoon && last.kind === fact.kind
+    const joined = isTogether && untold.has(last) ? last : undefined
     const event = Object.assign(joined ?? fieldsOf(fact), {
       count: (joined?.count ?? 0) + 1,
       open: open.size,

@@ -1,4 +1,5 @@
 import type { OfPartition } from '../../protocol/journal.ts'
+import { LOGIN, LOGIN_ERROR } from '../../protocol/observations.ts'
 import { count, listed, offsetRange } from '../base/words.ts'
 import type { ClusterEvent, EventKind } from './events.ts'
 
@@ -17,6 +18,19 @@ function partitionsText({ assignment, omitted }: ClusterEvent<'assigned'>): stri
   if (names.length === 0) return 'no partition'
   if (omitted !== undefined) return count(names.length + omitted, 'partition')
   return names.length === 2 ? names.join(' and ') : listed(names)
+}
+
+/** Says what a member's subscription could not give it. */
+function shortageText({ assignment, subscription }: ClusterEvent<'assigned'>): string {
+  if (subscription === undefined) return ''
+  const { topics, members } = subscription
+  if (topics.length === 0) return '. It subscribes to no topic'
+  const missing = topics.filter(({ partitions }) => partitions === 0).map(({ topic }) => topic)
+  if (missing.length > 0)
+    return `. It subscribes to ${listed(missing)}, which ${missing.length > 1 ? 'do' : 'does'} not exist`
+  const all = topics.reduce((sum, { partitions }) => sum + partitions, 0)
+  if (assignment.length > 0 || members <= all) return ''
+  return `. The group has ${members} members for ${count(all, 'partition')} of ${listed(topics.map(({ topic }) => topic))}`
 }
 
 function beganText(event: ClusterEvent<'began'>): string {
@@ -50,6 +64,8 @@ function departedText(event: ClusterEvent<'departed'>): string {
 function refusedText(event: ClusterEvent<'refused'>): string {
   const { api, error, topic, groupId, transactionalId, message, count: times } = event
   const subject = topic ?? (groupId && `group ${groupId}`) ?? (transactionalId && `transaction ${transactionalId}`)
+  if (api === LOGIN && error === LOGIN_ERROR.OTHER)
+    return `the broker closed a connection from ${event.host}: ${message}`
   const often = times > 1 ? `, ${count(times, 'time')}` : ''
   return `${clientOf(event)} got ${error} for ${api}${subject ? ` of ${subject}` : ''}${often}${message ? `: ${message}` : ''}`
 }
@@ -85,7 +101,8 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   assigned: (event) =>
     `${event.groupId}: client ${clientOf(event)} ` +
     `${{ joined: 'joined, and got', rebalanced: 'now has', returned: 'is connected, and has' }[event.cause]} ` +
-    partitionsText(event),
+    partitionsText(event) +
+    shortageText(event),
   departed: departedText,
   began: beganText,
   received: (event) => `${readerOf(event)} received ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,

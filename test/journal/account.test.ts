@@ -178,6 +178,14 @@ t.test('a reader that began at a leader whose journal is lost has skipped nothin
   t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
 })
 
+t.test('the end of a first connection, which another follows at once, is not told', async (t) => {
+  const scene = new Scene()
+  scene.note(1, 'connected', { connection: 1 })
+  scene.note(1, 'disconnected', { connection: 1, wasUsed: false })
+  scene.note(1, 'connected', { connection: 2 })
+  t.same(scene.tell(), ['app connected from ::1'])
+})
+
 t.test('without traffic, a member that has read on from its commit has skipped nothing', async (t) => {
   const scene = new Scene()
   scene.hasTraffic = false

@@ -93,6 +93,16 @@ t.test('in development', async (t) => {
     )
   })
 
+  t.test('a member without partitions is told why', async (t) => {
+    const kafka = kafkaOf(broker.bootstrapServers, 'idle')
+    for (const _ of [1, 2]) await consume(t, kafka, 'orders', { groupId: 'crowd' })
+    await journal.sees(/^crowd: .* no partition. The group has 2 members for 1 partition of orders$/)
+    const hasty = kafka.consumer({ groupId: 'hasty' })
+    t.teardown(() => hasty.disconnect())
+    await hasty.run({ eachMessage: async () => {} })
+    await journal.sees('hasty: client idle joined, and got no partition. It subscribes to no topic')
+  })
+
   t.test('topics grow and go', async () => {
     const topics = [{ name: 'sums', count: 3, assignments: null }]
     await test.send(API_KEY.CREATE_PARTITIONS, 3, { topics, timeoutMs: 9000, validateOnly: false })

@@ -1,6 +1,7 @@
-import type { FactFields, TopicPartitions } from '../../../protocol/journal.ts'
+import type { FactFields } from '../../../protocol/journal.ts'
 import { BoundedMap, MAX_TEXT, shortened } from '../../base/bounded.ts'
 import { javaHash } from '../../base/hash.ts'
+import type { AnyMember } from '../../coordinator/group/any-member.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import type { Commit, Facts, Link, Member, Place } from '../witness/facts.ts'
 import { clientOf, type Notebook } from './notebook.ts'
@@ -10,6 +11,13 @@ const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_OFFSETS = 20_000
 /** A larger assignment is cut, since it would displace many other events. */
 const MAX_PARTITIONS = 2000
+const MAX_SUBSCRIBED = 10
+
+export interface Membership {
+  /** Returns undefined unless this broker coordinates the group, and the group has that member. */
+  memberOf(member: Member): Pick<AnyMember, 'partitions' | 'subscription' | 'groupSize'> | undefined
+  partitionCountOf(topic: string): number
+}
 
 interface KnownMember {
   /** The number of its last connection. */
@@ -28,7 +36,7 @@ const keyOf = ({ groupId, memberId }: Member): string => JSON.stringify([shorten
 /** Notes the members of groups with their partitions, and the commits that they look up and make. */
 export class GroupNotes implements Facts {
   readonly #notebook: Notebook
-  readonly #partitionsOf: (member: Member) => readonly TopicPartitions[] | undefined
+  readonly #membership: Membership
   readonly #onUse: (link: Link) => void
   readonly #members = new BoundedMap<string, KnownMember>(MAX_MEMBERS)
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
@@ -36,13 +44,9 @@ export class GroupNotes implements Facts {
   /** The clients that are members of a group. Some look commits up on another connection. */
   readonly #clients = new BoundedMap<string, true>(MAX_MEMBERS)
 
-  constructor(
-    notebook: Notebook,
-    partitionsOf: (member: Member) => readonly TopicPartitions[] | undefined,
-    onUse: (link: Link) => void,
-  ) {
+  constructor(notebook: Notebook, membership: Membership, onUse: (link: Link) => void) {
     this.#notebook = notebook
-    this.#partitionsOf = partitionsOf
+    this.#membership = membership
     this.#onUse = onUse
   }
 
@@ -133,7 +137,8 @@ export class GroupNotes implements Facts {
   #noteAssignment(link: Link, member: Member, known: KnownMember, cause: FactFields['assigned']['cause']): void {
     const { groupId, memberId } = member
     let [room, omitted] = [MAX_PARTITIONS, 0]
-    const assignment = (this.#partitionsOf(member) ?? []).flatMap(({ topic, partitions }) => {
+    const found = this.#membership.memberOf(member)
+    const assignment = (found?.partitions() ?? []).flatMap(({ topic, partitions }) => {
       const kept = partitions.slice(0, room)
       room -= kept.length
       omitted += partitions.length - kept.length
@@ -143,7 +148,14 @@ export class GroupNotes implements Facts {
     if (noted === known.noted) return
     Object.assign(known, { noted, isNew: false })
     const fields = { groupId, memberId: tailOf(memberId), cause, assignment, omitted: omitted || undefined }
-    this.#notebook.note('rare', { kind: 'assigned', ...clientOf(link), ...fields, isTool: undefined })
+    const names = found?.subscription()
+    const topicOf = (topic: string) => ({
+      topic: shortened(topic),
+      partitions: this.#membership.partitionCountOf(topic),
+    })
+    const subscription =
+      names && names.length <= MAX_SUBSCRIBED ? { topics: names.map(topicOf), members: found!.groupSize } : undefined
+    this.#notebook.note('rare', { kind: 'assigned', ...clientOf(link), ...fields, subscription, isTool: undefined })
   }
 
   #departed({ groupId, memberId }: Member, clientId: string, how: 'left' | 'expelled', reason?: string): void {

@@ -1,4 +1,4 @@
-import type { Entry, JournalPage, TopicPartitions } from '../../../protocol/journal.ts'
+import type { Entry, JournalPage } from '../../../protocol/journal.ts'
 import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
 import { BoundedMap, shortened } from '../../base/bounded.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
@@ -9,9 +9,9 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import { IN_PROCESS } from '../handler.ts'
 import { isInternalTopic } from '../internal-topics.ts'
-import type { Exchange, Facts, Link, Member } from '../witness/facts.ts'
+import type { Exchange, Facts, Link } from '../witness/facts.ts'
 import { apiName, type Failure, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
-import { GroupNotes } from './groups.ts'
+import { GroupNotes, type Membership } from './groups.ts'
 import { clientOf, Notebook, type NotebookOptions } from './notebook.ts'
 import { RecordNotes } from './records.ts'
 
@@ -19,10 +19,8 @@ const MAX_REFUSALS = 1000
 /** Writes from the broker's own process, as of a test's `produce`. */
 const OWN_LINK: Link = { connection: IN_PROCESS, number: 0, clientId: 'odradek', isTool: false }
 
-export interface RecorderOptions extends NotebookOptions {
+export interface RecorderOptions extends NotebookOptions, Membership {
   readonly nodeId: number
-  /** Returns the partitions of a member of a group that this broker coordinates. */
-  partitionsOf(member: Member): readonly TopicPartitions[] | undefined
 }
 
 /** Keeps a broker's journal: what the witness, the coordinators and the metadata tell. It holds no keys or values. */
@@ -41,7 +39,7 @@ export class JournalRecorder implements Facts {
     this.#nodeId = options.nodeId
     this.#notebook = new Notebook(options)
     this.#records = new RecordNotes(this.#notebook, onUse)
-    this.groups = new GroupNotes(this.#notebook, options.partitionsOf, onUse)
+    this.groups = new GroupNotes(this.#notebook, options, onUse)
     this.listeners = [this.#records, this.groups, this]
   }
 
@@ -125,7 +123,10 @@ function visiblePart(entry: Entry, may: Rights): Entry | undefined {
   if (entry.kind === 'wrote' && entry.transactionalId !== undefined && !may.transactionalId(entry.transactionalId))
     return visiblePart({ ...entry, transactionalId: undefined }, may)
   if (!isVisible(entry as object, may)) return undefined
-  if (entry.kind === 'assigned')
-    return { ...entry, assignment: entry.assignment.filter(({ topic }) => may.topic(topic)) }
+  if (entry.kind === 'assigned') {
+    const maySee = ({ topic }: { topic: string }) => may.topic(topic)
+    const subscription = entry.subscription?.topics.every(maySee) ? entry.subscription : undefined
+    return { ...entry, assignment: entry.assignment.filter(maySee), subscription }
+  }
   return entry.kind === 'refused' ? withVisibleMessage(entry, may) : entry
 }

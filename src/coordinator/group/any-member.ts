@@ -1,6 +1,7 @@
 import type { TopicPartitions } from '../../../protocol/journal.ts'
+import { metadataOf } from './classic/member.ts'
 import { afterRemoval, forget } from './classic/rebalance.ts'
-import { decodeAssignment } from './consumer/embedded-protocol.ts'
+import { decodeAssignment, decodeSubscription } from './consumer/embedded-protocol.ts'
 import * as consumers from './consumer/sessions.ts'
 import type { Decision } from './environment.ts'
 import type { GroupShard } from './group-shard.ts'
@@ -21,6 +22,9 @@ export interface AnyMember {
   readonly clientId: string
   /** Returns the assigned partitions that exist. */
   partitions(): TopicPartitions[]
+  /** Returns the names of its topics. Undefined if a pattern, a topology or another protocol decides. */
+  subscription(): readonly string[] | undefined
+  readonly groupSize: number
   remove(reason: string): Decision
   /** Frees the instance id, as a static member does when it closes. Undefined if a successor can take the id anyway. */
   readonly release?: (() => Decision) | undefined
@@ -63,6 +67,11 @@ function classicMember(shard: GroupShard, groupId: string, memberId: string): An
       ((member && decodeAssignment(member.assignment))?.assignedPartitions ?? []).flatMap(({ topic, partitions }) =>
         existing(shard, topic, partitions),
       ),
+    subscription: () =>
+      member && group.protocolType === 'consumer'
+        ? decodeSubscription(metadataOf(member, group.protocolName))?.topics
+        : undefined,
+    groupSize: group.members.size,
     remove(reason) {
       forget(shard.env, group, memberId)
       return afterRemoval(shard.env, group, reason)
@@ -92,6 +101,8 @@ function consumerMember(shard: GroupShard, groupId: string, memberId: string): A
     sessionTimeoutMs: consumers.sessionTimeoutOf(shard, groupId, member),
     clientId: member.metadata.clientId,
     partitions: () => named(shard, member.current.assigned),
+    subscription: () => (member.metadata.topicRegex === '' ? member.metadata.topicNames : undefined),
+    groupSize: group.members.size,
     remove: (reason) => consumers.removeMembers(shard, group, [member], reason),
     release:
       holdsInstanceId(member) && !member.metadata.classic
@@ -113,6 +124,8 @@ function streamsMember(shard: GroupShard, groupId: string, memberId: string): An
       [...(group.topology?.readers ?? [])].flatMap(([topic, subtopologyId]) =>
         existing(shard, topic, member.current.assigned.activeTasks.get(subtopologyId)?.keys() ?? []),
       ),
+    subscription: () => undefined,
+    groupSize: group.members.size,
     remove: (reason) => streams.removeMember(shard, group, member, reason),
     release: holdsInstanceId(member) ? () => streams.releaseInstanceId(shard, group, member) : undefined,
   }
@@ -128,6 +141,8 @@ function shareMember(shard: GroupShard, groupId: string, memberId: string): AnyM
     sessionTimeoutMs: shard.env.setting(groupId, 'share.session.timeout.ms'),
     clientId: member.metadata.clientId,
     partitions: () => named(shard, member.current.assigned),
+    subscription: () => member.metadata.subscribedTopicNames,
+    groupSize: group.members.size,
     remove: (reason) => removeShareMember(shard, group, member, reason),
   }
 }

@@ -1,4 +1,3 @@
-import type { TopicPartitions } from '../../../protocol/journal.ts'
 import { uuidFromRandom, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
@@ -162,11 +161,6 @@ export class GroupCoordinator {
   /** Returns the partition of `__consumer_offsets` whose leader coordinates the group. */
   partitionFor(groupId: string): number {
     return coordinatorPartition(groupId, this.#partitionCount())
-  }
-
-  /** Returns undefined unless this node coordinates the group, and the group has that member. */
-  partitionsOf(groupId: string, memberId: string): TopicPartitions[] | undefined {
-    return this.departures.find(groupId, memberId)?.partitions()
   }
 
   get leadership(): Leadership {

@@ -22,7 +22,8 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     logger: logger.child({}, LOGGER_NAME),
     newId: () => `${Math.floor(system.clock.wallMs())}-${journals++}`,
     keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
-    partitionsOf: ({ groupId, memberId }) => broker.groups.partitionsOf(groupId, memberId),
+    memberOf: ({ groupId, memberId }) => broker.groups.departures.find(groupId, memberId),
+    partitionCountOf: (topic) => quorum.loader.image.topics.byName.get(topic)?.partitions.size ?? 0,
   })
   setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
