@@ -1,5 +1,5 @@
 import { clusterCommands } from '../base/advice.ts'
-import { DOCTOR_CLIENT_ID } from '../base/request.ts'
+import { TOOL_CLIENT_IDS } from '../base/request.ts'
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { RequestContext } from './handler.ts'
@@ -30,7 +30,7 @@ export function whyNoGroups({ config, image }: Services, protocol: keyof typeof 
 
 /**
  * Removes the members that are gone from groups that a client is about to reset or delete, or describes (ADR 29). What
- * the broker's own diagnostics ask changes nothing.
+ * Odradek's own tools look at stays as it is.
  */
 export async function removeGoneMembers(
   { groups }: Services,
@@ -38,6 +38,8 @@ export async function removeGoneMembers(
   kind: 'description' | 'change',
   groupIds: readonly string[],
 ): Promise<void> {
-  if (kind === 'description' && (connection.isOpen === undefined || clientId === DOCTOR_CLIENT_ID)) return
+  const isOwn =
+    connection.isOpen === undefined || connection.library === 'Odradek' || TOOL_CLIENT_IDS.includes(clientId)
+  if (kind === 'description' && isOwn) return
   await Promise.all(groupIds.flatMap((groupId) => groups.departures.makeWay(groupId, { kind }) ?? []))
 }

@@ -96,11 +96,11 @@ export class AdjustableTime implements Clock, Timers {
     return this.wallMs() - timestampMs - aheadMs
   }
 
-  hasJumpedSince(wallMs: number): boolean {
-    return this.#shift.steps.some(
-      ({ sinceMs, aheadMs, keepsSessions }) =>
-        sinceMs + aheadMs > wallMs && !(keepsSessions && this.#kind === 'sessions'),
-    )
+  jumpedSince(wallMs: number): number {
+    return this.#shift.steps.reduce((sum, { sinceMs, aheadMs, keepsSessions }, index, steps) => {
+      const counts = sinceMs + aheadMs > wallMs && !(keepsSessions && this.#kind === 'sessions')
+      return counts ? sum + aheadMs - steps[index - 1]!.aheadMs : sum
+    }, 0)
   }
 
   standstillSince(wallMs: number): number {

@@ -11,14 +11,23 @@ export interface Clock {
    * an hour old.
    */
   ageMs?(timestampMs: number): number
-  /** Returns whether a test has set this clock forward since it showed that wall-clock time. */
-  hasJumpedSince?(wallMs: number): boolean
+  /** Returns how far a test has set this clock forward since it showed that wall-clock time. */
+  jumpedSince?(wallMs: number): number
   /** Returns how much of the time since a wall-clock time the monotonic clock has left out (see `RunningTime`). */
   standstillSince?(wallMs: number): number
 }
 
 export const ageMs = (clock: Clock, timestampMs: number): number =>
   clock.ageMs?.(timestampMs) ?? clock.wallMs() - timestampMs
+
+/**
+ * Returns a function for the time that has passed since this call, including standstills. Use it for a lease or a token,
+ * whose age another process judges.
+ */
+export function stopwatch(clock: Clock): () => number {
+  const [startMs, wallMs] = [clock.monotonicMs(), clock.wallMs()]
+  return () => clock.monotonicMs() - startMs + (clock.standstillSince?.(wallMs) ?? 0)
+}
 
 /** A scheduled task. Cancelling it does nothing if it has already run or has already been cancelled. */
 export interface Timer {

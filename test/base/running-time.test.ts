@@ -1,6 +1,7 @@
 import t from 'tap'
 import { AdjustableTime, ClockShift } from '../../src/base/adjustable-time.ts'
 import { RunningTime } from '../../src/base/running-time.ts'
+import { stopwatch } from '../../src/base/time.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 
 function runningProcess() {
@@ -21,10 +22,12 @@ function runningProcess() {
 t.test('timers and the monotonic clock leave out a standstill, and the wall clock does not', async (t) => {
   const { real, time, fired, after, standStill } = runningProcess()
   const startMs = time.wallMs()
+  const elapsedMs = stopwatch(time)
   for (const delayMs of [10_000, 3000, 2050]) after(delayMs)
   real.advance(2000)
   standStill(75_000)
   t.same([fired, time.monotonicMs(), time.wallMs() - startMs], [[2050], 2100, 77_000])
+  t.equal(elapsedMs(), 77_000)
   real.advance(899)
   t.same(fired, [2050])
   real.advance(7001)
@@ -74,5 +77,5 @@ t.test("a test's clock finds the standstills since a time that it has shown", as
   const betweenMs = adjusted.wallMs()
   standStill(7100)
   t.same([adjusted.standstillSince(beforeMs), adjusted.standstillSince(betweenMs)], [12_000, 7000])
-  t.same([adjusted.hasJumpedSince(beforeMs), adjusted.hasJumpedSince(betweenMs)], [true, false])
+  t.same([adjusted.jumpedSince(beforeMs), adjusted.jumpedSince(betweenMs)], [3_600_000, 0])
 })

@@ -50,6 +50,14 @@ for (const [type, join] of Object.entries({ classic: joinClassic, consumer: JOIN
   })
 }
 
+t.test("a step of the test's clock that is shorter than the session does not end it", async (t) => {
+  const { test, wire, members, log } = await startWithClient(t, { breakpoints: true })
+  await JOINS.consumer(wire, 'paused')
+  await test.broker.clock.advance(TIMEOUT_MS - 1)
+  await until(() => KEPT.test(log()) || EXPELLED.test(log()))
+  t.same(await members(), ['paused'])
+})
+
 t.test('a silent member goes when a rebalance needs it', async (t) => {
   const { test, wire, logged } = await startWithClient(t, { breakpoints: true })
   await joinClassic(wire)
@@ -84,9 +92,10 @@ const KEPT_TRANSACTION = /kept the transaction.*timeout of 100 ms.*would have ab
 const ABORTED = /aborted a transaction at its timeout/
 
 t.test('a connected producer commits after its timeout', async (t) => {
-  const { wire, logged } = await startWithClient(t, { breakpoints: true })
+  const { test, wire, logged } = await startWithClient(t, { breakpoints: true })
   const commit = await beginTransaction(wire)
   await logged(KEPT_TRANSACTION)
+  await test.broker.clock.advance(TIMEOUT_MS - 1)
   t.equal(await commit(), ErrorCode.NONE)
 })
 

@@ -32,6 +32,24 @@ t.test('a cluster that finds the claim of another copy changes nothing in the st
   t.same(topic.keys(''), [])
 })
 
+t.test('a broker that has stood still checks the claims again before it trusts its last check', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  const { broker, logs } = topic.cluster.components(1)
+  const problemAfterRound = async () => {
+    await topic.cluster.outcome(broker!.tiering!.runRound())
+    return (await broker!.tiering!.ask(undefined)).problem?.kind
+  }
+  await problemAfterRound()
+  claimAsRival(topic)
+  t.equal(await problemAfterRound(), undefined)
+  const { clock } = logs.environment
+  const untilMs = clock.wallMs()
+  await topic.cluster.run(5)
+  clock.standstillSince = (wallMs) => (wallMs <= untilMs ? 3_600_000 : 0)
+  t.equal(await problemAfterRound(), 'foreign')
+})
+
 t.test('a store without a claim is adopted, and no client sees or removes the notes of the claims', async (t) => {
   const topic = await tiered(t)
   const { bucket, cluster } = topic

@@ -15,7 +15,9 @@ const GRACE_KEY = SHORTCUT.EARLY_REMOVAL
 const CHECK_MS = 50
 /** With a longer grace, no request waits for it. librdkafka allows 5 s when it joins again. */
 const MAX_HELD_GRACE_MS = 2000
-/** Limits the removed members that are remembered, the groups in which one has returned, and those that got advice. */
+/** The grace if nothing is blocked. A living client is back by then: classic heartbeats come every 3 s by default. */
+const STABLE_GRACE_MS = 4000
+/** Limits the removed and the ended members that are remembered, the groups in which one has returned, and those that got advice. */
 const MAX_REMEMBERED = 1000
 const DISCONNECTED = 'disconnected without leaving'
 const HOW_TO_LEAVE =
@@ -65,6 +67,8 @@ export class Departures {
   readonly #presence = new Presence<MemberConnection>((key, last) => this.#lost(key, last))
   readonly #watched = new Map<string, Watched>()
   readonly #removed = new Set<string>()
+  /** The holders of instance ids whose clients have ended their connections. */
+  readonly #endedHolders = new Set<string>()
   /** The groups in which a removed member has returned. They wait for sessions. */
   readonly #misjudged = new Set<string>()
   readonly #advised = new Set<string>()
@@ -80,6 +84,7 @@ export class Departures {
     const key = keyOf(groupId, memberId)
     if (connection.isOpen) {
       this.#watched.get(groupId)?.members.delete(memberId)
+      this.#endedHolders.delete(key)
       if (this.#removed.delete(key)) this.#returned(groupId, memberId)
     }
     if (this.#presence.has(key) || this.find(groupId, memberId)) this.#presence.heard(key, connection)
@@ -107,12 +112,12 @@ export class Departures {
     })
   }
 
-  /** Logs why a static member was refused, if the member that holds its instance id has no connection. */
+  /** Logs why a static member was refused, if the holder of its instance id has ended its connection. */
   explainUnreleased(groupId: string, instanceId: string | null): void {
     const holder = this.#read(groupId, (shard) =>
       (shard.consumer(groupId) ?? shard.streams(groupId))?.staticMember(instanceId),
     )
-    if (holder === undefined || this.isConnected(groupId, holder.memberId)) return
+    if (holder === undefined || !this.#endedHolders.has(keyOf(groupId, holder.memberId))) return
     const seconds = this.find(groupId, holder.memberId)!.sessionTimeoutMs! / 1000
     this.#options.logger.warn(
       'refused a static member, although the holder of its instance id is no longer connected. ' +
@@ -134,10 +139,12 @@ export class Departures {
 
   #lost(key: string, connection: MemberConnection): void {
     const { config, shortcuts, clock } = this.#options
-    if (config[GRACE_KEY] < 0 || !connection.isEndedByClient || !shortcuts(GRACE_KEY, connection.library)) return
     const [groupId, memberId] = JSON.parse(key) as [string, string]
+    const member = connection.isEndedByClient ? this.find(groupId, memberId) : undefined
+    if (member?.release) remember(this.#endedHolders, key)
+    if (member === undefined || config[GRACE_KEY] < 0 || !shortcuts(GRACE_KEY, connection.library)) return
     const watched: Watched = this.#watched.get(groupId) ?? { members: new Map(), held: [] }
-    if (watched.members.has(memberId) || !this.find(groupId, memberId)) return
+    if (watched.members.has(memberId)) return
     watched.members.set(memberId, { connection, sinceMs: clock.monotonicMs() })
     this.#watched.set(groupId, watched)
     this.#checkLater()
@@ -163,24 +170,29 @@ export class Departures {
     const memberIds = this.#read(groupId, (shard) => shard.group(groupId)?.members?.keys()) ?? []
     const hasSurvivor = [...memberIds].some((memberId) => this.isConnected(groupId, memberId))
     const writes: Promise<void>[] = []
-    let isAnyInGrace = false
+    let [isAnyInGrace, isAnyInDoubt] = [false, false]
     for (const [memberId, { connection, sinceMs }] of members) {
       const member = this.find(groupId, memberId)
+      const silentMs = clock.monotonicMs() - sinceMs
       if (member === undefined || this.#misjudged.has(groupId)) members.delete(memberId)
-      else if (clock.monotonicMs() - sinceMs < config[GRACE_KEY]) isAnyInGrace = true
-      else if (isInTheWay(member, needs, hasSurvivor) && clients.hasGone(connection, member.partitions().length > 0)) {
-        members.delete(memberId)
-        writes.push(this.#drop(groupId, memberId, member, hasSuccessor(member, needs)))
+      else if (silentMs < config[GRACE_KEY]) isAnyInGrace = true
+      else {
+        const waitMs = waitBeforeRemoval(member, needs, hasSurvivor)
+        if (waitMs === undefined || !clients.hasGone(connection, member.partitions().length > 0)) continue
+        if (silentMs >= waitMs) writes.push(this.#drop(groupId, memberId, member, needs))
+        else isAnyInDoubt = true
       }
     }
     if (members.size === 0) this.#watched.delete(groupId)
     if (isAnyInGrace && config[GRACE_KEY] <= MAX_HELD_GRACE_MS) return
-    // A description shows only what is committed.
-    for (const { resume } of held.splice(0)) void Promise.all(writes).then(resume)
+    resumeAfter(Promise.all(writes), held, isAnyInDoubt)
   }
 
   /** A static member with a successor only gives up its instance id, so that the successor gets its partitions. */
-  #drop(groupId: string, memberId: string, { sessionTimeoutMs = 0 }: AnyMember, isSucceeded: boolean): Promise<void> {
+  #drop(groupId: string, memberId: string, gone: AnyMember, needs: readonly Need[]): Promise<void> {
+    const { sessionTimeoutMs = 0 } = gone
+    const isSucceeded = hasSuccessor(gone, needs)
+    this.#watched.get(groupId)!.members.delete(memberId)
     remember(this.#removed, keyOf(groupId, memberId))
     const instead = isSucceeded ? 'refused its successor with UNRELEASED_INSTANCE_ID for' : 'waited for it for'
     let note = `Apache Kafka would have ${instead} up to ${sessionTimeoutMs / 1000} s`
@@ -226,11 +238,22 @@ export class Departures {
 const hasSuccessor = ({ instanceId, release }: AnyMember, needs: readonly Need[]): boolean =>
   release !== undefined && needs.some((need) => need.kind === 'join' && need.instanceId === instanceId)
 
-/** A static member has asked to keep its partitions through a restart, so neither a survivor nor a look ends it. */
-function isInTheWay(member: AnyMember, needs: readonly Need[], hasSurvivor: boolean): boolean {
-  if (member.isAwaited) return true
-  if (member.instanceId === null) return needs.length > 0 || (hasSurvivor && member.partitions().length > 0)
-  return hasSuccessor(member, needs) || (!hasSurvivor && needs.some(({ kind }) => kind === 'change'))
+/** Returns how long a member must have been gone, apart from its grace, or undefined if it is in nobody's way. */
+function waitBeforeRemoval(member: AnyMember, needs: readonly Need[], hasSurvivor: boolean): number | undefined {
+  const has = (wanted: Need['kind']) => needs.some(({ kind }) => kind === wanted)
+  if (member.isAwaited) return 0
+  // A static member has asked to keep its partitions through a restart.
+  if (member.instanceId !== null) return hasSuccessor(member, needs) || (has('change') && !hasSurvivor) ? 0 : undefined
+  if (has('join') || has('change')) return 0
+  return has('description') || (hasSurvivor && member.partitions().length > 0) ? STABLE_GRACE_MS : undefined
+}
+
+/** Resumes held requests after the removals, since a description shows only what is committed. */
+function resumeAfter(written: Promise<unknown>, held: Watched['held'], keepsDescriptions: boolean): void {
+  for (const request of held.splice(0)) {
+    if (keepsDescriptions && request.need.kind === 'description') held.push(request)
+    else void written.then(request.resume)
+  }
 }
 
 function remember(keys: Set<string>, key: string): void {

@@ -7,12 +7,12 @@ import type { Expulsion } from './group-event.ts'
 /** How often a member that has outlived its session is judged again. */
 export const OVERTIME_CHECK_MS = 250
 
-/** The time for which a member has outlived its session. Its next heartbeat ends it. */
-export interface Overtime {
+/** The silence of a member. Its next heartbeat ends it. */
+export interface Silence {
   /** The wall-clock time of the last heartbeat. */
   readonly heardMs: number
-  /** The monotonic time at which the member was last found connected. */
-  readonly connectedMs: number
+  /** The monotonic time at which the member was last found connected; undefined until its session has ended. */
+  readonly connectedMs?: number
 }
 
 interface Options {
@@ -31,22 +31,19 @@ export class SilentMembers {
     this.#options = options
   }
 
-  /**
-   * Returns undefined if a member whose session has ended must go.
-   * @param overtime the result of the last call, if the member has sent no heartbeat since
-   */
-  keep(groupId: string, memberId: string, overtime: Overtime | undefined): Overtime | undefined {
+  /** Returns undefined if a member whose session has ended must go, and otherwise the `silence` for the next call. */
+  keep(groupId: string, memberId: string, silence: Silence): Silence | undefined {
     const { breakpoints, clock, logger, isConnected, find } = this.#options
     const member = breakpoints === 'on' ? find(groupId, memberId) : undefined
     if (member?.sessionTimeoutMs === undefined || member.isAwaited) return undefined
     const { sessionTimeoutMs, clientId } = member
-    const heardMs = overtime?.heardMs ?? clock.wallMs() - sessionTimeoutMs
-    if (clock.hasJumpedSince?.(heardMs)) return undefined
+    const { heardMs, connectedMs } = silence
+    if ((clock.jumpedSince?.(heardMs) ?? 0) >= sessionTimeoutMs) return undefined
     const nowMs = clock.monotonicMs()
     // After its pause, a client may replace its connection before it sends a heartbeat.
     if (!isConnected(groupId, memberId))
-      return overtime && nowMs - overtime.connectedMs < sessionTimeoutMs ? overtime : undefined
-    if (overtime === undefined)
+      return connectedMs !== undefined && nowMs - connectedMs < sessionTimeoutMs ? silence : undefined
+    if (connectedMs === undefined)
       logger.info(
         `kept a connected member that sent no heartbeat for ${sessionTimeoutMs} ms, because of --breakpoints. ` +
           'Apache Kafka would have expelled it now',

@@ -27,7 +27,8 @@ export class OverdueTransactions {
     const { transactionalId, startMs, timeoutMs } = transaction
     const nowMs = clock.wallMs() - (clock.standstillSince?.(startMs) ?? 0)
     if (!isTimedOut(transaction, nowMs)) return true
-    if (breakpoints !== 'on' || !isConnected?.(transactionalId) || clock.hasJumpedSince?.(startMs)) return false
+    if (breakpoints !== 'on' || !isConnected?.(transactionalId)) return false
+    if ((clock.jumpedSince?.(startMs) ?? 0) >= timeoutMs) return false
     if (nowMs - startMs > config['transaction.max.timeout.ms']) return false
     if (!this.#reported.has(transaction))
       logger.info(

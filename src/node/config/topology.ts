@@ -27,9 +27,11 @@ export function topologyOf(config: BrokerConfig, storedVoters: () => readonly nu
   return servers.length === 0 ? 'alone' : 'names-itself'
 }
 
-/** Returns whether all nodes of the cluster run in this process. Others could join through a controller listener. */
+/** Returns whether all nodes of the cluster run in this process. Others could join through a controller listener, but
+ * from another machine only if that is not on loopback. */
 export const isInOneProcess = ({ config: { values }, nodesInProcess }: NodeSetup): boolean =>
-  nodesInProcess !== undefined || (topologyOf(values) === 'alone' && controllerListeners(values).length === 0)
+  nodesInProcess !== undefined ||
+  (topologyOf(values) === 'alone' && controllerListeners(values).every(({ host }) => isLoopback(host)))
 
 /** Returns whether the configuration names a controller other than this node. Static voters overrule the servers. */
 export function namesOtherControllers(config: BrokerConfig): boolean {

@@ -1,6 +1,6 @@
 import { type ReadUrl, urlForLog } from '../../base/read-url.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
-import type { Clock } from '../../base/time.ts'
+import { type Clock, stopwatch } from '../../base/time.ts'
 import { partOf } from './claims.ts'
 import { SEPARATOR } from './exchange.ts'
 import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings.ts'
@@ -24,7 +24,7 @@ export class OAuthBearerClient {
   readonly #clock: Clock
   readonly #readUrl: ReadUrl
   #token: Promise<string> | undefined
-  #reusedUntilMs = Number.NEGATIVE_INFINITY
+  #isReusable = (): boolean => false
 
   constructor(credentials: TokenCredentials, clock: Clock, readUrl: ReadUrl) {
     this.#credentials = credentials
@@ -48,12 +48,12 @@ export class OAuthBearerClient {
   #currentToken(): Promise<string> {
     const { origin } = this.#credentials
     if (origin.kind === 'unsecured') return Promise.resolve(unsecuredToken(origin.options, this.#clock.wallMs()))
-    if (this.#clock.monotonicMs() >= this.#reusedUntilMs) this.#token = this.#retrieve(origin)
+    if (!this.#isReusable()) this.#token = this.#retrieve(origin)
     return this.#token!
   }
 
   async #retrieve(origin: Exclude<TokenOrigin, { kind: 'unsecured' }>): Promise<string> {
-    this.#reusedUntilMs = Number.POSITIVE_INFINITY
+    this.#isReusable = () => true
     let lifetimeMs = 0
     try {
       if (origin.kind === 'file') return decodeTextFile(await this.#readUrl(origin.url)).trim()
@@ -63,7 +63,8 @@ export class OAuthBearerClient {
     } catch (cause) {
       throw new Error(`no token from ${urlForLog(origin.url)}: ${(cause as Error).message}`, { cause })
     } finally {
-      this.#reusedUntilMs = this.#clock.monotonicMs() + Math.max(MIN_REUSE_MS, lifetimeMs * REUSED_PART)
+      const ageMs = stopwatch(this.#clock)
+      this.#isReusable = () => ageMs() < Math.max(MIN_REUSE_MS, lifetimeMs * REUSED_PART)
     }
   }
 

@@ -2,6 +2,7 @@ import type { StoreProblem } from '../../../protocol/store-observations.ts'
 import { clusterCommands } from '../../base/advice.ts'
 import { assert } from '../../base/assert.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
+import { stopwatch } from '../../base/time.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
 import { isFailure, unavailable, unlessLost } from '../failures.ts'
@@ -42,8 +43,8 @@ export class Ownership {
   readonly #ports: TieringPorts
   readonly #metadata: MetadataTopic
   #checking: Promise<void> | undefined
-  #checked: { readonly owner: string; readonly atMs: number; readonly topicsCrc: number } | undefined
-  #newest: { readonly name: string | undefined; readonly sinceMs: number } | undefined
+  #checked: { readonly owner: string; ageMs(): number; readonly topicsCrc: number } | undefined
+  #newest: { readonly name: string | undefined; ageMs(): number } | undefined
   /** The last claim of this process. Until there is one, a copy that starts at the same time could pass too. */
   #written: { readonly owner: string; readonly name: string; readonly content: ClaimContent } | undefined
   /** All attempts to store a claim use one name, so that an outage adds no notes. */
@@ -71,10 +72,12 @@ export class Ownership {
   async isOwner(): Promise<boolean> {
     const owner = this.#metadata.id
     if (owner === undefined || isRehearsal(this.#ports.cluster.image())) return false
-    const sinceMs = this.#ports.clock.monotonicMs() - this.renewalMs / 2
+    const waitedMs = stopwatch(this.#ports.clock)
     const { crc } = this.#currentTopics()
     const isKnown = () =>
-      this.#checked?.owner === owner && this.#checked.atMs > sinceMs && this.#checked.topicsCrc === crc
+      this.#checked?.owner === owner &&
+      this.#checked.ageMs() - waitedMs() < this.renewalMs / 2 &&
+      this.#checked.topicsCrc === crc
     // A check that is under way may have begun before the topics changed.
     if (this.#checking !== undefined && !isKnown()) await this.#checking
     if (!isKnown()) await (this.#checking ?? this.#alone(() => this.#check(owner)))
@@ -112,7 +115,7 @@ export class Ownership {
 
   async #check(owner: string): Promise<void> {
     const { clock, logger, store, environment } = this.#ports
-    const checked = { owner, atMs: clock.monotonicMs(), topicsCrc: this.#currentTopics().crc }
+    const checked = { owner, ageMs: stopwatch(clock), topicsCrc: this.#currentTopics().crc }
     const note = (kind: StoreProblem['kind'], reason: string, isRefused = false) => {
       const sinceMs = this.problem?.kind === kind ? this.problem.sinceMs : environment.clock.wallMs()
       if (kind !== 'unusable' && this.problem?.kind !== kind)
@@ -182,8 +185,7 @@ export class Ownership {
     for (let unknown: string | undefined; ; ) {
       const claims = await listClaims(store.objects, owner)
       const name = claims.at(-1)?.name
-      if (this.#newest === undefined || this.#newest.name !== name)
-        this.#newest = { name, sinceMs: clock.monotonicMs() }
+      if (this.#newest === undefined || this.#newest.name !== name) this.#newest = { name, ageMs: stopwatch(clock) }
       if (name === undefined || notesIn(cluster.image()).has(CLAIM_NOTE + name)) return claims
       if (name === unknown) return undefined
       // This broker's image may lack the note yet, or a still newer claim may have replaced it.
@@ -217,7 +219,7 @@ export class Ownership {
   #isDue(owner: string, newest: Claim | undefined): boolean {
     if (this.#written?.owner !== owner || newest?.topicsCrc !== this.#currentTopics().crc) return true
     const share = newest.name === this.#written.name ? 0.5 : 1.5
-    return this.#ports.clock.monotonicMs() - this.#newest!.sinceMs >= share * this.renewalMs
+    return this.#newest!.ageMs() >= share * this.renewalMs
   }
 
   async #contentOf(claim: Claim): Promise<ClaimContent | undefined> {

@@ -1,4 +1,4 @@
-import type { Client } from './client.ts'
+import type { Client, Connection } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { type CommittedOffset, commitOffsets, offsetsOfGroup } from './group-offsets.ts'
 import { describeGroup } from './groups.ts'
@@ -35,17 +35,28 @@ interface Scope {
 }
 
 /**
+ * Describes a group. Before a real reset, it lets a broker in development remove the members whose processes have
+ * ended: that takes a commit, which may be empty.
+ */
+export async function describeForReset(coordinator: Connection, group: string, execute: boolean) {
+  const info = await describeGroup(coordinator, group)
+  if (!execute || INACTIVE_STATES.includes(info.state)) return info
+  await commitOffsets(coordinator, group, [])
+  return describeGroup(coordinator, group)
+}
+
+/**
  * Computes the offsets that a reset would give a group, without committing them. Throws ClientError if the group has
  * members.
  */
-export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
+export async function planGroup(
+  client: Client,
+  group: string,
+  { target, topic, allTopics, rows }: Scope,
+  execute = false,
+) {
   const coordinator = await client.coordinator(group)
-  let info = await describeGroup(coordinator, group)
-  if (!INACTIVE_STATES.includes(info.state)) {
-    // A commit, even of nothing, makes a broker in development remove the static members whose processes have ended.
-    await commitOffsets(coordinator, group, [])
-    info = await describeGroup(coordinator, group)
-  }
+  const info = await describeForReset(coordinator, group, execute)
   if (!INACTIVE_STATES.includes(info.state))
     throw new ClientError(`Group ${group} has members (${info.state}): stop its consumers, then reset its offsets.`)
   const committed = await offsetsOfGroup(coordinator, info)

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { TestBroker } from '../../api/harness.ts'
+import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { beginJoin, captureLog, groupId, JAVA, JOINS, joinAlone, KAFKAJS, newId, start } from './wire-members.ts'
 
@@ -115,6 +116,8 @@ t.test('a survivor gets the partitions of a killed member', async (t) => {
   })
   await end(killed)
   await wait()
+  t.same(await members(), ['killed', 'survivor'], 'a living client may still be about to reconnect')
+  await test.broker.clock.advance('3s')
   t.same(await members(), ['survivor'])
 })
 
@@ -150,9 +153,49 @@ t.test('a description, with which tools begin a reset, waits for the grace of a 
   const wire = await test.connect(KAFKAJS)
   await joinAlone(wire)
   await end(wire)
+  await test.broker.clock.advance('3500ms')
   const { groups } = await test.send(API_KEY.DESCRIBE_GROUPS, 5, { groups: [groupId] })
   t.match(groups[0], { groupState: 'Empty', members: { length: 0 } })
   t.match(log(), /disconnected without leaving\. Apache Kafka would have waited for it for up to 600 s.*group=billing/)
+})
+
+t.test('a description leaves a member alone that reconnects, and a look of our own tools any member', async (t) => {
+  const { test, members, end, wait } = await start(t)
+  const [first, second] = [await test.connect(KAFKAJS), await test.connect(KAFKAJS)]
+  const member = await joinAlone(first)
+  await end(first)
+  await test.broker.clock.advance('600ms')
+  const describe = async (name: string) =>
+    (await test.connect(name)).send(API_KEY.DESCRIBE_GROUPS, 5, { groups: [groupId] })
+  const described = describe('exporter')
+  await test.isResponding()
+  t.match(await second.send(API_KEY.HEARTBEAT, 3, member), { errorCode: ErrorCode.NONE })
+  t.match((await described).groups[0], { groupState: 'Stable' })
+  await end(second)
+  for (let round = 0; round < 3; round++) await wait()
+  await describe('odradek')
+  t.same(await members(), [member.memberId])
+})
+
+t.test('reset-offsets removes a killed member only with --execute', async (t) => {
+  const { test, members, end, wait } = await start(t)
+  const wire = await test.connect(KAFKAJS)
+  await joinAlone(wire, 'pod-1')
+  await end(wire)
+  await wait()
+  const reset = [
+    'groups',
+    'reset-offsets',
+    groupId,
+    '--topic',
+    'orders',
+    '--to-earliest',
+    '-b',
+    test.broker.bootstrapServers,
+  ]
+  t.match(await runCommand(reset), { code: 1 })
+  t.equal((await members()).length, 1)
+  t.match(await runCommand([...reset, '--execute']), { code: 0 })
 })
 
 t.test('a killed static member stays beside a survivor, and goes when a rebalance waits for it', async (t) => {
@@ -212,6 +255,12 @@ t.test('in production the successor is refused, and the log says when the id is 
   await JOINS.consumer(first, 'killed', 'pod-1')
   await JOINS.consumer(second, 'twin', 'pod-1')
   t.notMatch(log(), /no longer connected/)
+  const cut = await test.connect(KAFKAJS)
+  await JOINS.consumer(cut, 'cut-off', 'pod-2')
+  test.broker.faults.disconnect('Metadata', { times: 1 })
+  await t.rejects(cut.send(API_KEY.METADATA, 9, { topics: [] }))
+  await JOINS.consumer(second, 'twin', 'pod-2')
+  t.notMatch(log(), /no longer connected/, 'the broker has closed that connection')
   await end(first)
   t.match(await JOINS.consumer(second, 'next', 'pod-1'), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
   t.match(log(), /is no longer connected\. The id is free 45 s after.*instance=pod-1/)

@@ -3,7 +3,7 @@ import t from 'tap'
 import { refuseRemoteSeeds } from '../../../src/entry/process/start-topics.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { setUp } from '../../../src/node/config/options.ts'
-import { type Topology, topologyOf } from '../../../src/node/config/topology.ts'
+import { isInOneProcess, type Topology, topologyOf } from '../../../src/node/config/topology.ts'
 
 const voters = (list: string) => ({ 'controller.quorum.voters': list })
 const servers = (list: string, host = '') => ({
@@ -42,6 +42,18 @@ t.test('a node is its whole cluster unless it lacks a role or knows of another c
       title,
     )
   }
+})
+
+t.test('a sole node counts as one process unless other machines reach its controller listener', async (t) => {
+  const dataDir = t.testdir()
+  const withController = (host: string) => {
+    const flags = {
+      listeners: `PLAINTEXT://:9092,CONTROLLER://${host}:9093`,
+      'controller.listener.names': 'CONTROLLER',
+    }
+    return isInOneProcess(setUp({ flags, dataDir }))
+  }
+  t.same(['localhost', '127.0.0.1', '', '10.0.0.1'].map(withController), [true, true, false, false])
 })
 
 t.test('a node that joins through one bootstrap server refuses --seed at once', async (t) => {

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Decision, type GroupEnvironment, NOTHING } from '../environment.ts'
 import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
-import { OVERTIME_CHECK_MS, type Overtime } from '../silent-members.ts'
+import { OVERTIME_CHECK_MS, type Silence } from '../silent-members.ts'
 import { currentGeneration, joinTimer, NEW_MEMBER_JOIN_TIMEOUT_MS, sessionTimer, syncTimer } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './member.ts'
@@ -130,8 +130,12 @@ export function prolongSession(
   member: ClassicMember,
   timeoutMs = member.sessionTimeoutMs,
 ): void {
-  const { memberId } = member
-  env.timers.schedule(sessionTimer(group, memberId), timeoutMs, () => sessionExpired(env, group, memberId))
+  startSession(env, group, member.memberId, timeoutMs)
+}
+
+function startSession(env: GroupEnvironment, group: ClassicGroup, memberId: string, timeoutMs: number): void {
+  const silence = { heardMs: env.nowMs() }
+  env.timers.schedule(sessionTimer(group, memberId), timeoutMs, () => sessionExpired(env, group, memberId, silence))
 }
 
 /**
@@ -153,10 +157,10 @@ export function awaitPendingMember(
   sessionTimeoutMs: number,
 ): void {
   group.addPending(memberId)
-  env.timers.schedule(sessionTimer(group, memberId), sessionTimeoutMs, () => sessionExpired(env, group, memberId))
+  startSession(env, group, memberId, sessionTimeoutMs)
 }
 
-function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: string, overtime?: Overtime): Decision {
+function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: string, silence: Silence): Decision {
   if (group.state === 'Dead') return NOTHING
   if (group.pendingJoin.has(memberId)) {
     forget(env, group, memberId)
@@ -166,7 +170,7 @@ function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: st
   if (!member) return NOTHING
   const parked = member.join !== undefined || member.sync !== undefined
   if (parked && !member.isNew) return NOTHING
-  const kept = env.silent.keep(group.groupId, memberId, overtime)
+  const kept = env.silent.keep(group.groupId, memberId, silence)
   if (kept) {
     env.timers.schedule(sessionTimer(group, memberId), OVERTIME_CHECK_MS, () =>
       sessionExpired(env, group, memberId, kept),

@@ -2,7 +2,7 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
-import { OVERTIME_CHECK_MS, type Overtime } from '../silent-members.ts'
+import { OVERTIME_CHECK_MS, type Silence } from '../silent-members.ts'
 import type { ModernChange } from './change.ts'
 import { type GroupTypes, MEMBER_STATE, type MemberOf } from './group-types.ts'
 import type { ModernGroup } from './modern-group.ts'
@@ -57,28 +57,29 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
       settled: (code) => {
         // The member seemed to have left the group or met its deadline. But if the log write failed, the member's state
         // may have been rolled back, so check again later.
-        if (code !== ErrorCode.NONE && !shard.env.timers.has(name))
-          shard.env.timers.schedule(name, RETRY_MS, () => expire())
+        if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },
     })
-    const expire = (overtime?: Overtime): Decision => {
+    let silence: Silence = { heardMs: shard.env.nowMs() }
+    const expire = (): Decision => {
       const group = this.#kind.groupOf(shard, groupId)
       const late = group?.members.get(memberId)
       if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return spare()
       if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return spare()
       const isSilent = deadline === 'session'
-      const kept = isSilent && shard.env.silent.keep(groupId, memberId, overtime)
+      const kept = isSilent && shard.env.silent.keep(groupId, memberId, silence)
       if (kept) {
-        shard.env.timers.schedule(name, OVERTIME_CHECK_MS, () => expire(kept))
+        silence = kept
+        shard.env.timers.schedule(name, OVERTIME_CHECK_MS, expire)
         return NOTHING
       }
-      shard.env.timers.schedule(name, RETRY_MS, () => expire())
+      shard.env.timers.schedule(name, RETRY_MS, expire)
       const reason = `${DEADLINES[deadline]} ${timeoutMs} ms`
       shard.env.expelled({ groupId, memberId, clientId: late.metadata.clientId, reason, isSilent })
       return this.#kind.remove(shard, group, late, { late: `member ${memberId} ${reason}` })
     }
-    shard.env.timers.schedule(name, timeoutMs, () => expire())
+    shard.env.timers.schedule(name, timeoutMs, expire)
   }
 
   /**

@@ -56,7 +56,7 @@ export async function resetOffsets(args: ResetArguments): Promise<void> {
   const changes = await withClient(bootstrapServer, async (client) => {
     // All groups are checked before the first one is changed.
     const plans = []
-    for (const group of groups) plans.push(await planGroup(client, group, { target, topic, allTopics, rows }))
+    for (const group of groups) plans.push(await planGroup(client, group, { target, topic, allTopics, rows }, execute))
     for (const note of plans.flatMap(({ notes }) => notes)) process.stderr.write(`${note}\n`)
     if (execute)
       for (const { info, changes } of plans) await alterOffsets(await client.coordinator(info.groupId), info, changes)

@@ -1,8 +1,7 @@
 import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
-import { describeGroup } from '../../../tools/client/groups.ts'
-import { INACTIVE_STATES, planGroup } from '../../../tools/client/offset-reset.ts'
+import { describeForReset, INACTIVE_STATES, planGroup } from '../../../tools/client/offset-reset.ts'
 import type { TopicPartition } from '../../../tools/client/topic-partitions.ts'
 import { offsetsCsv, readOffsetsCsv } from '../groups/offsets-csv.ts'
 import { targetOf } from '../groups/reset-target.ts'
@@ -50,7 +49,7 @@ export async function reset(client: Client, line: CommandLine, groups: readonly 
   const changes = []
   for (const group of inHashOrder(groups, javaHash)) {
     const coordinator = await client.coordinator(group)
-    const { state } = await describeGroup(coordinator, group)
+    const { state } = await describeForReset(coordinator, group, line.has('execute'))
     if (!INACTIVE_STATES.includes(state)) {
       print(
         '',
