@@ -7,8 +7,24 @@ follow() { bash -ec "$(block "$1" sh | sed "s|CLONE|$clone|g")"; }
 
 # offline COMMAND...: runs a command where the default ports are free. npm installs from the cache that an earlier install has filled.
 offline() { npm_config_offline=true timeout 600 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
-# examples PAGE: runs its examples in the current project.
-examples() { CLONE=$clone offline "$repository/compat/install/examples.sh" "$1" "$PWD"; }
+# examples PAGE...: runs the examples of these pages of the clone in the current project.
+examples() { CLONE=$clone offline node "$repository/compat/install/transcript.js" "${@/#/$clone/}"; }
+
+# first_pages NAME: follows the pages that a newcomer reads, in a new project of that name.
+first_pages() {
+  new_project "$1" && rm package.json && npm init -y >/dev/null && npm cache add kafkajs || exit 1
+  npm pkg set scripts.test='echo order | odradek produce tested && odradek consume tested --exit | grep order'
+  check "Node $(node --version): Getting started, Troubleshooting and README" examples docs/{getting-started,troubleshooting}.md README.md
+}
+
+# first_pages_on MAJOR: the same with that version of Node and its npm.
+first_pages_on() {
+  if ! has_conda; then
+    skip "the first pages on Node $1" "$without_conda"
+  elif check "Node $1 is installed" conda "node-$1" "nodejs=$1"; then
+    PATH=$tools/node-$1/bin:$PATH first_pages "node-$1"
+  fi
+}
 
 # elsewhere NAME COMMAND: runs a command in a checkout of a project that no longer exists, as a colleague or CI does.
 elsewhere() {
@@ -16,15 +32,14 @@ elsewhere() {
 }
 
 set_up_by_the_manual() {
-  new_project node
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
-    npm pkg set scripts.worker='while sleep 0.1; do echo order; done | odradek produce orders -b $KAFKA_BOOTSTRAP_SERVERS'
-    npm pkg set scripts.test='echo order | odradek produce tested && odradek consume tested --exit | grep order'
-    for page in README.md docs/{getting-started,schema-registry}.md; do check "the shell examples of $page" examples "$page"; done
-    check 'the experiments of docs/replication.md' offline node "$repository/compat/install/transcript.js" node_modules/odradek/docs/replication.md
+    first_pages_on 24
+    first_pages node
+    for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
   else
-    skip 'the shell examples' 'needs the right to create a network namespace, and ip'
-    check 'Node: set up as README says' bash -ec "$(grep third_party "$clone/README.md" | sed "s|CLONE|$clone|")"
+    skip 'the examples' 'needs the right to create a network namespace, and ip'
+    new_project node
+    check 'Node: set up as Getting started says' bash -ec "$(grep -E '^(mkdir|npm install) .*third_party' "$clone/docs/getting-started.md" | sed "s|CLONE|$clone|")"
   fi
   mkdir "$home"/{go,python} && cd "$home/go" && block docs/go.md go >orders_test.go || exit 1
   check 'Go: set up as its page says' eval 'go mod init shop && follow docs/go.md'

@@ -1,62 +1,117 @@
-// node transcript.js PAGE: follows a page in the current project as its reader does, and compares what appears.
-// The `sh` block starts a cluster. In a `console` block, a line that begins with `$ ` is a command, and the lines below are
-// its output. The lines of a `text` block must be in the cluster's log. The page uses the default ports, so run this
-// script in a network namespace of its own.
+// node transcript.js PAGE...: follows pages in the current project as their reader does, and compares what appears.
+// $CLONE is the clone in which the reader has made the release. The pages use the default ports, so run this script in a
+// network namespace of its own.
+//   sh       Each command must succeed. A comment `# prints TEXT` is checked.
+//   console  A line that begins with `$ ` is a command, and the lines below are its output.
+//   text     Each line must have appeared in one of the terminals.
+//   js       A block that begins with a file name is saved as that file.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { eventually } from '../lib/runner.js'
 
+const { CLONE, ALL_EXAMPLES } = process.env
 const WITHIN_MS = 120_000
+const STARTS_BROKER = /^(npm start|npx odradek (start|--))/
+/** The reader leaves these running in a terminal of their own, as they do a broker. */
+const KEEPS_RUNNING = /^(node \w+\.mjs|npx odradek watch)$/
 /** A reader is slower than the cluster, so a command that only looks is repeated until the cluster has settled. */
-const LOOKS = /^npx odradek (topics replicas|consume) /
+const LOOKS = /^npx odradek (topics replicas|consume|trace) /
 /** The page says that it leaves out the answers of these commands. */
 const ANSWERS_JSON = /^npx odradek control /
 /** Any command may print this on a busy machine. */
 const IS_SLOW = /^odradek: still trying: .*\n/gm
+/** The time of day, and the id of a new cluster. */
+const VARIES = /\b\d\d:\d\d:\d\d\b|(?<= {2}cluster )\S+/g
 
 const exports = []
-let log = ''
+/** The commands that are still running. */
+const running = []
+/** What all terminals have shown. */
+let screens = ''
 
-function start(command) {
-  const cluster = spawn('bash', ['-c', command], { detached: true })
-  process.once('exit', () => process.kill(-cluster.pid))
-  for (const stream of [cluster.stdout, cluster.stderr]) stream.setEncoding('utf8').on('data', (text) => (log += text))
-  return appears('ready in')
-}
-
-const appears = (text) =>
-  eventually(
-    () => `"${text}" in the log:\n${log}`,
-    () => log.includes(text),
-    WITHIN_MS,
-  )
+const steady = (text) => text.replace(IS_SLOW, '').replace(VARIES, '?')
+const linesOf = (text) => text.split('\n').filter(Boolean)
 
 /** `...` stands for any text. */
 function matches(output, expected) {
-  const parts = expected.split(/\.{3}\n?/).map((part) => part.replace(/[^\w\s]/g, '\\$&'))
-  return new RegExp(`^${parts.join('.*')}$`, 's').test(output)
+  const parts = steady(expected)
+    .split(/\.{3}\n?/)
+    .map((part) => part.replace(/[^\w\s]/g, '\\$&'))
+  return new RegExp(`^${parts.join('.*')}$`, 's').test(steady(output))
 }
 
+/** Waits until `shown()` has the lines of `expected` in their order, with any text between them. */
+function appears(expected, shown) {
+  const pattern = ['', ...linesOf(expected), ''].join('...')
+  return eventually(
+    () => `\n${expected}\nin:\n${shown()}`,
+    () => matches(shown(), pattern),
+    WITHIN_MS,
+  )
+}
+
+function start(command, expected) {
+  const child = spawn('bash', ['-c', command], { detached: true, cwd: command.startsWith('npm start') ? CLONE : '.' })
+  running.push({ child, closed: once(child, 'close') })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text) => {
+      output += text
+      screens += text
+    })
+  return appears(expected, () => output)
+}
+
+function stopAll() {
+  const stopping = running.splice(0).filter(({ child }) => child.exitCode === null)
+  for (const { child } of stopping) process.kill(-child.pid)
+  return Promise.all(stopping.map(({ closed }) => closed))
+}
+
+/** Runs a command to its end. Without `expected`, it must succeed. */
 function type(command, expected) {
-  const script = [...exports, `{ ${command}; } 2>&1`].join('\n')
+  const script = [...exports, 'exec 2>&1', 'set -o pipefail', command.replaceAll('CLONE', CLONE)].join('\n')
   const { status, stdout } = spawnSync('bash', ['-c', script], { encoding: 'utf8', timeout: WITHIN_MS })
-  if (ANSWERS_JSON.test(command)) assert.equal(status, 0, stdout)
-  else if (!matches(stdout.replace(IS_SLOW, ''), expected)) assert.equal(stdout, expected)
+  screens += `$ ${command}\n${stdout}`
+  const [, printed = ''] = command.split('# prints ')
+  if (expected === undefined || ANSWERS_JSON.test(command)) assert(status === 0 && stdout.includes(printed), stdout)
+  else if (!matches(stdout, expected)) assert.equal(stdout, expected)
   return true
 }
 
-async function follow(transcript) {
-  for (const [, command, expected] of transcript.matchAll(/^\$ (.*)\n((?:[^$].*\n)*)/gm)) {
-    console.log(`$ ${command}`)
-    if (command.startsWith('export ')) exports.push(command)
-    else if (LOOKS.test(command)) await eventually(command, () => type(command, expected), WITHIN_MS)
-    else type(command, expected)
-  }
+async function run(command, expected) {
+  console.log(`$ ${command}`)
+  // run.sh has made the release, and CI runs all tests in a step of its own.
+  if (command.startsWith('npm run release')) return
+  if (command.startsWith('npm test')) return ALL_EXAMPLES && type('cd CLONE && npm test -- test/docs.test.ts')
+  if (command.startsWith('export ')) return exports.push(command)
+  if (STARTS_BROKER.test(command) || command.startsWith('npx odradek run')) await stopAll()
+  if (STARTS_BROKER.test(command)) return start(command, `${expected ?? ''}ready in`)
+  if (KEEPS_RUNNING.test(command)) return start(command, expected)
+  if (LOOKS.test(command)) return eventually(command, () => type(command, expected), WITHIN_MS)
+  return type(command, expected)
 }
 
-const blocks = [...readFileSync(process.argv[2], 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)]
-assert(blocks.some(([, kind]) => kind === 'console'))
-for (const [, kind, text] of blocks)
-  await { sh: start, console: follow, text: (line) => appears(line.trim()) }[kind](text)
-process.exit()
+const BLOCKS = {
+  async sh(text) {
+    for (const command of linesOf(text.replaceAll('\\\n', ''))) await run(command)
+  },
+  async console(text) {
+    for (const [, command, expected] of text.matchAll(/^\$ (.*)\n((?:[^$].*\n)*)/gm)) await run(command, expected)
+  },
+  text: (text) => appears(text, () => screens),
+  js(text) {
+    const [, name] = /^\/\/ ([\w.]+)\n/.exec(text) ?? []
+    if (name !== undefined) writeFileSync(name, text)
+  },
+}
+
+process.once('exit', stopAll)
+for (const page of process.argv.slice(2)) {
+  const blocks = [...readFileSync(page, 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)]
+  assert(blocks.length > 0, `${page} has no examples`)
+  for (const [, kind, text] of blocks) await BLOCKS[kind](text)
+}
+await stopAll()
