@@ -4,6 +4,7 @@
 #   compat/install/run.sh        the tarball with every package manager; the release branch and main with npm
 #   compat/install/run.sh all    also the release branch with the other package managers, Python, and the slow examples
 #   compat/install/run.sh manual only the examples and installs of the manual, but all of them
+#   compat/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 24
 #   compat/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -105,6 +106,14 @@ branch="git+file://$clone#release"
 check 'the branch has the content of the tarball' has_branch_content
 check 'the tarball names the repository, for the provenance that npm adds' names_repository
 check 'a release that has failed halfway can be published again' compat/install/publish.sh latest
+
+if [ "${1:-}" = pages ]; then
+  new_project cache && check 'the tarball installs' npm install "$tarball"
+  first_pages_on 20
+  first_pages_on 24
+  totals
+  exit
+fi
 
 if [ "${1:-}" = update ]; then
   update_by_the_manual

@@ -23,7 +23,7 @@ const ANSWERS_JSON = /^npx odradek control /
 /** Any command may print this on a busy machine. */
 const IS_SLOW = /^odradek: still trying: .*\n/gm
 /** The time of day, and the id of a new cluster. */
-const VARIES = /\b\d\d:\d\d:\d\d\b|(?<= {2}cluster )\S+/g
+const VARIES = /\b\d\d:\d\d:\d\d\b|(?<= {2}cluster )[\w-]{22}/g
 
 const exports = []
 /** The commands that are still running. */
@@ -54,14 +54,16 @@ function appears(expected, shown) {
 
 function start(command, expected) {
   const child = spawn('bash', ['-c', command], { detached: true, cwd: command.startsWith('npm start') ? CLONE : '.' })
-  running.push({ child, closed: once(child, 'close') })
+  const closed = once(child, 'close')
+  running.push({ child, closed })
   let output = ''
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text) => {
       output += text
       screens += text
     })
-  return appears(expected, () => output)
+  const hasEnded = closed.then(() => assert.fail(`${command} has ended:\n${output}`))
+  return Promise.race([appears(expected, () => output), hasEnded])
 }
 
 function stopAll() {
