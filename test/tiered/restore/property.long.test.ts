@@ -22,7 +22,9 @@ const root = temporaryDir()
 async function backUp(random: SeededRandom, path: (name: string) => string, layout: Layout) {
   const broker = await startOn({ dataDir: path('lost'), store: path('store'), layout })
   const history = new History(broker, random)
-  const [dumpAt, copyAt] = [random.below(STEPS + STEPS / 4), STEPS / 3 + random.below(STEPS)]
+  // Only a dump that is older than the copy can end in a stored segment.
+  const dumpAt = random.pick([random.below(STEPS + STEPS / 4), STEPS / 6 + random.below(STEPS / 3)])
+  const copyAt = STEPS / 3 + random.below(STEPS)
   let copy: SlowCopy | undefined
   let atDump: Life[] = []
   try {
@@ -61,7 +63,7 @@ function damageTouched(random: SeededRandom, store: string, life: Life, dumped: 
     const [start, end] = [all[0]!.baseOffset, all.at(-1)!.nextOffset]
     const shared = Math.min(end, dumped.endOffset) - Math.max(start, dumped.startOffset)
     // Few segments have an end of the dump.
-    const percent = shared < end - start ? 80 : 20
+    const percent = shared < end - start ? 90 : 30
     if (shared <= 0 || random.below(100) >= percent) return []
     const index = random.below(all.length)
     damageLog(store, key, index)
@@ -163,6 +165,8 @@ async function runCase(seed: number): Promise<void> {
   }
 
   try {
+    // A transaction whose marker is lost holds readers up until the leader's first round aborts it.
+    await broker.settle()
     const expected: string[] = []
     for (const life of lives) {
       const restored = await checkLife(broker, life)
