@@ -21,6 +21,8 @@ interface Position extends FetchOptions {
 export class Positions {
   readonly #byConnection = new Map<number, Position>()
   readonly #isOpen: IsOpen
+  /** The latest connection with read_committed for which the map had no room. */
+  #unlisted: Pick<Link, 'number' | 'clientId'> | undefined = undefined
   /** The last time at which a connection went back to an earlier offset. */
   rewoundMs: number | undefined = undefined
 
@@ -32,6 +34,7 @@ export class Positions {
     const known = this.#byConnection.get(number)
     if (known === undefined) {
       if (this.#makeRoom()) this.#byConnection.set(number, { clientId, ...options, offset, movedMs: nowMs })
+      else if (options.isCommitted) this.#unlisted = { number, clientId }
     } else if (known.offset !== offset) {
       if (offset < known.offset) this.rewoundMs = nowMs
       known.offset = offset
@@ -48,6 +51,7 @@ export class Positions {
 
   /** Returns the id of the latest client that is connected and reads with read_committed. */
   committedReader(): string | undefined {
+    if (this.#unlisted && this.#isOpen(this.#unlisted.number)) return this.#unlisted.clientId
     return [...this.#byConnection].findLast(([number, one]) => one.isCommitted && this.#isOpen(number))?.[1].clientId
   }
 

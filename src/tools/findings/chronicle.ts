@@ -7,7 +7,7 @@ import { clientKey, connectionKey } from '../../journal/readers.ts'
 import type { Client } from '../client/client.ts'
 import { JournalReader } from '../client/journal.ts'
 import { partitionKey } from '../client/topic-partitions.ts'
-import { isLookingGroup } from './looks.ts'
+import { isLookingClient, isLookingGroup } from './looks.ts'
 
 const MAX_READINGS = 20_000
 const MAX_GROUPS = 2000
@@ -17,7 +17,7 @@ const MAX_DEPARTURES = 10
 /** What one connection has read of a partition, from one start on. */
 export interface Reading {
   readonly began: ClusterEvent<'began'>
-  /** Several mean "one of them". */
+  /** Several mean "one of them". A reader outside of groups has none. */
   groupIds: readonly string[]
   /** The offset after the last record that it is known to have received. */
   position: number
@@ -36,12 +36,19 @@ export interface Member {
   readonly shortCommits: Set<string>
 }
 
+export interface Uncommitted extends OfPartition, Offsets {
+  /** Marks a single record whose own offset the member has committed. */
+  readonly isShort: boolean
+}
+
 export interface Departure extends Pick<ClusterEvent<'departed'>, 'atMs' | 'memberId' | 'clientId' | 'how'> {
-  /** `isShort` marks a single record whose own offset the member has committed. */
-  readonly uncommitted: readonly (OfPartition & Offsets & { readonly isShort: boolean })[]
+  /** By `partitionKey`. */
+  readonly uncommitted: ReadonlyMap<string, Uncommitted>
 }
 
 export interface GroupStory {
+  /** The broker that has last been its coordinator. */
+  nodeId: number
   /** Those that are connected, in the order in which they joined. */
   readonly members: Map<string, Member>
   /** The last ones, oldest first. */
@@ -50,6 +57,11 @@ export interface GroupStory {
 
 const readerKey = (event: ClusterEvent<'began' | 'received'>): string =>
   `${connectionKey(event)} ${partitionKey(event)}`
+
+const placeKey = (partition: OfPartition, groupId: string): string => `${partitionKey(partition)} ${groupId}`
+
+const isLook = ({ groupIds, began }: Reading): boolean =>
+  groupIds.length === 0 ? isLookingClient(began.clientId) : groupIds.every(isLookingGroup)
 
 /** What the events of a cluster's journals say about its groups, in bounded memory. Looks at the records are left out. */
 export class Chronicle {
@@ -65,6 +77,7 @@ export class Chronicle {
   readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(MAX_READINGS)
   readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   #byPartition: Map<string, Reading[]> | undefined
+  #byPlace: Map<string, Reading[]> | undefined
 
   /** @param follower gets the new events of each update. Without one, there is only one update. */
   constructor(client: Client, follower?: (events: readonly ClusterEvent[]) => void) {
@@ -78,22 +91,26 @@ export class Chronicle {
     for (const event of events) if (!('isTool' in event && event.isTool)) this.#take(event)
     this.#follower?.(events)
     this.#byPartition = undefined
+    this.#byPlace = undefined
     return events
   }
 
-  /** The readings that belong to groups, by `partitionKey`, oldest first. */
+  /** The readings of applications, by `partitionKey`, oldest first. */
   get readings(): ReadonlyMap<string, readonly Reading[]> {
     this.#byPartition ??= groupBy(
-      [...this.#readings.keys()].filter(({ groupIds }) => !groupIds.every(isLookingGroup)),
+      [...this.#readings.keys()].filter((one) => !isLook(one)),
       ({ began }) => partitionKey(began),
     )
     return this.#byPartition
   }
 
   /** Returns the readings that are certain to be of a group, oldest first. */
-  readingsOf(place: OfPartition & { readonly groupId: string }): Reading[] {
-    const all = this.readings.get(partitionKey(place)) ?? []
-    return all.filter(({ groupIds }) => groupIds.length === 1 && groupIds[0] === place.groupId)
+  readingsOf(place: OfPartition & { readonly groupId: string }): readonly Reading[] {
+    this.#byPlace ??= groupBy(
+      [...this.readings.values()].flat().filter(({ groupIds }) => groupIds.length === 1),
+      ({ began, groupIds }) => placeKey(began, groupIds[0]!),
+    )
+    return this.#byPlace.get(placeKey(place, place.groupId)) ?? []
   }
 
   #take(event: ClusterEvent): unknown {
@@ -128,13 +145,14 @@ export class Chronicle {
     reading.groupIds = event.groupIds
     reading.position = Math.max(reading.position, event.end)
     reading.firstReceivedMs ??= event.atMs
-    for (const groupId of event.groupIds) this.#lastReceived.set(`${partitionKey(event)} ${groupId}`, event)
+    for (const groupId of event.groupIds) this.#lastReceived.set(placeKey(event, groupId), event)
   }
 
   #assigned(event: ClusterEvent<'assigned'>): void {
-    const { groupId, memberId, clientId, host, cause, atMs } = event
+    const { groupId, memberId, clientId, host, cause, atMs, nodeId } = event
     if (isLookingGroup(groupId)) return
-    const group = this.groups.get(groupId) ?? { members: new BoundedMap(MAX_MEMBERS), departures: [] }
+    const group = this.groups.get(groupId) ?? { nodeId, members: new BoundedMap(MAX_MEMBERS), departures: [] }
+    group.nodeId = nodeId
     this.groups.set(groupId, group)
     if (group.members.has(memberId)) return
     if (cause !== 'joined')
@@ -149,7 +167,7 @@ export class Chronicle {
   #committed(event: ClusterEvent<'committed'>): void {
     const { groupId, memberId, offset, atMs } = event
     const key = partitionKey(event)
-    const last = this.#lastReceived.get(`${key} ${groupId}`)
+    const last = this.#lastReceived.get(placeKey(event, groupId))
     const isShort = last?.end === offset + 1 && last.lastMs <= atMs
     this.groups.get(groupId)?.members.get(memberId)?.shortCommits[isShort ? 'add' : 'delete'](key)
   }
@@ -160,17 +178,20 @@ export class Chronicle {
     const member = group?.members.get(memberId)
     if (group === undefined || member === undefined) return
     group.members.delete(memberId)
-    const uncommitted = event.uncommitted.map((one) => ({
-      ...one,
-      isShort: one.end === one.start + 1 && member.shortCommits.has(partitionKey(one)),
-    }))
+    const uncommitted = new Map<string, Uncommitted>()
+    for (const one of event.uncommitted) {
+      const key = partitionKey(one)
+      uncommitted.set(key, { ...one, isShort: one.end === one.start + 1 && member.shortCommits.has(key) })
+    }
     pushBounded(group.departures, { atMs, memberId, clientId, how, uncommitted }, MAX_DEPARTURES)
   }
 
   #deleted(topic: string): void {
     this.#forget((began) => began.topic === topic)
     for (const group of this.groups.values())
-      group.departures = group.departures.filter(({ uncommitted }) => uncommitted.every((one) => one.topic !== topic))
+      group.departures = group.departures.filter(({ uncommitted }) =>
+        [...uncommitted.values()].every((one) => one.topic !== topic),
+      )
   }
 
   #gap({ cause, atMs, nodeId }: ClusterEvent<'gap'>): void {
@@ -181,7 +202,7 @@ export class Chronicle {
     }
     if (cause !== 'restarted') return
     this.#forget((began) => began.nodeId === nodeId)
-    this.groups.clear()
+    for (const [groupId, group] of this.groups) if (group.nodeId === nodeId) this.groups.delete(groupId)
   }
 
   #forget(isGone: (began: Reading['began']) => boolean): void {

@@ -37,6 +37,21 @@ for (const profile of ['development', 'production'] as const)
     t.same(await summariesOf(broker), [missed('billing')])
   })
 
+for (const [clientId, summaries] of [
+  ['archiver', []],
+  ['kcat', [missed('billing')]],
+  ['rdkafka', [missed('billing')]],
+] as const)
+  t.test(`a reader outside of groups counts only if it is an application: ${clientId}`, async (t) => {
+    const { broker, kafka } = await start(t, { orders: { seed: values(3) } })
+    const wire = await Wire.open(broker.port)
+    t.teardown(() => wire.close())
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }]
+    await wire.send(API_KEY.FETCH, 12, { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] }, { clientId })
+    await begin(t, kafka, AT_END)
+    t.same(await summariesOf(broker), summaries)
+  })
+
 t.test('a look neither hides a misspelled topic, nor causes a finding', async (t) => {
   const { broker, kafka } = await start(t, { orders: { seed: values(3) } })
   await begin(t, kafka, { ...AT_END, groupId: 'console-consumer-1' })

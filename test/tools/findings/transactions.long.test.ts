@@ -89,6 +89,27 @@ t.test('a transaction is named once its producer has gone and a reader waits, an
   t.match(await runCommand(terminate), { code: 1, stderr: 'run-1 has no open transaction' })
 })
 
+t.test('such a transaction is named if its waiting reader comes after many others', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  const producer = await producerOf(t, kafka, { transactionalId: 'run-1' })
+  await send(await producer.transaction(), 'orders')
+  await producer.disconnect()
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }]
+  const read = async (isolationLevel: number) => {
+    const wire = await Wire.open(broker.port)
+    t.teardown(() => wire.close())
+    await wire.send(API_KEY.FETCH, 12, { maxWaitMs: 0, minBytes: 0, isolationLevel, topics, forgottenTopicsData: [] })
+    return wire
+  }
+  for (let readers = 0; readers < 20; readers++) await read(0)
+  await broker.clock.advance('5s')
+  t.same(await kindsOf(broker), [])
+  const waiting = await read(1)
+  t.match(await onlyFinding(t, broker), { kind: 'open-transaction', transactionalId: 'run-1' })
+  waiting.close()
+  await until(async () => (await kindsOf(broker)).length === 0)
+})
+
 t.test('such a transaction is named too if it holds the offsets for which a group waits', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await consume(t, kafka, 'orders')

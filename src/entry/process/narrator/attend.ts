@@ -5,6 +5,7 @@ import type { Node } from '../../../node/node.ts'
 import type { ProcessOptions } from '../process.ts'
 import type { ProcessShutdown } from '../process-shutdown.ts'
 import type { NodeAddresses } from '../ready-line.ts'
+import { lull, SAMPLE_MS } from './lull.ts'
 
 /** Loading the narrator must not delay the first requests of a client. */
 const FIRST_ROUND_MS = 500
@@ -26,23 +27,35 @@ export function listen({ nodes }: Stage, listener: (kind: string) => void): void
   for (const node of nodes()) node.components?.broker?.journal.listen(listener)
 }
 
-/** Starts the narrator as soon as there is something to tell, and gives `odradek run` the findings when it asks. */
+/**
+ * Starts the narrator as soon as there is something to tell, and gives `odradek run` the findings when it asks. A fault
+ * in either is logged, and does not end the broker.
+ */
 export function attend(stage: Stage): void {
-  const { config, options, addresses, hasOthers } = stage
+  const { config, options, addresses, hasOthers, logger } = stage
   if (options.isBesideCommand)
     process.on('message', async (message: { odradekAsks?: string } | null) => {
       if (message?.odradekAsks !== 'findings') return
-      const odradekFindings = await (await import('./stage-client.ts')).findingsText(stage)
+      const odradekFindings = await import('./stage-client.ts')
+        .then(({ findingsText }) => findingsText(stage))
+        .catch((error) => {
+          logger.error('the findings could not be checked', { error })
+          return ''
+        })
       process.send!({ odradekFindings }, () => {})
     })
   // The log of a broker that a test owns is no terminal.
   const isWatched = !options.owned || options.isBesideCommand
   if (!config['odradek.narrator.enable'] || !isWatched || addresses.every(({ bootstrap }) => !bootstrap)) return
   const readyMs = Date.now()
-  const narrate = async () => new (await import('./narrator.ts')).Narrator(stage, readyMs).run()
+  const narrate = () =>
+    lull()
+      .then(() => import('./narrator.ts'))
+      .then(({ Narrator }) => new Narrator(stage, readyMs).run())
+      .catch((error) => logger.error('the log no longer tells of findings', { error }))
   let timer: NodeJS.Timeout | undefined
   const begin = () => {
-    timer = timer ?? setTimeout(narrate, FIRST_ROUND_MS).unref()
+    timer = timer ?? setTimeout(narrate, FIRST_ROUND_MS - SAMPLE_MS).unref()
   }
   if (hasOthers) begin()
   else listen(stage, begin)

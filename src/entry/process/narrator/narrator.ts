@@ -7,6 +7,7 @@ import { examine } from '../../../tools/findings/examine.ts'
 import { listen, type Stage } from './attend.ts'
 import { EventLines } from './event-lines.ts'
 import { FindingLines } from './finding-lines.ts'
+import { lull, SAMPLE_MS } from './lull.ts'
 import { Pace } from './pace.ts'
 import { clientOf } from './stage-client.ts'
 
@@ -37,17 +38,17 @@ export class Narrator {
     this.#events = new EventLines(readyMs)
   }
 
-  /** A fault of the narrator ends only the narrator. */
   async run(): Promise<void> {
-    const { end, logger } = this.#stage
+    const { end } = this.#stage
     while (!end.hasBegun) {
       try {
         await this.#round()
       } catch (error) {
         if (end.hasBegun) return
-        if (!(error instanceof ExpectedError)) return logger.error('the log no longer tells of findings', { error })
+        if (!(error instanceof ExpectedError)) throw error
       }
       await this.#rest()
+      await lull()
     }
   }
 
@@ -102,14 +103,16 @@ export class Narrator {
     return Math.max(this.#examinedMs + pauseMs, this.#paces.examine.dueMs)
   }
 
-  /** The brokers of other processes cannot wake the narrator, so it asks them in each round. */
+  /**
+   * Ends one sample of `lull` before the next round is due. The brokers of other processes cannot wake the narrator, so
+   * it asks them in each round.
+   */
   async #rest(): Promise<void> {
-    await sleep(Math.max(ROUND_MS, this.#paces.read.dueMs - performance.now())).over
+    await sleep(Math.max(ROUND_MS, this.#paces.read.dueMs - performance.now()) - SAMPLE_MS).over
     if (this.#hasNews || this.#events.isWaiting || this.#stage.hasOthers) return
-    const { over, wake } = sleep(this.#examineMs - performance.now())
-    this.#wake = () => setTimeout(wake, ROUND_MS / 2).unref()
+    const { over, wake } = sleep(this.#examineMs - performance.now() - SAMPLE_MS)
+    this.#wake = wake
     await over
-    this.#wake = () => {}
   }
 }
 

@@ -58,7 +58,8 @@ const passedGaps = (survey: Survey): Gap[] =>
       const reading = survey.chronicle.readings
         .get(partitionKey({ topic, partition }))
         ?.findLast(({ began }) => began.nodeId === nodeId && began.connection === connection)
-      const [groupId, other] = reading?.groupIds ?? (survey.hasAllReaders ? [] : groupsWith(survey, topic, clientId))
+      const known = reading?.groupIds ?? []
+      const [groupId, other] = known.length > 0 || survey.hasAllReaders ? known : groupsWith(survey, topic, clientId)
       return groupId === undefined || other !== undefined ? [] : { groupId, topic, partition, from, to }
     }),
   )

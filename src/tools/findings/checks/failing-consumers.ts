@@ -5,7 +5,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { fetchPartitions } from '../../client/fetch.ts'
 import { ISOLATION } from '../../client/offsets.ts'
 import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
-import type { Departure } from '../chronicle.ts'
+import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import { libraryOf } from '../setting-for.ts'
@@ -21,7 +21,7 @@ const NOT_IN_KAFKAJS: readonly number[] = [Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
 const FETCH_BYTES = 1 << 20
 
 /** A member has gone, and had received the offsets up to `end`. `followsShort` is `isShort` of the one before it. */
-type Failure = Departure & Departure['uncommitted'][number] & { readonly followsShort: boolean }
+type Failure = Departure & Uncommitted & { readonly followsShort: boolean }
 
 /** Where a group would begin: at its commit, or else where its last member with uncommitted records had begun. */
 interface Suspect extends GroupOffset {
@@ -126,7 +126,7 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
   const keyOf = (one: Omit<GroupOffset, 'offset'>) => `${partitionKey(one)} ${one.groupId}`
   for (const [groupId, { departures }] of chronicle.groups) {
     const recent = departures.filter(({ atMs }) => groups.has(groupId) && nowMs - atMs <= RECENT_MS)
-    for (const { topic, partition, start } of recent.flatMap(({ uncommitted }) => uncommitted))
+    for (const { topic, partition, start } of recent.flatMap(({ uncommitted }) => [...uncommitted.values()]))
       places.set(keyOf({ groupId, topic, partition }), { groupId, topic, partition, offset: start })
   }
   if (places.size === 0) return []
@@ -144,7 +144,7 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
 /** Returns the departures of members that had received an offset, oldest first. */
 function failuresAt({ chronicle }: Survey, place: GroupOffset, offset: number): Failure[] {
   const all = chronicle.groups.get(place.groupId)!.departures.flatMap((departure) => {
-    const range = departure.uncommitted.find((one) => one.topic === place.topic && one.partition === place.partition)
+    const range = departure.uncommitted.get(partitionKey(place))
     return range ? { ...departure, ...range } : []
   })
   return all

@@ -3,7 +3,9 @@ import type { Offsets } from '../../../../protocol/offsets.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Reading } from '../chronicle.ts'
+import { Coverage } from '../coverage.ts'
 import type { Finding } from '../finding.ts'
+import type { GroupOffset } from '../groups.ts'
 import { isLookingGroup } from '../looks.ts'
 import { settingFor } from '../setting-for.ts'
 import type { Span, Survey } from '../survey.ts'
@@ -34,19 +36,16 @@ interface Skip extends Offsets {
 
 /** Finds groups that began at the end of a topic for lack of a commit, and so skipped recent records. */
 export async function missedRecords(survey: Survey): Promise<Finding[]> {
-  const skips = [...survey.chronicle.readings].flatMap(([key, readings]) => {
+  const byPartition = [...survey.chronicle.readings].flatMap(([key, readings]) => {
     const span = survey.spans.get(key)
-    return span ? readings.flatMap((reading) => skipsOf(survey, span, reading, readings)) : []
+    const skips = span ? skipsIn(survey, span, readings) : []
+    return span && skips.length > 0 ? { span, readings, skips } : []
   })
-  if (skips.length === 0) return []
+  if (byPartition.length === 0) return []
   const commits = groupBy(await survey.offsets(), partitionKey)
-  // A commit from before the journals shows that another group has read the records.
-  const isPassedByOther = ({ span }: Skip) =>
-    commits.get(partitionKey(span))?.some(({ groupId, offset }) => {
-      const readings = survey.chronicle.readings.get(partitionKey(span))!.filter((one) => isOf(one, [groupId]))
-      return offset > span.start && !isLookingGroup(groupId) && !readings.some(({ began }) => began.commit === -1)
-    })
-  const unread = skips.filter((skip) => skip.isAgain || !isPassedByOther(skip))
+  const unread = byPartition.flatMap(({ span, readings, skips }) =>
+    hasOlderGroup(span, readings, commits.get(partitionKey(span))) ? skips.filter(({ isAgain }) => isAgain) : skips,
+  )
   unread.sort((one, other) => one.span.partition - other.span.partition)
   const byTopic = [...groupBy(unread, (one) => JSON.stringify([one.span.topic, one.groupIds, one.isAgain])).values()]
   const findings: Finding[] = []
@@ -57,26 +56,44 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   return findings
 }
 
-const isOf = (reading: Reading, groupIds: readonly string[]): boolean =>
-  reading.groupIds.some((id) => groupIds.includes(id))
+/** A commit from before the journals shows that another group has read the records. */
+function hasOlderGroup(span: Span, readings: readonly Reading[], commits: readonly GroupOffset[] = []): boolean {
+  const newGroups = new Set(readings.flatMap(({ began, groupIds }) => (began.commit === -1 ? groupIds : [])))
+  return commits.some(
+    ({ groupId, offset }) => offset > span.start && !isLookingGroup(groupId) && !newGroups.has(groupId),
+  )
+}
 
-/** @param all the readings of the partition */
-function skipsOf({ chronicle, groups, nowMs }: Survey, span: Span, reading: Reading, all: readonly Reading[]): Skip[] {
-  const { began, groupIds } = reading
-  const { skipped, reason, commit, atMs } = began
-  if (skipped === undefined || reason !== 'end' || commit !== -1 || nowMs - atMs > RECENT_MS) return []
-  const [start, end] = [Math.max(skipped.start, span.start), skipped.end]
-  if (start >= end || !groupIds.some((id) => groups.has(id))) return []
-  const isKnown = (one: Reading) => one.began.atMs >= chronicle.readsSinceMs
-  const hasRead = (one: Reading) =>
-    one.began.offset < end && (!isKnown(one) || one.position > Math.max(start, one.began.offset))
-  const own = groupIds.length === 1 ? chronicle.readingsOf({ ...span, groupId: groupIds[0]! }) : []
-  const isAgain = own.indexOf(reading) > 0
-  if ((isAgain ? own : all).some(hasRead)) return []
-  // If as many connections have begun there as there are groups in question, each of them has.
-  const alike = all.filter((one) => one.began.offset === end && isOf(one, groupIds))
-  const each = alike.length >= groupIds.length ? groupIds.map((id) => [id]) : [groupIds]
-  return each.map((ids) => ({ span, began, start, end, groupIds: ids, isAgain }))
+/** @param all the readings of the partition. There may be thousands, so none of them may cause a pass over the others. */
+function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly Reading[]): Skip[] {
+  const atEnd = all.filter(
+    ({ began }) => began.reason === 'end' && began.commit === -1 && nowMs - began.atMs <= RECENT_MS,
+  )
+  if (atEnd.length === 0) return []
+  const coverages = new Map<readonly Reading[], Coverage>()
+  const rangeOf = ({ began, position }: Reading): Offsets => ({
+    start: began.offset,
+    end: began.atMs >= chronicle.readsSinceMs ? position : Number.POSITIVE_INFINITY,
+  })
+  const readBy = (readings: readonly Reading[]) =>
+    coverages.get(readings) ?? coverages.set(readings, new Coverage(readings.map(rangeOf))).get(readings)!
+  const starts = groupBy(
+    all.flatMap(({ began, groupIds }) => groupIds.map((id) => ({ key: `${began.offset} ${id}`, began }))),
+    ({ key }) => key,
+  )
+  return atEnd.flatMap((reading) => {
+    const { began, groupIds } = reading
+    if (began.skipped === undefined || !groupIds.some((id) => groups.has(id))) return []
+    const [start, end] = [Math.max(began.skipped.start, span.start), began.skipped.end]
+    const own = groupIds.length === 1 ? chronicle.readingsOf({ ...span, groupId: groupIds[0]! }) : [reading]
+    const isAgain = own[0] !== reading
+    if (start >= end || readBy(isAgain ? own : all).overlaps({ start, end })) return []
+    // If as many connections have begun there as there are groups in question, each of them has.
+    const alike = groupIds.flatMap((id) => starts.get(`${began.offset} ${id}`)!.slice(0, groupIds.length))
+    const each =
+      new Set(alike.map((one) => one.began)).size >= groupIds.length ? groupIds.map((id) => [id]) : [groupIds]
+    return each.map((ids) => ({ span, began, start, end, groupIds: ids, isAgain }))
+  })
 }
 
 /** Returns how old the first of the records was when it was skipped, or undefined if there is none. */
@@ -114,7 +131,7 @@ function findingOf(survey: Survey, skips: readonly Skip[], ageMs: number): Findi
       : [
           `The group had no committed offsets, and client ${clientId} asked for the latest offset.`,
           `It began at ${listed(skips.map((one) => `${one.end} in partition ${one.span.partition}`))}, ${duration(ageMs)} after the first record was written.`,
-          'No other consumer has read these records.',
+          'No other group has read these records.',
           ...(groupId === undefined
             ? ['These groups share that client id, so the brokers cannot tell them apart.']
             : []),
