@@ -232,15 +232,16 @@ function member(bootstrap, groupId, topic, args = []) {
     ],
     ...['-u', '-f', '%p/%o/%s\n', ...args, '-G', groupId, topic],
   ])
+  const rebalances = () => running.stderr().match(/% Group .* rebalanced.*/g) ?? []
   return {
     ...running,
+    rebalances,
     /** Returns the partitions that the member owns, according to the rebalances that kcat has logged so far. */
     assigned() {
       // kcat reports an eager rebalance as 'rebalanced (memberid ..): assigned: t [0], t [1]', and a cooperative
       // rebalance as 'rebalanced: incremental assignment of 2 ..'.
       let held = new Set()
-      for (const line of running.stderr().split('\n')) {
-        if (!/% Group .* rebalanced/.test(line)) continue
+      for (const line of rebalances()) {
         const named = [...line.matchAll(/ \[(\d+)\]/g)].map(([, partition]) => Number(partition))
         if (/incremental assignment/.test(line)) held = new Set([...held, ...named])
         else if (/incremental revoke/.test(line))
@@ -334,13 +335,13 @@ scenario(
     const first = join('leaves')
     await eventually(reports([stays, first]), sharedEvenly([stays, first], 4))
     const held = first.assigned()
-    const reportsOfTheOther = stays.stderr()
+    const reportsOfTheOther = stays.rebalances()
     first.child.kill('SIGKILL')
     await first.result
     const back = join('leaves')
     await eventually(reports([back]), () => back.assigned().length === 2)
     assert.deepEqual(back.assigned(), held)
-    assert.equal(stays.stderr(), reportsOfTheOther, 'the other member did not notice')
+    assert.deepEqual(stays.rebalances(), reportsOfTheOther, 'the other member did not notice')
     await back.leave()
     await stays.leave()
   },

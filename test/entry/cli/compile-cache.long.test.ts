@@ -92,7 +92,8 @@ t.test(
   { skip: withoutSignals },
   async (t) => {
     const { folder, cache, usesCache, runBroker } = copyOfProgram(t)
-    const flag = '--max-old-space-size=4096'
+    // In Node 24, bytecode does not depend on the size of the heap.
+    const flag = '--no-opt'
     rmSync(cache)
     await runBroker(flag)
     t.same([await usesCache(flag), existsSync(cache)], [true, false])
