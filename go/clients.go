@@ -52,6 +52,20 @@ func (b *Broker) Clients(t testing.TB) []Entry {
 	return call[[]Entry](t, b, "GET /clients", nil)
 }
 
+// EventFilter selects events. An empty field selects all.
+type EventFilter struct {
+	Topic, Group, ClientID, Kind string
+	// WithTools includes the console and the commands that only look.
+	WithTools bool
+}
+
+// Events returns what has happened, as odradek watch --json prints it.
+func (b *Broker) Events(t testing.TB, filter EventFilter) []Entry {
+	t.Helper()
+	input := fields{"topic": filter.Topic, "groupId": filter.Group, "clientId": filter.ClientID, "kind": filter.Kind, "withTools": filter.WithTools}
+	return call[[]Entry](t, b, "GET /events", input)
+}
+
 // GroupEvents returns the joins and rebalances of a group with their reasons.
 func (b *Broker) GroupEvents(t testing.TB, group string) []Entry {
 	t.Helper()

@@ -120,6 +120,7 @@ def test_groups_and_activity_are_shown(odradek_broker):
     assert odradek_broker.wait_for_no_lag("a/b c", topics=["orders"])[0]["offset"] == 1
     activity = odradek_broker.activity
     assert activity.group_events("a/b c")[0]["event"] == "join"
+    assert "joined" in activity.events(group_id="a/b c", kind="assigned", with_tools=True)[0]["text"]
     assert "shop" in [client["client_id"] for client in activity.clients()]
     assert ([one["topic"] for one in activity.producers()], activity.transactions()) == (["orders"], [])
     consumer.close()

@@ -101,6 +101,20 @@ class Activity:
     def clients(self) -> list[Fields]:
         return self._http.get("clients")
 
+    def events(
+        self,
+        *,
+        topic: str | None = None,
+        group_id: str | None = None,
+        client_id: str | None = None,
+        kind: str | None = None,
+        with_tools: bool | None = None,
+    ) -> list[Fields]:
+        """Returns what has happened, as `odradek watch --json` prints it."""
+        return self._http.get(
+            "events", topic=topic, group_id=group_id, client_id=client_id, kind=kind, with_tools=with_tools
+        )
+
     def group_events(self, group_id: str) -> list[Fields]:
         return self._http.get("groups", group_id, "events")
 

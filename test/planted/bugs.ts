@@ -656,7 +656,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/coordinator/transaction/transaction-shard.ts',
-        find: 'if (isTimedOut(transaction, nowMs)) this.#env.abort(transaction.transactionalId)',
+        find: 'if (isTimedOut(transaction, nowMs)) this.#env.overdue(transaction)',
         replace: '{}',
       },
     ],

@@ -86,6 +86,7 @@ class ControlsTest {
             assertEquals("Stable", broker.waitForGroup("billing/eu $1", 1).get("state"));
             assertTrue(broker.waitForNoLag("billing/eu $1").contains(new Broker.Offset("orders", 0, 1)));
             broker.advanceClockKeepingSessions(Duration.ofHours(1));
+            assertEquals("joined", broker.events(null, "billing/eu $1", null, "assigned", false).get(0).get("cause"));
             assertEquals("join", broker.groupEvents("billing/eu $1").get(0).get("event"));
             assertEquals(List.of(), broker.findings("twin-topic"));
         }

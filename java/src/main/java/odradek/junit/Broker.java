@@ -234,6 +234,17 @@ public final class Broker implements AutoCloseable {
         return http.route("GET /clients").send().list(Json::fields);
     }
 
+    /** Returns what has happened, as {@code odradek watch --json} prints it. */
+    public List<Map<String, Object>> events() {
+        return events(null, null, null, null, false);
+    }
+
+    /** A filter that is null selects all. {@code withTools} includes the console and the commands that only look. */
+    public List<Map<String, Object>> events(String topic, String groupId, String clientId, String kind, boolean withTools) {
+        return http.route("GET /events").with("topic", topic).with("groupId", groupId).with("clientId", clientId)
+            .with("kind", kind).with("withTools", withTools).send().list(Json::fields);
+    }
+
     /** Returns the joins and rebalances of a group with their reasons. */
     public List<Map<String, Object>> groupEvents(String groupId) {
         return http.route("GET /groups/{group}/events", groupId).send().list(Json::fields);
