@@ -108,12 +108,11 @@ class Activity:
         group_id: str | None = None,
         client_id: str | None = None,
         kind: str | None = None,
-        with_tools: bool | None = None,
+        with_tools: bool = False,
     ) -> list[Fields]:
         """Returns what has happened, as `odradek watch --json` prints it."""
-        return self._http.get(
-            "events", topic=topic, group_id=group_id, client_id=client_id, kind=kind, with_tools=with_tools
-        )
+        tools = "true" if with_tools else None
+        return self._http.get("events", topic=topic, group_id=group_id, client_id=client_id, kind=kind, with_tools=tools)
 
     def group_events(self, group_id: str) -> list[Fields]:
         return self._http.get("groups", group_id, "events")

@@ -125,7 +125,7 @@ func TestGroupCatchesUp(t *testing.T) {
 	equal(t, broker.WaitForGroup(t, "billing/eu", 1).Members[0].ClientID, "shop")
 	equal(t, broker.WaitForNoLag(t, "billing/eu", "orders"), []odradektest.Offset{{Topic: "orders", Offset: 1}})
 	broker.AdvanceClockKeepingSessions(t, time.Hour)
-	equal(t, broker.Events(t, odradek.EventFilter{Group: "billing/eu", Kind: "assigned"})[0]["cause"], "joined")
+	equal(t, broker.Events(t, odradektest.EventFilter{Group: "billing/eu", Kind: "assigned"})[0]["cause"], "joined")
 	equal(t, broker.GroupEvents(t, "billing/eu")[0]["event"], "join")
 	equal(t, broker.Findings(t, "twin-topic"), []odradektest.Finding{})
 }
