@@ -25,7 +25,7 @@ interface Broker {
   readonly ready: Promise<Ready | undefined>
   /** Resolves with 0 after a clean stop, and otherwise with 1. */
   readonly ended: Promise<number>
-  /** Resolves with what `odradek doctor` would print, or with '' if that is nothing or takes too long. */
+  /** Resolves with the text of the findings, or with '' if there are none or they take too long. */
   findings(): Promise<string>
   stop(): void
 }

@@ -6,6 +6,7 @@ import type { ProcessOptions } from '../process.ts'
 import type { ProcessShutdown } from '../process-shutdown.ts'
 import type { NodeAddresses } from '../ready-line.ts'
 import { lull, SAMPLE_MS } from './lull.ts'
+import type { Narrator } from './narrator.ts'
 
 /** Loading the narrator must not delay the first requests of a client. */
 const FIRST_ROUND_MS = 500
@@ -33,11 +34,12 @@ export function listen({ nodes }: Stage, listener: (kind: string) => void): void
  */
 export function attend(stage: Stage): void {
   const { config, options, addresses, hasOthers, logger } = stage
+  let narrator: Narrator | undefined
   if (options.isBesideCommand)
     process.on('message', async (message: { odradekAsks?: string } | null) => {
       if (message?.odradekAsks !== 'findings') return
       const odradekFindings = await import('./stage-client.ts')
-        .then(({ findingsText }) => findingsText(stage))
+        .then(({ findingsText }) => findingsText(stage, (summary) => narrator?.findings.hasTold(summary) === true))
         .catch((error) => {
           logger.error('the findings could not be checked', { error })
           return ''
@@ -51,7 +53,10 @@ export function attend(stage: Stage): void {
   const narrate = () =>
     lull()
       .then(() => import('./narrator.ts'))
-      .then(({ Narrator }) => new Narrator(stage, readyMs).run())
+      .then((loaded) => {
+        narrator = new loaded.Narrator(stage, readyMs)
+        return narrator.run()
+      })
       .catch((error) => logger.error('the log no longer tells of findings', { error }))
   let timer: NodeJS.Timeout | undefined
   const begin = () => {

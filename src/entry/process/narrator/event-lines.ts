@@ -64,8 +64,8 @@ export class EventLines {
 
 function whyOf({ reason, commit }: Began): string {
   if (reason === 'commit') return 'its commit'
-  if (reason === 'out of range') return 'since the log does not have its commit'
-  if (reason === 'seek') return 'which its client has chosen'
+  if (reason === 'out of range') return 'another offset, since the log does not have its commit'
+  if (reason === 'seek') return 'an offset that its client has chosen'
   return `the ${reason}${commit === undefined ? '' : ', since it has no commit'}`
 }
 
@@ -74,10 +74,11 @@ function startText(all: readonly Began[]): string {
   const starts = [...groupBy(all, ({ partition }) => partition).values()].map(([first]) => first!)
   if (starts.length === 1) return textOf(starts[0]!)
   starts.sort((one, other) => one.partition - other.partition)
-  const { groupIds } = starts[0]!
+  const { groupIds, topic } = starts[0]!
   const clauses = Array.from(
     groupBy(starts, whyOf),
-    ([why, alike]) => `${listed(alike.map((one) => `${one.topic}-${one.partition} at ${one.offset}`))}, ${why}`,
+    ([why, alike]) =>
+      `${alike.length === 1 ? `${topic}-${alike[0]!.partition}` : `${topic} (${alike.length} partitions)`} at ${why}`,
   )
   const skipped = starts.reduce((sum, one) => sum + (one.skipped ? one.skipped.end - one.skipped.start : 0), 0)
   const loss = skipped > 0 ? `. It will not get ${count(skipped, 'record')}` : ''

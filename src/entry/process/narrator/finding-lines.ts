@@ -21,6 +21,10 @@ export class FindingLines {
     return [...this.#known.values()].some(({ isTold }) => !isTold)
   }
 
+  hasTold(summary: string): boolean {
+    return this.#known.get(withoutAmounts(summary))?.isTold === true
+  }
+
   take({ findings, undecided = [], failures }: Report, nowMs: number): Line[] {
     const current = new Map<string, Line>()
     for (const { kind, summary, evidence, advice } of findings)

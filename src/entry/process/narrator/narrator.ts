@@ -22,9 +22,9 @@ const TRAFFIC = {
 
 /** Logs the created topics, the starts of groups and the findings of a cluster. It sleeps while nothing happens. */
 export class Narrator {
+  readonly findings = new FindingLines()
   readonly #stage: Stage
   readonly #events: EventLines
-  readonly #findings = new FindingLines()
   readonly #paces = { read: new Pace(), examine: new Pace() }
   #source: { readonly client: Client; readonly chronicle: Chronicle } | undefined
   #hasNews = true
@@ -64,7 +64,7 @@ export class Narrator {
     for (const line of this.#events.take()) logger.info(printable(line))
     if (!isDue) return
     const report = await this.#paces.examine.run(() => examine(client, { chronicle, omitsLogged: true }))
-    const lines = end.hasBegun ? [] : this.#findings.take(report, performance.now())
+    const lines = end.hasBegun ? [] : this.findings.take(report, performance.now())
     // A start comes before the finding that it has caused.
     if (lines.length > 0) for (const line of this.#events.take(true)) logger.info(printable(line))
     for (const { level, text } of lines) logger[level](printable(text))
@@ -98,7 +98,7 @@ export class Narrator {
   /** The time of the next examination. The pauses grow with the time since the last news. */
   get #examineMs(): number {
     if (this.#examinedMs - Math.max(this.#newsMs, this.#trafficMs) > EXAMINE.untilMs) return Number.POSITIVE_INFINITY
-    const quietMs = this.#findings.isWaiting ? 0 : this.#examinedMs - this.#newsMs
+    const quietMs = this.findings.isWaiting ? 0 : this.#examinedMs - this.#newsMs
     const pauseMs = Math.min(Math.max(quietMs, EXAMINE.leastMs), EXAMINE.mostMs)
     return Math.max(this.#examinedMs + pauseMs, this.#paces.examine.dueMs)
   }

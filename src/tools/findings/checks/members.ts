@@ -104,7 +104,7 @@ export const unreadPartitions = (survey: Survey): Finding[] =>
         .slice(0, 3)
         .map(
           ([, same]) =>
-            `Client ${listed(same.map(({ clientId }) => clientId))} subscribes to ${listed(same[0]!.topics)}.`,
+            `${same.length === 1 ? 'A member' : `${same.length} members`} (client ${listed(same.map(({ clientId }) => clientId))}) ${same.length === 1 ? 'subscribes' : 'subscribe'} to ${listed(same[0]!.topics)}.`,
         ),
       advice: 'Give each application its own group id, or subscribe all members of the group to the same topics.',
       groupId,

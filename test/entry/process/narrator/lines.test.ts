@@ -16,7 +16,7 @@ t.test('the partitions of one start share a line, also if they arrive in two rou
   t.same(lines.take(), [])
   lines.add(began({}))
   t.same(lines.take(), [])
-  t.same(lines.take(), ['billing began orders-0 at 5, its commit; orders-1 at 0, the start, since it has no commit'])
+  t.same(lines.take(), ['billing began orders-0 at its commit; orders-1 at the start, since it has no commit'])
   t.notOk(lines.isWaiting)
 })
 

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { Program, ready, run } from '../../../node/broker-process.ts'
@@ -46,10 +48,10 @@ for (const [name, args, sasl] of [
       lines().filter((line) => /topic old|orders|later/.test(line)),
       [
         /^info +topic orders was created with 3 partitions, because kafkajs asked for it/,
-        /^info +billing began orders-0 at 1, orders-1 at 1, orders-2 at 1, the end, since it has no commit\. It will not get 3 records/,
+        /^info +billing began orders \(3 partitions\) at the end, since it has no commit\. It will not get 3 records/,
         /^warn +\[missed-records\] .* fromBeginning: true .* reset-offsets billing .* -b \S+/,
         /^info +topic later was created/,
-        /^info +red\\u001b\[31m began later-0 at 0, later-1 at 0, later-2 at 0, the start, since it has no commit/,
+        /^info +red\\u001b\[31m began later \(3 partitions\) at the start, since it has no commit/,
       ],
     )
   })
@@ -57,7 +59,9 @@ for (const [name, args, sasl] of [
 const LATE_CONSUMER = `
   const kafka = new (require('kafkajs').Kafka)({ brokers: [process.env.KAFKA_BOOTSTRAP_SERVERS], logLevel: 0 })
   const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })]
-  consumer.on(consumer.events.FETCH, () => process.exit(Number(process.argv[1])))
+  consumer.on(consumer.events.FETCH, () => {
+    if (!process.argv[2] || require('node:fs').existsSync(process.argv[2])) process.exit(Number(process.argv[1]))
+  })
   producer.connect()
     .then(() => producer.send({ topic: 'orders', messages: [{ value: 'a' }, { value: 'b' }, { value: 'c' }] }))
     .then(() => consumer.subscribe({ topic: 'orders' }))
@@ -68,7 +72,21 @@ t.test('`odradek run` prints the findings if its command fails, also without the
   const ends = (code: number) => run([...flags, '--', process.execPath, '-e', LATE_CONSUMER, String(code)])
   const failed = await ends(3)
   t.match(failed, { code: 3, stdout: /^$/, stderr: /^odradek: the command has failed.*\nwarning \[missed-records\]/m })
+  t.match(failed.stderr, /has its position\.\n/)
+  t.notMatch(failed.stderr, /reset-offsets|Errors: /)
   const passed = await ends(0)
   t.equal(passed.code, 0)
   t.notMatch(passed.stderr, /odradek|missed-records/)
+})
+
+t.test('`odradek run` only reminds of a finding that its log has told', async (t) => {
+  const mayEnd = join(t.testdir(), 'may-end')
+  const program = new Program({
+    args: ['run', '--port', '0', '--', process.execPath, '-e', LATE_CONSUMER, '3', mayEnd],
+  })
+  await program.waitFor('the finding', ({ stderr }) => MISSED.test(stderr))
+  writeFileSync(mayEnd, '')
+  await program.exited
+  t.match(program.stderr, /\nwarning \[missed-records\] .* See the log above\.\n/)
+  t.equal(program.stderr.match(/No other group/g)?.length, 1)
 })
