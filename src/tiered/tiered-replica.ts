@@ -253,6 +253,10 @@ export class TieredReplica {
       )
       await log.logStartSaved
       if (context.metadata.id !== undefined) await this.noteStart()
+      // Nothing would lead to them once the last listed segment has expired.
+      const isLast =
+        obsolete.length > 0 && catalog.entries().every(({ segment }) => segment.endOffset < log.logStartOffset)
+      if (isLast) await deleteSetAside(context, log)
       await deleteSegments(context, obsolete, () => this.#partition.isLeader)
     } else if (log.logStartOffset === log.localLogStartOffset) await this.#deleteAll()
     if (this.#rounds++ % SWEEP_ROUNDS === 0) await deleteLateObjects(context, catalog)

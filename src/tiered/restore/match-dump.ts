@@ -8,7 +8,6 @@ import { unlessLost } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { piecesFrom } from '../metadata/lineage.ts'
 import type { ClaimContent } from '../owner/claims.ts'
-import { notesIn, RESTORING_NOTE } from '../owner/notes.ts'
 import { CachedStore } from '../read/cached-store.ts'
 import { seekOffset } from '../read/seek.ts'
 import { type DumpedRecords, type PartitionInDump, partitionIn, type TopicInDump } from './dumped-records.ts'
@@ -38,8 +37,6 @@ export async function matchDump(
 ): Promise<DumpMatch> {
   const match: DumpMatch = { joined: new Map(), dropped: [], unproven: [], notes: [], problems: [] }
   const store = new CachedStore(context)
-  // An interrupted restore has added the dump's records to the store, which then prove nothing.
-  const isResumed = notesIn(context.cluster.image()).has(RESTORING_NOTE)
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   for (const dumped of dump?.topics ?? []) {
     const { name, id, records, groups } = dumped
@@ -50,7 +47,7 @@ export async function matchDump(
       )
     }
     const stored = byName.get(name)
-    const verdict = stored && (await compare(store, dump!, dumped, stored))
+    const verdict = stored && (await compare(context, store, dump!, dumped, stored))
     if (id !== undefined && gone[id] === 'deleted') drop(match.notes, 'is left out: it was deleted after the dump')
     else if (stored === undefined) match.notes.push(...earlierOffsetsLost(dumped))
     else if (verdict !== 'other') match.joined.set(name, dumped)
@@ -58,16 +55,26 @@ export async function matchDump(
     else if (dump!.takenMs > stored.seenMs)
       drop(match.problems, 'is a later one than the topic of that name in the store')
     else drop(match.notes, 'is left out: it was deleted after the dump, and the store has a new one of that name')
-    if (id === undefined && match.joined.has(name) && (verdict === 'unknown' || isResumed))
+    if (id === undefined && match.joined.has(name) && verdict === 'unknown')
       match.unproven.push(...firstStoredOffsets(stored!))
   }
+  noteMissingIds(match)
+  return match
+}
+
+function noteMissingIds(match: DumpMatch): void {
   const unsure = [...new Set(match.unproven.map(({ topic }) => topic))]
   if (unsure.length > 0)
     match.notes.push(
       `the dump has no topic ids, and nothing shows whether these topics were created again: ${listed(unsure)}; ` +
         'they get its records, and its groups read the stored ones again',
     )
-  return match
+  const trusted = [...match.joined.values()].filter(({ id, name }) => id === undefined && !unsure.includes(name))
+  if (trusted.length > 0)
+    match.notes.push(
+      `the dump has no topic ids, so its records and group offsets go to these topics, which seem to be the same: ${listed(trusted.map(({ name }) => name))}; ` +
+        'if one was created again after the dump, its groups skip records',
+    )
 }
 
 const firstStoredOffsets = ({ name: topic, partitions }: FoundTopic): DumpMatch['unproven'] =>
@@ -83,6 +90,7 @@ function earlierOffsetsLost({ name, configs, partitions }: TopicInDump): string[
 type Verdict = 'same' | 'other' | 'unknown'
 
 async function compare(
+  context: TieringContext,
   store: CachedStore,
   dump: DumpedRecords,
   dumped: TopicInDump,
@@ -94,14 +102,19 @@ async function compare(
   const verdicts = new Set<Verdict>(spansDump ? ['same'] : [])
   for (const [index, found] of stored.partitions.entries()) {
     const partition = partitionIn(dump, dumped, index)
-    if (partition !== undefined) verdicts.add(await compareRecords(store, found, partition))
+    if (partition !== undefined) verdicts.add(await compareRecords(context, store, found, partition))
     if (verdicts.has('other')) return 'other'
   }
   return verdicts.has('same') ? 'same' : 'unknown'
 }
 
 /** Compares the last record that both have. An unclean election or an earlier restore gives out offsets again. */
-async function compareRecords(store: CachedStore, found: FoundPartition, dumped: PartitionInDump): Promise<Verdict> {
+async function compareRecords(
+  context: TieringContext,
+  store: CachedStore,
+  found: FoundPartition,
+  dumped: PartitionInDump,
+): Promise<Verdict> {
   const piece = piecesFrom(found.catalog, found.epochs, found.start).findLast(({ start }) => start < dumped.end)
   if (piece === undefined) return 'unknown'
   const end = Math.min(piece.end, dumped.end)
@@ -114,7 +127,9 @@ async function compareRecords(store: CachedStore, found: FoundPartition, dumped:
   if (record === undefined) return 'unknown'
   const stored = await unlessLost(textAt(store, piece.segment, record.offset))
   if (stored === undefined) return 'unknown'
-  return stored === textOf(record) ? 'same' : 'other'
+  if (stored !== textOf(record)) return 'other'
+  // A segment without a time index was not uploaded from a log. An earlier restore may have made it of this dump.
+  return (await unlessLost(context.store.index(piece.segment, 'timestamp')))?.length ? 'same' : 'unknown'
 }
 
 const textOf = ({ timestamp, key, value }: DecodedRecord): string =>

@@ -365,7 +365,7 @@ t.test('a dump is joined only with the same topic and the same records', async (
   }
   const counts = "the dump's topic t, with 10 records and the offsets of 1 group,"
   t.equal(await planOf(same, id, 'older'), '[{"joined":["t"],"dropped":[],"unproven":[]},[]]')
-  t.equal(await planOf(same, undefined, 'older'), await planOf(same, id, 'older'), 'equal records stand in for the id')
+  t.match(await planOf(same, undefined, 'older'), /"joined":\["t"\].*"unproven":\[\].*seem to be the same: t;/)
   t.match(
     await planOf(other, undefined, 'older'),
     `"dropped":["t"],"unproven":[]},["${counts} is left out: it was deleted`,

@@ -1,9 +1,10 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { batches } from '../../../protocol/records/batch.ts'
+import { BatchView, batches } from '../../../protocol/records/batch.ts'
 import { startBroker, startCluster } from '../../../src/index.ts'
 import { Uploads } from '../../../src/tools/initial-data/load-dump/uploads.ts'
+import { batchOf } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { QUICK_TIERING } from '../../soak/tiering.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
@@ -172,7 +173,13 @@ for (const [at, lacking] of [
     t.same(valuesOf(await restored.messages('events')), expected)
     t.match(await restored.command('scrub --read-store'), /\b2 segments/)
     await restored.stop()
-    t.same(valuesOf(await (await start('again', { restore: {} })).messages('events')), expected)
+    const again = await start('again', { restore: {} })
+    t.same(valuesOf(await again.messages('events')), expected)
+    await again.command('topics truncate events --to-offset 6')
+    await until(async () => {
+      await again.settle()
+      return keysIn(path('store')).every((key) => key.startsWith('odradek/'))
+    })
   })
 }
 
@@ -182,12 +189,16 @@ t.test(
     const { path, start } = siteOf(t)
     const lost = await start('lost')
     for (const name of ['same', 'again']) await create(lost, name, TIERED, numbered(0, 4))
-    const dumped = (name: string) => ({ name, partitions: [4] })
+    const beyond = BatchView.at(batchOf(['old'], { baseOffset: 6 }))
+    const dumped = [
+      { name: 'same', partitions: [4] },
+      { name: 'again', partitions: [[beyond]] },
+    ]
     const groups = [groupAt('billing', 'same', 4), groupAt('audit', 'again', 4)]
     const uploadedMs = Date.now()
     await until(() => Date.now() > uploadedMs + 1)
     const createdAt = new Date().toISOString()
-    const load = makeDump(path('dump'), ['same', 'again'].map(dumped), { groups, createdAt })
+    const load = makeDump(path('dump'), dumped, { groups, createdAt })
     await lost.command('topics delete again')
     await create(lost, 'again', TIERED, numbered(0, 7))
     await lost.stop()
@@ -196,6 +207,9 @@ t.test(
     t.same(await positionsOf(restored.servers, 'audit'), ['again-0@0 note'])
     t.match(restored.lines[0], /no topic ids, and nothing shows whether these topics were created again: again;/)
     t.match(restored.lines.at(-1), /^group audit reads again-0 from offset 0 instead of 4, since/)
+    await restored.stop()
+    const second = await start('second', { restore: {}, load })
+    t.same(await positionsOf(second.servers, 'audit'), ['again-0@0 note'], 'what a restore has stored proves nothing')
   },
 )
 
