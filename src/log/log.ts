@@ -99,8 +99,6 @@ export class Log {
   readonly wasIncomplete: boolean
   /** The latest leader epoch that the files named when they were loaded, even if its records were gone. */
   readonly storedEpoch: number
-  /** True if it was loaded with records that it lacked at its clean shutdown, since their files have come back. */
-  readonly hasGrown: boolean
   /** Undefined outside a node, as in a command. */
   readonly volume: Volume | undefined
   readonly #state: LogState
@@ -137,7 +135,6 @@ export class Log {
     this.volume = environment.volumes.of(dir)
     this.wasIncomplete = loaded.isIncomplete
     this.storedEpoch = loaded.storedEpoch
-    this.hasGrown = loaded.hasGrown
     this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
     const onFailure = (error: DiskError) => {

@@ -21,6 +21,7 @@ import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { forgetLogEnds, noteLogEnds } from './log-ends.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
@@ -562,6 +563,7 @@ export class LogManager {
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
     this.checkpoints.areHeld = false
+    for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => forgetLogEnds(this.environment.disk, dir.path))
     for (const logs of [this.#logs, this.#futures, this.#duplicates]) {
       for (const [name, log] of logs) {
         if (log.failure !== undefined || isPlacedHere(log)) continue
@@ -748,6 +750,8 @@ export class LogManager {
     this.#tasks.stop()
     this.#retired.close()
     this.checkDirs('all')
+    if (this.acceptsLoss)
+      for (const dir of this.#dirs.online) noteLogEnds(this.environment.disk, dir.path, [...this.all()])
     await this.#closeAll()
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')

@@ -53,8 +53,6 @@ export interface LoadedLog {
   isIncomplete: boolean
   /** The latest leader epoch that the files name, even if the log has no record of it. */
   storedEpoch: number
-  /** True if the log has records that it lacked at its clean shutdown. */
-  hasGrown: boolean
   /** Segments whose indexes were rebuilt. */
   recovered: readonly Segment[]
   hasTopicId: boolean
@@ -108,9 +106,11 @@ class Loader {
 
   /** Removes the files that belong to no segment of the log. */
   removeStrays(): void {
-    const { outdated, haveOutdatedReturned, facts, emptyAt, parts } = this.#survey
-    if (outdated.length > 0)
-      this.#setAside(outdated, this.#segments.first.baseOffset, haveOutdatedReturned ? 'returned' : 'outdated')
+    const { outdated, haveOutdatedReturned, checkpointedStart, facts, emptyAt, parts } = this.#survey
+    const end = this.#segments.all[0]?.baseOffset ?? 0
+    // A verified checkpoint may say that the leftovers of a crash were deleted.
+    if (haveOutdatedReturned) this.#setAside(outdated, end, 'returned')
+    else if (facts.lastWriter !== 'us' || end > checkpointedStart) this.#setAside(outdated, end, 'outdated')
     for (const segment of outdated) segment.removeFiles()
     const bases = this.#segments.all.map((segment) => segment.baseOffset)
     this.#removeOrphans(new Set([...outdated.map(({ baseOffset }) => baseOffset), ...bases]))
@@ -131,12 +131,10 @@ class Loader {
     }
   }
 
-  /** Keeps segments that leave the start of the log, unless a verified checkpoint says that these were deleted. */
+  /** Keeps segments that leave the start of the log. */
   #setAside(segments: readonly Segment[], end: number, reason: 'outdated' | 'returned'): void {
-    const { facts, checkpointedStart } = this.#survey
     const filled = segments.filter(({ sizeBytes }) => sizeBytes > 0).toReversed()
-    const wereDeleted = reason === 'outdated' && facts.lastWriter === 'us' && end <= checkpointedStart
-    if (filled.length === 0 || wereDeleted) return
+    if (filled.length === 0) return
     for (const segment of filled) segment.closeFile()
     const files = filled.map(({ path: file, baseOffset }) => ({ file, baseOffset }))
     this.#environment.setAside.keep(this.#options.dir, { start: segments[0]!.baseOffset, end, reason }, files)
@@ -170,11 +168,11 @@ class Loader {
 
   /** Discards the whole log, because the checkpointed log start offset lies beyond its end. */
   #dropAll(): void {
-    const { checkpointedStart: logStartOffset, parts } = this.#survey
+    const { checkpointedStart: logStartOffset, facts, parts } = this.#survey
     const fields = { dir: this.#options.dir, logStartOffset }
     this.#environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
     const all = [...this.#segments.all]
-    this.#setAside(all, this.#readEndOffset(), 'outdated')
+    this.#setAside(all, this.#readEndOffset(), facts.clean && facts.lastWriter === 'us' ? 'returned' : 'outdated')
     this.#segments.remove(all)
     for (const segment of all.toReversed()) segment.removeFiles()
     this.#snapshots.removeWhere(() => true)
@@ -257,7 +255,6 @@ class Loader {
         this.#hasCutRecords ||
         endOffset < facts.recoveryPoint,
       storedEpoch: this.#storedEpoch,
-      hasGrown: facts.clean && Math.max(facts.recoveryPoint, this.#options.highWatermark ?? endOffset) < endOffset,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
       hasTopicId: this.#files.names.has(PARTITION_METADATA_FILE),
       ...parts,

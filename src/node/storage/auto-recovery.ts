@@ -105,6 +105,7 @@ export function recoverIfNeeded(system: System, nodes: readonly LoadedNode[], co
   const verdict = quorum.judge()
   const stored = new StoredPartitions(system.disk, nodes, verdict.problem === undefined ? verdict.image : undefined)
   for (const node of nodes) node.logs.strays.deletedTopicIds = stored.deletedTopicIds
+  stored.keepHidden(environment.setAside)
   const reason = verdict.problem ?? (verdict.image && stored.whyOutdated(verdict.image))
   if (reason === undefined) return
 

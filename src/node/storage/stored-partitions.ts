@@ -1,8 +1,10 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
+import { changedLogs } from '../../log/dirs/log-ends.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
 import type { Stray, StrayLogs } from '../../log/dirs/stray-logs.ts'
 import type { Log } from '../../log/log.ts'
+import type { SetAside } from '../../log/set-aside.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { TopicHistory } from '../../quorum/damage/topic-history.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
@@ -18,6 +20,7 @@ const byId = ({ topicId, partition }: Log | Stray, image: MetadataImage | undefi
 /** Compares the metadata with the logs of all nodes, and with the `-stray` directories that they could take back. */
 export class StoredPartitions {
   readonly #logs: readonly Log[]
+  readonly #changed: readonly Log[]
   readonly #strays: readonly (readonly [Stray, StrayLogs])[]
   readonly #history: TopicHistory
   readonly #isUsed: (topicId: string) => boolean
@@ -25,6 +28,9 @@ export class StoredPartitions {
   /** @param image the metadata, if it is intact. The metadata logs are read again only if it lacks a partition. */
   constructor(disk: Disk, nodes: readonly { dir: string; logs: LogManager }[], image: MetadataImage | undefined) {
     this.#logs = nodes.flatMap(({ logs }) => [...logs.all()])
+    this.#changed = nodes.flatMap(({ logs }) =>
+      logs.dirs.flatMap(({ path }) => changedLogs(disk, path, [...logs.all()])),
+    )
     this.#strays = nodes.flatMap(({ logs: { strays } }) => strays.find().map((stray) => [stray, strays] as const))
     const used = [...this.#logs.filter((log) => log.logEndOffset > 0), ...this.#strays.map(([stray]) => stray)]
     const usedIds = new Set(used.map(({ topicId }) => topicId))
@@ -41,12 +47,25 @@ export class StoredPartitions {
     return this.#history.deleted
   }
 
+  /** Saves the segments that the log start hides in a changed log, since it may be the start of another run. */
+  keepHidden(setAside: SetAside): void {
+    for (const { dir, segments, logStartOffset: end } of this.#changed) {
+      const hidden = segments.filter(({ baseOffset, sizeBytes }) => baseOffset < end && sizeBytes > 0)
+      const files = hidden.map(({ path: file, baseOffset, sizeBytes: to }) => ({
+        file,
+        baseOffset,
+        copy: { from: 0, to },
+      }))
+      if (files.length > 0) setAside.keep(dir, { start: hidden[0]!.baseOffset, end, reason: 'returned' }, files)
+    }
+  }
+
   /** Returns why intact metadata must be rebuilt, if it must. */
   whyOutdated(image: MetadataImage): string | undefined {
     if (this.epochsAhead(image) > 0) return 'the metadata is older than the partitions'
     // They may have been written under configs that this metadata has never had.
-    const grown = this.#logs.find((log) => log.hasGrown && partitionOf(log, image))
-    if (grown) return `records have come back to ${grown.dir}`
+    const changed = this.#changed.find((log) => partitionOf(log, image))
+    if (changed) return `${changed.dir} has other records than at the last stop`
     return this.#history.hasReturned(image, this.#isUsed) ? 'files with lost topics have come back' : undefined
   }
 

@@ -8,16 +8,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
-import {
-  apply,
-  changedFiles,
-  EVERYTHING,
-  filesIn,
-  intactValues,
-  isAllEarlier,
-  mishaps,
-  rollBackMetadata,
-} from './mishaps.ts'
+import { apply, changedFiles, EVERYTHING, filesIn, intactValues, mishaps, rollBackMetadata } from './mishaps.ts'
 
 /** For a sweep, set MISHAPS to the number of directories of each kind. */
 const RUNS = Number(process.env.MISHAPS ?? 0)
@@ -38,8 +29,7 @@ const KEEPING = ['retention.ms=-1', 'retention.bytes=-1', 'cleanup.policy=delete
   pair,
 ])
 const FIRST = { orders: { config: segments }, lone: { partitions: 3, replicationFactor: 1 } }
-const LASTING = { ...FIRST, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
-const TOPICS = { ...LASTING, aging: {}, latest: {} }
+const TOPICS = { ...FIRST, aging: {}, latest: {}, later: { config: { ...segments, 'cleanup.policy': 'compact' } } }
 
 const LAYOUTS = { 'one broker': 8, 'two log directories': 4, 'three brokers': 2 }
 type Layout = keyof typeof LAYOUTS
@@ -91,15 +81,22 @@ async function served(broker: Running): Promise<Set<string>> {
   return new Set(messages.flat().map(({ value }) => value!))
 }
 
-interface Writes {
-  readonly topics: Partial<typeof TOPICS>
-  readonly count: number
+/** Returns the topics whose configs, as clients see them, ask the broker to remove what is written now. */
+async function expiringTopics(broker: Running): Promise<string[]> {
+  const expiring: string[] = []
+  for (const topic of Object.keys(FORGETFUL)) {
+    const { stdout } = await runCommand(['topics', 'describe', topic, '-b', broker.bootstrapServers])
+    if (/min\.cleanable|retention\.ms/.test(stdout) && !/retention\.ms\W+-1/.test(stdout)) expiring.push(topic)
+  }
+  return expiring
 }
 
-/** Starts on `dir`, and writes `count` records to each topic. Returns these, what is served, and what findings name. */
-async function live(layout: Layout, dir: string, { topics, count }: Writes) {
+/** Starts on `dir`, and writes `count` records to each topic. Returns those that are to last, what is served, and what findings name. */
+async function live(layout: Layout, dir: string, count: number) {
   await using broker = await start(layout, dir, TOPICS)
-  const added = count === 0 ? [] : await write(broker, topics, count)
+  const acknowledged = count === 0 ? [] : await write(broker, TOPICS, count)
+  const expiring = await expiringTopics(broker)
+  const added = acknowledged.filter((value) => !expiring.some((topic) => value.startsWith(`<${topic} `)))
   await broker.clock.advance('2h')
   const read = await served(broker)
   const findings = (await broker.findings()).flatMap(({ evidence }) => evidence).join()
@@ -108,10 +105,10 @@ async function live(layout: Layout, dir: string, { topics, count }: Writes) {
 }
 
 /** Returns what a start does not serve of `all`, or else of what is intact and not set aside. */
-async function firstLife(layout: Layout, dir: string, writes: Writes, all?: readonly string[]) {
+async function firstLife(layout: Layout, dir: string, count: number, all?: readonly string[]) {
   const [intact, before] = [intactValues(dir), filesIn(dir)]
   try {
-    const { added, read } = await live(layout, dir, writes)
+    const { added, read } = await live(layout, dir, count)
     const aside = intactValues(dir, (file) => file.includes('-stray'))
     const expected = [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added]
     return { added, missing: expected.filter((value) => !read.has(value)) }
@@ -125,13 +122,17 @@ async function firstLife(layout: Layout, dir: string, writes: Writes, all?: read
 async function secondLife(
   layout: Layout,
   dir: string,
-  back: { from: string; files: string[] },
+  back: { from: string; files: string[]; replaces: boolean },
   values: string[],
   added: string[],
 ) {
-  const overwritten = intactValues(dir, (file) => back.files.includes(file))
-  for (const file of back.files) cpSync(join(back.from, file), join(dir, file))
-  const { read, named } = await live(layout, dir, { topics: {}, count: 0 })
+  const folders = new Set(
+    back.files.map(dirname).filter((name) => back.replaces && /(aging|latest|orders)-0$/.test(name)),
+  )
+  const overwritten = intactValues(dir, (file) => back.files.includes(file) || folders.has(dirname(file)))
+  for (const folder of folders) rmSync(join(dir, folder), { recursive: true, force: true })
+  for (const name of [...back.files, ...folders]) cpSync(join(back.from, name), join(dir, name), { recursive: true })
+  const { read, named } = await live(layout, dir, 0)
   if (RUNS > 0) console.log(`# added ${added.length}, only named: ${values.filter((value) => !read.has(value)).join()}`)
   const expected = [...values, ...added.filter((value) => !overwritten.has(value))]
   return expected.filter((value) => !read.has(value) && !named.has(value))
@@ -149,6 +150,7 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         fc.array(mishaps, { minLength: 1, maxLength: 4 }),
         fc.constantFrom(3, 0),
       )
+      let replaces = false
       for (const [copy, list, count] of [
         ['stopped', [], 3],
         ['running', [], 3],
@@ -156,20 +158,14 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         ['stopped', [EVERYTHING], 0],
         ...fc.sample(cases, RUNS || runs),
       ] as const) {
+        replaces = !replaces
         rmSync(dir, { recursive: true, force: true })
         cpSync(copies[copy], dir, { recursive: true })
         const title = [copy, ...list.map((mishap) => apply(mishap, dir, earlier)), `${count} written`].join('; ')
         if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
         if (RUNS > 0) t.comment(title)
-        const back = { from: copies[copy], files: changedFiles(dir, copies[copy]) }
-        // Such a directory is healthy, and its FORGETFUL topics are meant to expire what is written to them.
-        const topics = isAllEarlier(dir, earlier) ? LASTING : TOPICS
-        const { added, missing } = await firstLife(
-          layout,
-          dir,
-          { topics, count },
-          list.length === 0 ? values : undefined,
-        )
+        const back = { from: copies[copy], files: changedFiles(dir, copies[copy]), replaces }
+        const { added, missing } = await firstLife(layout, dir, count, list.length === 0 ? values : undefined)
         t.strictSame(missing, [], `${title} ${missing}`)
         if (list.length === 0) continue
         const lost = await secondLife(layout, dir, back, values, added).catch((error) => [String(error)])
@@ -178,11 +174,7 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
       rmSync(dir, { recursive: true })
       cpSync(copies.stopped, dir, { recursive: true })
       rollBackMetadata(dir, earlier)
-      t.strictSame(
-        (await firstLife(layout, dir, { topics: TOPICS, count: 3 })).missing,
-        [],
-        'all metadata is older than the configs',
-      )
+      t.strictSame((await firstLife(layout, dir, 3)).missing, [], 'all metadata is older than the configs')
     },
   )
 }

@@ -85,13 +85,6 @@ export function rollBackMetadata(dir: string, earlier: string): void {
   }
 }
 
-/** Returns whether `dir` has no byte that the earlier copy lacks, so that nothing tells of a later run. */
-export const isAllEarlier = (dir: string, earlier: string): boolean =>
-  changedFiles(earlier, dir).every((name) => {
-    const bytes = readFileSync(join(dir, name))
-    return existsSync(join(earlier, name)) && bytes.equals(readFileSync(join(earlier, name)).subarray(0, bytes.length))
-  })
-
 /** Returns the files of `before` that `dir` lacks, or has with another content. */
 export const changedFiles = (dir: string, before: string): string[] =>
   filesIn(before).filter(

@@ -63,6 +63,27 @@ t.test('records that return without their metadata are not left to the retention
   t.strictSame((await live(dir)).served, KEPT)
 })
 
+for (const [count, expires] of [
+  [7, true],
+  [3, true],
+  [7, false],
+  [5, false],
+] as const) {
+  t.test(`a folder that replaces one with ${count} ${expires ? 'expired' : 'other'} records loses none`, async (t) => {
+    const { dir, earlier, later } = await history()
+    apply(EVERYTHING, dir, earlier)
+    {
+      await using other = await start(dir)
+      for (const value of valuesOf(5, count)) await other.produce('aging', [value])
+      if (expires) await other.clock.advance('2h')
+    }
+    rmSync(join(dir, 'aging-0'), { recursive: true })
+    cpSync(join(later, 'aging-0'), join(dir, 'aging-0'), { recursive: true })
+    const { served, named } = await live(dir)
+    t.strictSame([...new Set([...served, ...named])].sort(), KEPT)
+  })
+}
+
 for (const runs of [2, 4]) {
   t.test(`the snapshots of ${runs} other runs do not hide the configs of a metadata log that returns`, async (t) => {
     const { dir, earlier, later } = await history()
