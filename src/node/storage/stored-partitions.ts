@@ -63,6 +63,8 @@ export class StoredPartitions {
   /** Returns why intact metadata must be rebuilt, if it must. */
   whyOutdated(image: MetadataImage): string | undefined {
     if (this.epochsAhead(image) > 0) return 'the metadata is older than the partitions'
+    if (image.features.metadataVersion === 0 && this.#logs.length > 0)
+      return 'the metadata log has lost all its records'
     // They may have been written under configs that this metadata has never had.
     const changed = this.#changed.find((log) => partitionOf(log, image))
     if (changed) return `${changed.dir} has other records than at the last stop`
