@@ -17,8 +17,12 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.#maxSize = maxSize
   }
 
+  get isFull(): boolean {
+    return this.size === this.#maxSize
+  }
+
   override set(key: Key, value: Value): this {
-    if (!this.delete(key) && this.size === this.#maxSize) this.delete(this.keys().next().value!)
+    if (!this.delete(key) && this.isFull) this.delete(this.keys().next().value!)
     return super.set(key, value)
   }
 }

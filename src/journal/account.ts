@@ -1,11 +1,8 @@
 import type { OfPartition } from '../../protocol/journal.ts'
-import { BoundedMap } from '../base/bounded.ts'
 import { Connections } from './connections.ts'
 import type { ClusterEvent, StartReason } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
-import { type Claim, connectionKey, type Reader, Readers } from './readers.ts'
-
-const MAX_REMEMBERED = 100_000
+import { type Claim, connectionKey, type Reader, Readers, trackedMap } from './readers.ts'
 
 /** Where a group is in a partition. */
 interface Progress {
@@ -21,13 +18,13 @@ export class Account {
   readonly #readers = new Readers()
   readonly #connections = new Connections()
   /** By topic id, so that a topic that is created again begins without progress. */
-  readonly #topicIds = new BoundedMap<string, string>(MAX_REMEMBERED)
-  readonly #progress = new BoundedMap<string, Progress>(MAX_REMEMBERED)
+  readonly #topicIds = trackedMap<string>()
+  readonly #progress = trackedMap<Progress>()
   /** The commits of each open transaction, by group and partition. */
-  readonly #pending = new BoundedMap<string, Map<string, Seen<'committed'>>>(MAX_REMEMBERED)
+  readonly #pending = trackedMap<Map<string, Seen<'committed'>>>()
   /** The changes of the metadata, which several brokers report. */
-  readonly #changes = new BoundedMap<string, ClusterEvent>(MAX_REMEMBERED)
-  readonly #newLeaders = new BoundedMap<string, number>(MAX_REMEMBERED)
+  readonly #changes = trackedMap<ClusterEvent>()
+  readonly #newLeaders = trackedMap<number>()
   /** The events of the current call, each with its reader if it has one. */
   #untold = new Map<ClusterEvent, Reader | undefined>()
 
@@ -132,7 +129,7 @@ export class Account {
   }
 
   #pendingOf(id: string): Map<string, Seen<'committed'>> {
-    return this.#pending.get(id) ?? this.#pending.set(id, new BoundedMap(MAX_REMEMBERED)).get(id)!
+    return this.#pending.get(id) ?? this.#pending.set(id, trackedMap()).get(id)!
   }
 
   readonly #uncommitted = (claim: Claim): ClusterEvent<'departed'>['uncommitted'] => {

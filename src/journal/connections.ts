@@ -1,10 +1,8 @@
-import { BoundedMap } from '../base/bounded.ts'
 import type { ClusterEvent } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
-import { clientKey, connectionKey } from './readers.ts'
+import { clientKey, connectionKey, trackedMap } from './readers.ts'
 
 const TOGETHER_MS = 1000
-const MAX_CLIENTS = 10_000
 
 type Change = ClusterEvent<'connected' | 'disconnected'>
 
@@ -18,7 +16,7 @@ interface Client {
 
 /** Follows the connections of each client id and host to all brokers. A library opens and closes several at once. */
 export class Connections {
-  readonly #clients = new BoundedMap<string, Client>(MAX_CLIENTS)
+  readonly #clients = trackedMap<Client>()
 
   /**
    * Returns an event, unless the fact is part of the client's last one.

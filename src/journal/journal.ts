@@ -27,16 +27,19 @@ class Shelf {
   bytes = 0
 }
 
-/** The facts that one broker has seen, within a fixed budget of 8 MiB. It drops the oldest first. */
+/** The facts that one broker has seen, within a fixed budget of at most 8 MiB. It drops the oldest first. */
 export class Journal {
   readonly id: string
   readonly #clock: Clock
+  readonly #scale: number
   readonly #sinceMs: number
   readonly #shelves = { rare: new Shelf(), starts: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
   readonly #forgotten = { count: 0, untilMs: 0, revision: 0 }
   #revision = 0
 
-  constructor(clock: Clock, id: string) {
+  /** @param scale at most 1; a broker with a small heap gets a smaller journal */
+  constructor(clock: Clock, id: string, scale = 1) {
+    this.#scale = scale
     this.#clock = clock
     this.id = id
     this.#sinceMs = clock.wallMs()
@@ -50,7 +53,7 @@ export class Journal {
     const shelf = this.#shelves[name]
     shelf.entries.push(entry)
     shelf.bytes += bytesOf(entry)
-    while (shelf.bytes > SHELF_BYTES[name]) this.#dropOldest(shelf, name !== 'tools')
+    while (shelf.bytes > this.#scale * SHELF_BYTES[name]) this.#dropOldest(shelf, name !== 'tools')
     return entry as unknown as OpenEntry<Kind>
   }
 

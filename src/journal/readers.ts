@@ -3,10 +3,10 @@
 import type { OfClient, OfPartition } from '../../protocol/journal.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import { isLoopback } from '../base/loopback.ts'
+import { fitToHeap } from '../base/system/heap.ts'
 import type { Seen } from './merge.ts'
 
-/** Limits the partitions that are claimed or read, and the members and connections. */
-const MAX_TRACKED = 100_000
+const MAX_TRACKED = 50_000
 const MAX_CLAIMS = 50
 /** A consumer that is no member fetches within this time after it has looked its commit up. */
 const LOOK_UP_MS = 10_000
@@ -54,12 +54,16 @@ export const clientKey = ({ host, clientId }: Pick<OfClient, 'host' | 'clientId'
 export const connectionKey = ({ nodeId, connection }: { nodeId: number; connection: number }): string =>
   `${nodeId} ${connection}`
 const partitionKey = ({ topic, partition }: OfPartition): string => `${topic} ${partition}`
+const spotKey = (place: Omit<Place, 'nodeId'>): string => `${partitionKey(place)} ${clientKey(place)}`
 const memberKey = ({ groupId, memberId }: Seen<'assigned' | 'departed'>): string => JSON.stringify([groupId, memberId])
 
+/** Returns a map for what is known of partitions, members or connections. It may be in the heap of a broker. */
+export const trackedMap = <Value>() => new BoundedMap<string, Value>(fitToHeap(MAX_TRACKED))
+
 export class Readers {
-  readonly #spots = new BoundedMap<string, Spot>(MAX_TRACKED)
-  readonly #members = new BoundedMap<string, Member>(MAX_TRACKED)
-  readonly #connections = new BoundedMap<string, Map<string, Reader>>(MAX_TRACKED)
+  readonly #spots = trackedMap<Spot>()
+  readonly #members = trackedMap<Member>()
+  readonly #connections = trackedMap<Map<string, Reader>>()
 
   assigned(fact: Seen<'assigned'>): void {
     const { groupId, assignment } = fact
@@ -124,7 +128,8 @@ export class Readers {
   /** A group commits what it has received. If only one reader has come that far, it is the group's. */
   committed(fact: Seen<'committed'>): void {
     const { groupId, offset } = fact
-    const spot = this.#spotOf(fact)
+    const spot = this.#spots.get(spotKey(fact))
+    if (spot === undefined) return
     const readers = [...spot.readers]
     const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
     const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))
@@ -165,7 +170,7 @@ export class Readers {
   }
 
   #spotOf(place: Omit<Place, 'nodeId'>): Spot {
-    const key = `${partitionKey(place)} ${clientKey(place)}`
+    const key = spotKey(place)
     return this.#spots.get(key) ?? this.#spots.set(key, { claims: new Map(), readers: new Set() }).get(key)!
   }
 }

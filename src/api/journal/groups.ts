@@ -8,7 +8,7 @@ import { clientOf, type Notebook } from './notebook.ts'
 
 const MAX_MEMBERS = 10_000
 const MAX_MEMBERS_OF_CONNECTION = 16
-const MAX_OFFSETS = 20_000
+const MAX_OFFSETS = 5000
 /** A larger assignment is cut, since it would displace many other events. */
 const MAX_PARTITIONS = 2000
 const MAX_SUBSCRIBED = 10
@@ -38,16 +38,19 @@ export class GroupNotes implements Facts {
   readonly #notebook: Notebook
   readonly #membership: Membership
   readonly #onUse: (link: Link) => void
-  readonly #members = new BoundedMap<string, KnownMember>(MAX_MEMBERS)
+  readonly #members: BoundedMap<string, KnownMember>
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
-  readonly #commits = new BoundedMap<string, OpenEntry<'committed'>>(MAX_OFFSETS)
+  readonly #commits: BoundedMap<string, OpenEntry<'committed'>>
   /** The clients that are members of a group. Some look commits up on another connection. */
-  readonly #clients = new BoundedMap<string, true>(MAX_MEMBERS)
+  readonly #clients: BoundedMap<string, true>
 
   constructor(notebook: Notebook, membership: Membership, onUse: (link: Link) => void) {
     this.#notebook = notebook
     this.#membership = membership
     this.#onUse = onUse
+    this.#members = notebook.table(MAX_MEMBERS)
+    this.#commits = notebook.table(MAX_OFFSETS)
+    this.#clients = notebook.table(MAX_MEMBERS)
   }
 
   clear(): void {
@@ -57,7 +60,7 @@ export class GroupNotes implements Facts {
 
   heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
     // In a full table, an unknown member may only have been dropped from it.
-    const isLost = step === 'heartbeat' && this.#members.size === MAX_MEMBERS && !this.#members.has(keyOf(member))
+    const isLost = step === 'heartbeat' && this.#members.isFull && !this.#members.has(keyOf(member))
     if (!isAccepted || isLost) return
     const known = this.#meet(link, member, step === 'join')
     if (step === 'heartbeat' && known.noted === undefined && !known.isNew)

@@ -1,4 +1,5 @@
 import type { Fact, OfClient } from '../../../protocol/journal.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
 import { Journal, type OpenEntry, type ShelfName } from '../../journal/journal.ts'
@@ -10,6 +11,8 @@ export const LOGGER_NAME = 'odradek.journal'
 export interface NotebookOptions {
   readonly clock: Clock
   readonly logger: Logger
+  /** The factor by which the journal and its tables shrink in a small heap. */
+  readonly scale: number
   newId(): string
   keepsTraffic(): boolean
 }
@@ -32,7 +35,12 @@ export class Notebook {
 
   constructor(options: NotebookOptions) {
     this.#options = options
-    this.journal = new Journal(options.clock, options.newId())
+    this.journal = new Journal(options.clock, options.newId(), options.scale)
+  }
+
+  /** Returns a table of what the next facts may continue. */
+  table<Value>(maxSize: number): BoundedMap<string, Value> {
+    return new BoundedMap(Math.ceil(this.#options.scale * maxSize))
   }
 
   get nowMs(): number {
@@ -72,6 +80,6 @@ export class Notebook {
 
   clear(): void {
     this.journal.close()
-    this.journal = new Journal(this.#options.clock, this.#options.newId())
+    this.journal = new Journal(this.#options.clock, this.#options.newId(), this.#options.scale)
   }
 }

@@ -1,6 +1,6 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
-import { BoundedMap, MAX_TEXT, pushBounded } from '../../base/bounded.ts'
+import { type BoundedMap, MAX_TEXT, pushBounded } from '../../base/bounded.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -29,12 +29,14 @@ export class RecordNotes implements Facts {
   readonly #writes = new WeakMap<Partition, OpenEntry<'wrote'>>()
   #readings = new WeakMap<Cursor, Reading>()
   /** The end offsets that clients have asked for. The log may grow before their Fetch arrives. */
-  readonly #toldEnds = new BoundedMap<string, string[]>(MAX_PARTITIONS)
-  readonly #ofShareGroups = new BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>(MAX_PARTITIONS)
+  readonly #toldEnds: BoundedMap<string, string[]>
+  readonly #ofShareGroups: BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>
 
   constructor(notebook: Notebook, onUse: (link: Link) => void) {
     this.#notebook = notebook
     this.#onUse = onUse
+    this.#toldEnds = notebook.table(MAX_PARTITIONS)
+    this.#ofShareGroups = notebook.table(MAX_PARTITIONS)
   }
 
   clear(): void {

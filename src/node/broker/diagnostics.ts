@@ -6,8 +6,12 @@ import type { Services } from '../../api/services.ts'
 import { Witness } from '../../api/witness/witness.ts'
 import type { System } from '../../base/ports.ts'
 import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
+import { heapBytesOf } from '../heap-share.ts'
 import type { NodeResources } from '../node-resources.ts'
 import type { BrokerPart } from './broker-part.ts'
+
+/** From this heap on, a broker's journal has its full size. */
+const FULL_JOURNAL_HEAP_BYTES = 256 * 1024 * 1024
 
 type Time = Pick<System, 'clock' | 'timers'>
 
@@ -20,6 +24,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     nodeId: live.values['node.id'],
     clock: time.clock,
     logger: logger.child({}, LOGGER_NAME),
+    scale: Math.min(1, heapBytesOf(setup) / FULL_JOURNAL_HEAP_BYTES),
     newId: () => `${Math.floor(system.clock.wallMs())}-${journals++}`,
     keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
     memberOf: ({ groupId, memberId }) => broker.groups.departures.find(groupId, memberId),

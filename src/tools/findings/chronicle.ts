@@ -2,6 +2,7 @@ import type { OfPartition } from '../../../protocol/journal.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap, pushBounded } from '../../base/bounded.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { fitToHeap } from '../../base/system/heap.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
 import { clientKey, connectionKey } from '../../journal/readers.ts'
 import type { Client } from '../client/client.ts'
@@ -71,10 +72,10 @@ export class Chronicle {
   hasForgotten = false
   readonly #reader: JournalReader
   readonly #follower: ((events: readonly ClusterEvent[]) => void) | undefined
-  readonly #readings = new BoundedMap<Reading, true>(MAX_READINGS)
-  readonly #latest = new BoundedMap<string, Reading>(MAX_READINGS)
+  readonly #readings = new BoundedMap<Reading, true>(fitToHeap(MAX_READINGS))
+  readonly #latest = new BoundedMap<string, Reading>(fitToHeap(MAX_READINGS))
   /** By partition and group. */
-  readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(MAX_READINGS)
+  readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(fitToHeap(MAX_READINGS))
   readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   #byPartition: Map<string, Reading[]> | undefined
   #byPlace: Map<string, Reading[]> | undefined

@@ -69,7 +69,7 @@ t.test('with --console, the first process serves one console for all nodes', asy
     nodes: [1, 1001].map((id) => ({ id, isLive: true, leaders: 1 })),
   })
   t.equal((await routes.post<Found>('topics/spread/search')).records.length, 2)
-  t.same(await routes.get('findings'), { findings: [], unchecked: [] })
+  t.same(await routes.get('findings'), { findings: [], unchecked: [], refused: [] })
   program.signal('SIGTERM')
   t.equal((await program.exited).code, 0)
 })
