@@ -45,21 +45,31 @@ const MAX_FALSE_HEADERS = 256
 
 /** Verifies every batch of a segment file, and continues behind damage. The runner must not reuse its buffers. */
 export function* scanSegment(bounds: ScanBounds, visit: BatchVisitor = () => {}): Reading<Scan> {
-  const { sizeBytes } = bounds
   const order = new OffsetOrder(bounds, visit)
-  for (let at = 0; at < sizeBytes; ) {
-    at = yield* eachBatch(at, sizeBytes, (batch, position) => {
-      if (!batch.verifyCrc()) return false
-      order.add(batch, position)
-      return true
-    })
-    if (at < sizeBytes) at = yield* findValidBatch(at, sizeBytes, order)
-  }
+  yield* eachValidBatch(0, bounds.sizeBytes, order)
   return order.finish()
 }
 
+interface BatchSink {
+  /** Returns whether a header that a search finds behind damage may be that of a batch. */
+  fits(header: BatchView): boolean
+  add(batch: BatchView, position: number): void
+}
+
+/** Passes on each batch with the right checksum in the bytes [from, to), also behind damage. */
+export function* eachValidBatch(from: number, to: number, sink: BatchSink): Reading<void> {
+  for (let at = from; at < to; ) {
+    at = yield* eachBatch(at, to, (batch, position) => {
+      if (!batch.verifyCrc()) return false
+      sink.add(batch, position)
+      return true
+    })
+    if (at < to) at = yield* findValidBatch(at, to, sink)
+  }
+}
+
 /** Checks base offsets, which the checksum omits. A batch is valid once the batch after it has not contradicted it. */
-class OffsetOrder {
+class OffsetOrder implements BatchSink {
   readonly #bounds: ScanBounds
   readonly #visit: BatchVisitor
   readonly #stretches: Stretch[] = []
@@ -127,7 +137,7 @@ class OffsetOrder {
 }
 
 /** Returns the position of the first valid batch after the invalid bytes at `broken`, or `size` if there is none. */
-function* findValidBatch(broken: number, size: number, order: OffsetOrder): Reading<number> {
+function* findValidBatch(broken: number, size: number, order: BatchSink): Reading<number> {
   const header = headerAt(yield { position: broken, length: Math.min(BATCH_OVERHEAD, size - broken) }, 0)
   const claimedEnd = header !== undefined && order.fits(header) ? broken + header.sizeInBytes : broken
   let falseHeaders = 0
@@ -142,7 +152,7 @@ function* findValidBatch(broken: number, size: number, order: OffsetOrder): Read
   return claimedEnd > broken ? Math.min(claimedEnd, size) : size
 }
 
-function* findHeader(from: number, size: number, order: OffsetOrder): Reading<number> {
+function* findHeader(from: number, size: number, order: BatchSink): Reading<number> {
   for (let position = from; position + BATCH_OVERHEAD <= size; position += SEARCH_WINDOW_BYTES) {
     const window = yield { position, length: Math.min(SEARCH_WINDOW_BYTES + BATCH_OVERHEAD, size - position) }
     for (let magic = window.indexOf(2, BatchField.MAGIC); magic >= 0; magic = window.indexOf(2, magic + 1)) {

@@ -3,10 +3,11 @@ import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
 import type { LogParts } from '../damage/check-segment.ts'
+import { eachValidBatch } from '../damage/scan-segment.ts'
 import { SALVAGED_SUFFIX } from '../file-names.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
-import { eachBatch, type FilesReading } from '../read/disk-reader.ts'
+import type { FilesReading } from '../read/disk-reader.ts'
 import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
 import type { Segment } from '../segment.ts'
 import type { CutRecords } from '../set-aside.ts'
@@ -180,18 +181,20 @@ export class Recovery {
   /** A segment that has come back may begin at offsets which the segment before it has used for other records. */
   #setAsideOverlap(segment: Segment, from: number): void {
     const { path: file, sizeBytes: to } = segment
-    const start = this.#log.segments.next(segment)?.baseOffset
-    if (start === undefined || from >= to) return
-    let end = start
-    const visit = (batch: BatchView) => {
-      if (!batch.verifyCrc()) return false
-      if (batch.recordCount > 0 && !this.#log.truncated?.has(batch)) end = Math.max(end, batch.nextOffset)
-      return true
+    if (this.#log.segments.next(segment) === undefined || from >= to) return
+    let [start, end, isLoss] = [Number.POSITIVE_INFINITY, 0, false]
+    const fits = ({ baseOffset }: BatchView) => baseOffset >= segment.baseOffset
+    const add = (batch: BatchView) => {
+      if (batch.recordCount === 0 || !fits(batch)) return
+      start = Math.min(start, batch.baseOffset)
+      end = Math.max(end, batch.nextOffset)
+      isLoss ||= !this.#survey.mayHaveOutlastedCut(batch)
     }
-    segment.readSync(eachBatch(from, to, visit))
-    if (end === start) return
+    segment.readSync(eachValidBatch(from, to, { fits, add }))
+    if (end <= start) return
     const tail = { file, baseOffset: segment.baseOffset, copy: { from, to } }
-    this.#log.environment.setAside.keep(this.#survey.home.dir, { start, end, reason: 'diverged' }, [tail])
+    const reason = isLoss ? 'diverged' : 'unconfirmed'
+    this.#log.environment.setAside.keep(this.#survey.home.dir, { start, end, reason }, [tail])
   }
 
   /** Removes the bytes after the last valid batch. They have held no offset from `limit` on. */

@@ -245,6 +245,15 @@ export class Survey {
     return this.facts.clean || this.outdated.some(({ modifiedMs }) => modifiedMs > this.mark!.modifiedMs)
   }
 
+  /**
+   * Returns whether a batch may only be back because a power failure has undone its truncation. The list of truncated
+   * batches also has those that a start has found missing, and they were committed.
+   */
+  mayHaveOutlastedCut(batch: BatchView): boolean {
+    if (this.facts.clean || !this.parts.truncated?.has(batch)) return false
+    return !this.damage.losses.lost.some(({ start, end }) => start < batch.nextOffset && batch.baseOffset < end)
+  }
+
   /** The log start offset by the checkpoints. The first segment may begin later. */
   get checkpointedStart(): number {
     return Math.max(this.facts.logStartOffset, this.remoteRange?.from ?? 0)
