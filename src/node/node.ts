@@ -39,6 +39,7 @@ import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/au
 import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
 import { markProduction, RECOVER_KEY, withholdsRecovery, withoutRecovery } from './storage/production-mark.ts'
 import { refuseUnusableDirs } from './storage/start-checks.ts'
+import { refuseTakenPorts } from './storage/taken-ports.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
@@ -210,6 +211,14 @@ export class Node {
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
     refuseUnusableDirs(this.#system, this.#setup)
+    // A cluster in one process has tried the ports of all its nodes.
+    if (this.#setup.nodesInProcess === undefined && !this.#setup.temporary) {
+      const { clients, controllers } = this.#listeners
+      await refuseTakenPorts(this.#system, this.#setup.config.values, allDirsOf(this.#setup), [
+        ...controllers,
+        ...clients,
+      ])
+    }
     renameWrongFiles(this.#system, this.#setup, this.#logger)
     const volumes = volumesOf(this.#system, this.#setup, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {

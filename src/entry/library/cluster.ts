@@ -21,6 +21,7 @@ import {
 import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
 import { refuseOwnVoters } from '../../node/storage/start-checks.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
+import { refuseTakenPorts } from '../../node/storage/taken-ports.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
 import {
@@ -34,7 +35,7 @@ import { Instruments } from '../../tools/instruments/instruments.ts'
 import type { ObservedCluster } from '../../tools/instruments/observed-cluster.ts'
 import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
-import { type ClusterSetup, nodeSetup, rolesOf } from './cluster-setup.ts'
+import { CLIENT_LISTENER, type ClusterSetup, nodeSetup, rolesOf } from './cluster-setup.ts'
 import { NodeLinks } from './node-links.ts'
 import { fenced, followersInformed } from './take-down.ts'
 
@@ -218,6 +219,9 @@ export class Cluster {
     this.#initialData = { ...this.#initialData, topics }
     try {
       refuseTieredTopics(this.#initialData)
+      const { host = 'localhost' } = this.#setup
+      const addresses = this.brokers.map(({ port }) => ({ name: CLIENT_LISTENER, host, port }))
+      await refuseTakenPorts(this.#system, this.#common, this.dataDirs, addresses)
       storeLayout(this.#system.disk, this.#setup.dataDir, this.#setup)
       // Bind the ports of all nodes first, since each node needs the ports of all controllers when it starts.
       for (const node of [...this.#controllers, ...this.#observers]) await node.bind()

@@ -25,11 +25,16 @@ export function refuseUnusableDirs(system: System, setup: NodeSetup): void {
   try {
     checkDirs(system, setup)
   } catch (error) {
-    // A lock that is held explains more, and the files of a node that runs may only seem damaged.
-    for (const lock of allDirsOf(setup).map((dir) => join(dir, LOCK_FILE)))
-      if (unlessFailed(0, () => system.disk.stat(lock)?.size)) system.disk.lock(lock).release()
+    // The files of a node that runs may only seem damaged.
+    refuseLockedDirs(system.disk, allDirsOf(setup))
     throw error
   }
+}
+
+/** Call it before another refusal, because a lock that is held explains more. */
+export function refuseLockedDirs(disk: Disk, dirs: readonly string[]): void {
+  for (const lock of dirs.map((dir) => join(dir, LOCK_FILE)))
+    if (unlessFailed(0, () => disk.stat(lock)?.size)) disk.lock(lock).release()
 }
 
 /** A node that has others is not checked: it may get its metadata from them. */

@@ -1,0 +1,57 @@
+import { silentLogger } from '../../base/logger.ts'
+import { type Network, NetworkError } from '../../base/network.ts'
+import type { System } from '../../base/ports.ts'
+import { isWildcard, type ListenerSpec } from '../../net/listener.ts'
+import { NetServer } from '../../net/server.ts'
+import { ANONYMOUS } from '../../security/principal.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import { RECOVER_KEY } from './production-mark.ts'
+import { refuseLockedDirs } from './start-checks.ts'
+
+const CONNECT_TIMEOUT_MS = 500
+
+type Address = Pick<ListenerSpec, 'name' | 'host' | 'port'>
+
+/**
+ * Refuses a start that may recover `dirs`, if another program has one of its ports. It must come before the logs load,
+ * because their load already repairs them, and removes the signs that the metadata is older.
+ */
+export async function refuseTakenPorts(
+  system: System,
+  config: BrokerConfig,
+  dirs: readonly string[],
+  addresses: readonly Address[],
+): Promise<void> {
+  const fixed = addresses.filter(({ port }) => port !== 0)
+  if (!config[RECOVER_KEY] || fixed.length === 0 || !dirs.some((dir) => system.disk.exists(dir))) return
+  // A free port is not bound for a trial, since scripts take an open port for a broker that is ready.
+  const answers = await Promise.all(fixed.map((address) => mayBeTaken(system.network, address)))
+  const taken = fixed.filter((_, at) => answers[at])
+  if (taken.length === 0) return
+  refuseLockedDirs(system.disk, dirs)
+  const trial = new NetServer({
+    system,
+    config,
+    logger: silentLogger,
+    listeners: taken.map((address) => ({ ...address, securityProtocol: 'PLAINTEXT' })),
+    hostName: '',
+    principal: ANONYMOUS,
+    dispatch: () => {
+      throw new Error('a trial serves no request')
+    },
+    pipelined: () => false,
+  })
+  await trial.open()
+  await trial.close()
+}
+
+/** A timeout proves nothing: on a busy machine it can come before the answer. */
+async function mayBeTaken(network: Network, { host, port }: Address): Promise<boolean> {
+  const hosts = host === 'localhost' || isWildcard(host) ? ['127.0.0.1', '::1'] : [host]
+  const tries = await Promise.allSettled(
+    hosts.map(async (host) => (await network.connect({ host, port }, { timeoutMs: CONNECT_TIMEOUT_MS })).destroy()),
+  )
+  return tries.some(
+    (one) => one.status === 'fulfilled' || (one.reason instanceof NetworkError && one.reason.code === 'ETIMEDOUT'),
+  )
+}
