@@ -49,8 +49,8 @@ export const SCENARIOS = [
     // These have timers of their own, which docs/groups.md lists.
     clients: ({ client, protocol }) =>
       client !== 'confluent' && !client.startsWith('platformatic') && protocol !== 'share',
-    // Sarama reports the timeout of its open Fetch, and goes on.
-    harmless: /^kafka: error while consuming .* i\/o timeout$/,
+    // Sarama's own timeout of its open Fetch closes that connection. It reports either, and goes on.
+    harmless: /^kafka: error while consuming .* (i\/o timeout|broker not connected)$/,
     async play(group, stage) {
       await stopInHandler(group, stage)
       await stage.together(() => sleep(60_000).then(() => stage.world.signalMembers('SIGCONT')))
