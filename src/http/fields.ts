@@ -55,12 +55,13 @@ export function checkedFields(fields: Fields, given: Record<string, unknown>): I
 const typeOf = (value: unknown): string => (Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value)
 
 /**
- * Returns the query parameters as an object, with integer parameters converted to numbers. Throws an HttpError for an
+ * Returns the query parameters as an object, with numbers and booleans converted. Throws an HttpError for an
  * unknown parameter or a malformed integer.
  */
 export function typedQuery(fields: Fields, query: URLSearchParams): Record<string, unknown> {
   const typed = Array.from(query, ([name, text]) => {
     const { type } = fieldOf(fields, name, 'parameter')
+    if (type === 'boolean' && /^(true|false)$/.test(text)) return [name, text === 'true']
     return [name, type === 'integer' ? wholeNumber(name, text) : type === 'number' ? Number(text) : text]
   })
   return Object.fromEntries(typed)

@@ -22,6 +22,7 @@ t.test('a test gets the events of its broker, and a wait that times out ends wit
   await t.rejects(broker.activity.events({ kind: 'write' as never }), /there is no kind of event write: .*wrote/)
 
   const get = (query: string) => fetch(`${broker.controlsUrl}/events?${query}`)
+  t.same([(await get('withTools=true')).status, (await get('withTools=yes')).status], [200, 400])
   t.same(await (await get('topic=orders&kind=wrote')).json(), JSON.parse(JSON.stringify(writes)))
   t.equal((await get('kind=write')).status, 400)
 
