@@ -112,7 +112,9 @@ class Activity:
     ) -> list[Fields]:
         """Returns what has happened, as `odradek watch --json` prints it."""
         tools = "true" if with_tools else None
-        return self._http.get("events", topic=topic, group_id=group_id, client_id=client_id, kind=kind, with_tools=tools)
+        return self._http.get(
+            "events", topic=topic, group_id=group_id, client_id=client_id, kind=kind, with_tools=tools
+        )
 
     def group_events(self, group_id: str) -> list[Fields]:
         return self._http.get("groups", group_id, "events")

@@ -35,6 +35,7 @@ const EVERY_OPTION = [
     schemaRegistry: true,
     console: true,
     restore: false,
+    breakpoints: true,
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')), tieredStorage: mkdtempSync(join(__dirname, 'store-')) },
   { load: process.env.DUMP, schemaRegistry: true },
