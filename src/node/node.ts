@@ -39,7 +39,7 @@ import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/au
 import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
 import { markProduction, RECOVER_KEY, withholdsRecovery, withoutRecovery } from './storage/production-mark.ts'
 import { refuseUnusableDirs } from './storage/start-checks.ts'
-import { refuseTakenPorts } from './storage/taken-ports.ts'
+import { httpListenersOf, refuseTakenPorts } from './storage/taken-ports.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
@@ -217,6 +217,7 @@ export class Node {
       await refuseTakenPorts(this.#system, this.#setup.config.values, allDirsOf(this.#setup), [
         ...controllers,
         ...clients,
+        ...httpListenersOf(this.#setup.config.values, this.#roles.broker),
       ])
     }
     renameWrongFiles(this.#system, this.#setup, this.#logger)

@@ -21,7 +21,7 @@ import {
 import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
 import { refuseOwnVoters } from '../../node/storage/start-checks.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
-import { refuseTakenPorts } from '../../node/storage/taken-ports.ts'
+import { httpListenersOf, refuseTakenPorts } from '../../node/storage/taken-ports.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
 import {
@@ -221,7 +221,8 @@ export class Cluster {
       refuseTieredTopics(this.#initialData)
       const { host = 'localhost' } = this.#setup
       const addresses = this.brokers.map(({ port }) => ({ name: CLIENT_LISTENER, host, port }))
-      await refuseTakenPorts(this.#system, this.#common, this.dataDirs, addresses)
+      const ofHttp = this.nodes.flatMap((node, at) => httpListenersOf(this.#common, this.brokers.includes(node), at))
+      await refuseTakenPorts(this.#system, this.#common, this.dataDirs, [...addresses, ...ofHttp])
       storeLayout(this.#system.disk, this.#setup.dataDir, this.#setup)
       // Bind the ports of all nodes first, since each node needs the ports of all controllers when it starts.
       for (const node of [...this.#controllers, ...this.#observers]) await node.bind()

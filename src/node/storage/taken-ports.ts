@@ -1,6 +1,7 @@
 import { silentLogger } from '../../base/logger.ts'
-import { type Network, NetworkError } from '../../base/network.ts'
+import { type HostPort, type Network, NetworkError } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
+import { type HttpAddress, parseHttpAddress } from '../../http/address.ts'
 import { isWildcard, type ListenerSpec } from '../../net/listener.ts'
 import { NetServer } from '../../net/server.ts'
 import { ANONYMOUS } from '../../security/principal.ts'
@@ -12,6 +13,23 @@ const CONNECT_TIMEOUT_MS = 500
 
 type Address = Pick<ListenerSpec, 'name' | 'host' | 'port'>
 
+interface HttpListener extends HttpAddress {
+  readonly key: string
+}
+
+/** Returns the HTTP ports of a node. `at` is its place among the nodes of one process, which count the ports up. */
+export function httpListenersOf(config: BrokerConfig, isBroker: boolean, at = 0): HttpListener[] {
+  const keys = [
+    ...(config['odradek.admin.listener'] ? (['odradek.admin.listener', 'odradek.metrics.listener'] as const) : []),
+    ...(isBroker ? (['odradek.schema.registry.listener'] as const) : []),
+    ...(at === 0 ? (['odradek.console.listener'] as const) : []),
+  ]
+  return keys.flatMap((key) => {
+    const { host = '', port = 0 } = parseHttpAddress(config[key] ?? '') ?? {}
+    return port === 0 ? [] : { key, host, port: port + at }
+  })
+}
+
 /**
  * Refuses a start that may recover `dirs`, if another program has one of its ports. It must come before the logs load,
  * because their load already repairs them, and removes the signs that the metadata is older.
@@ -20,7 +38,7 @@ export async function refuseTakenPorts(
   system: System,
   config: BrokerConfig,
   dirs: readonly string[],
-  addresses: readonly Address[],
+  addresses: readonly (Address | HttpListener)[],
 ): Promise<void> {
   const fixed = addresses.filter(({ port }) => port !== 0)
   if (!config[RECOVER_KEY] || fixed.length === 0 || !dirs.some((dir) => system.disk.exists(dir))) return
@@ -29,11 +47,20 @@ export async function refuseTakenPorts(
   const taken = fixed.filter((_, at) => answers[at])
   if (taken.length === 0) return
   refuseLockedDirs(system.disk, dirs)
+  for (const address of taken) await ('key' in address ? bindHttp(address) : bind(system, config, address))
+}
+
+async function bindHttp({ key, ...at }: HttpListener): Promise<void> {
+  const { openHttpServer } = await import('../../http/server.ts')
+  await (await openHttpServer({ at, key, tables: [] })).close()
+}
+
+async function bind(system: System, config: BrokerConfig, address: Address): Promise<void> {
   const trial = new NetServer({
     system,
     config,
     logger: silentLogger,
-    listeners: taken.map((address) => ({ ...address, securityProtocol: 'PLAINTEXT' })),
+    listeners: [{ ...address, securityProtocol: 'PLAINTEXT' }],
     hostName: '',
     principal: ANONYMOUS,
     dispatch: () => {
@@ -46,7 +73,7 @@ export async function refuseTakenPorts(
 }
 
 /** A timeout proves nothing: on a busy machine it can come before the answer. */
-async function mayBeTaken(network: Network, { host, port }: Address): Promise<boolean> {
+async function mayBeTaken(network: Network, { host, port }: HostPort): Promise<boolean> {
   const hosts = host === 'localhost' || isWildcard(host) ? ['127.0.0.1', '::1'] : [host]
   const tries = await Promise.allSettled(
     hosts.map(async (host) => (await network.connect({ host, port }, { timeoutMs: CONNECT_TIMEOUT_MS })).destroy()),

@@ -14,9 +14,10 @@ import { temporaryDir } from '../../temporary-dir.ts'
 import { contentOf, filesIn } from './mishaps.ts'
 
 const common = { topics: { orders: 1 }, logLevel: 'error' } as const
-const STARTS: Record<string, (dataDir: string, port?: number) => Promise<Running>> = {
-  broker: (dataDir, port = 0) => startBroker({ ...common, dataDir, port }),
-  cluster: (dataDir, port = 0) => startCluster({ ...common, dataDir, port, brokers: 1, controllers: 1 }),
+const STARTS: Record<string, (dataDir: string, port?: number, config?: Record<string, string>) => Promise<Running>> = {
+  broker: (dataDir, port = 0, config = {}) => startBroker({ ...common, dataDir, port, config }),
+  cluster: (dataDir, port = 0, config = {}) =>
+    startCluster({ ...common, dataDir, port, config, brokers: 1, controllers: 1 }),
 }
 
 for (const [kind, start] of Object.entries(STARTS)) {
@@ -33,6 +34,10 @@ for (const [kind, start] of Object.entries(STARTS)) {
     for (const file of filesIn(dir)) if (/\.log$|bootstrap/.test(file)) truncateSync(join(dir, file), 30)
     const before = contentOf(dir)
     await t.rejects(start(dir, port), { code: 'EADDRINUSE', message: new RegExp(`port ${port} on .* is in use by`) })
+    for (const key of ['admin', 'metrics', 'schema.registry', 'console'].map((name) => `odradek.${name}.listener`)) {
+      const message = new RegExp(`^${key} 127.0.0.1:${port}: EADDRINUSE`)
+      await t.rejects(start(dir, 0, { 'odradek.admin.listener': '0', [key]: `127.0.0.1:${port}` }), { message })
+    }
     t.strictSame(contentOf(dir), before)
 
     await once(holder.close(), 'close')
