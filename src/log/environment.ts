@@ -7,6 +7,7 @@ import { SlabPool } from '../base/slabs.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dirs/dir-syncs.ts'
+import { OwnSegments } from './dirs/own-segments.ts'
 import { OpenFiles } from './open-files.ts'
 import { ProducerMemory } from './producers/producer-memory.ts'
 import { ReadAhead } from './read/read-ahead.ts'
@@ -32,6 +33,7 @@ export interface LogEnvironment {
   readonly slabs: SlabPool
   readonly readAhead: ReadAhead
   readonly setAside: SetAside
+  readonly ownSegments: OwnSegments
   readonly volumes: Volumes
   readonly removals: DelayedRemovals
   readonly flushes: DurationHistogram
@@ -71,6 +73,7 @@ export function createLogEnvironment(
     slabs,
     readAhead: new ReadAhead(slabs, clock, timers),
     setAside: new SetAside(disk, clock, logger, volumes),
+    ownSegments: new OwnSegments(disk),
     volumes,
     removals: new DelayedRemovals(timers),
     flushes: new DurationHistogram(),

@@ -4,6 +4,7 @@ import { DiskError } from '../base/disk.ts'
 import type { FirstSegmentMark } from './damage/first-segment-mark.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import type { TruncatedBatches } from './damage/truncated-batches.ts'
+import type { OwnSegments } from './dirs/own-segments.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -18,7 +19,7 @@ import { Tail } from './tail.ts'
 import type { TopicConfig } from './topic-config.ts'
 import { TopicIdFile } from './topic-id-file.ts'
 import type { UnsyncedMarks } from './unsynced-marks.ts'
-import { WriteQueue } from './write-queue.ts'
+import { WriteQueue, type WriteWatcher } from './write-queue.ts'
 
 export interface LogStateOptions {
   environment: LogEnvironment
@@ -46,6 +47,8 @@ export class LogState {
   readonly firstSegmentMark: FirstSegmentMark | undefined
   /** Undefined for the metadata log, whose `quorum-progress` has the end of each sync. */
   readonly unsyncedMarks: UnsyncedMarks | undefined
+  /** Undefined for the metadata log, whose snapshots show the files of another run. */
+  readonly ownSegments: OwnSegments | undefined
   readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
@@ -75,8 +78,13 @@ export class LogState {
   #highWatermark: number
   #failure: DiskError | undefined
   readonly #onFailure: (error: DiskError) => void
-  readonly #onWritten = (lastOffset: number): void => {
-    this.writtenEndOffset = lastOffset + 1
+  readonly #writeWatcher: WriteWatcher = {
+    before: (segment, position, batches) => {
+      if (!segment.areWritesListed) this.ownSegments?.beforeWrite(this.dir, segment, position, batches)
+    },
+    after: (lastOffset) => {
+      this.writtenEndOffset = lastOffset + 1
+    },
   }
 
   constructor(options: LogStateOptions, loaded: LoadedLog) {
@@ -99,6 +107,7 @@ export class LogState {
     this.truncated = loaded.truncated
     this.firstSegmentMark = loaded.firstSegmentMark
     this.unsyncedMarks = loaded.unsyncedMarks
+    this.ownSegments = loaded.ownSegments
     this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)
@@ -143,6 +152,7 @@ export class LogState {
   advanceLogStart(offset: number): boolean {
     if (offset <= this.logStartOffset) return false
     assert(offset <= this.logEndOffset, `log start ${offset} is above the log end ${this.logEndOffset}`)
+    this.ownSegments?.beforeLogStart(this.dir, offset)
     this.guard(() => this.epochs.truncateStart(offset))
     this.logStartOffset = offset
     if (this.damage.ranges.length > 0) this.damageChanged()
@@ -166,7 +176,7 @@ export class LogState {
 
   /** Writes all queued bytes to the segment files. Throws a DiskError if a write fails. */
   writeQueued(): void {
-    this.queue.write(this.#onWritten)
+    this.queue.write(this.#writeWatcher)
   }
 
   // The following methods handle disk failures, and close the log.

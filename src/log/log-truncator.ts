@@ -70,6 +70,7 @@ export class LogTruncator {
     if (gone.length > 0) environment.disk.syncDir(log.dir)
     const { active } = segments
     active.truncateTo(offset, environment.clock.wallMs())
+    log.ownSegments?.addComplete(log.dir, active)
     this.#afterTruncation(active.readEndOffset())
     return true
   }
@@ -88,6 +89,7 @@ export class LogTruncator {
     log.layoutVersion++
     this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     this.#lowerCheckpoints()
+    log.ownSegments?.beforeLogStart(log.dir, offset)
     if (keepAs !== undefined) this.moveAside(keepAs)
     log.queue.clear()
     log.tail.clear()
@@ -218,6 +220,7 @@ export class LogTruncator {
     const next = segments.all[gone.length]
     if (gone.length === 0 || next === undefined) return 0
     this.#log.layoutVersion++
+    this.#log.ownSegments?.beforeLogStart(this.#log.dir, next.baseOffset)
     if (areUploaded) prepareOffload(this.#log, this.#log.logStartOffset, next.baseOffset)
     else saveRemoteRange(this.#log, { from: next.baseOffset, to: next.baseOffset })
     this.#markFirst(next.baseOffset)
@@ -241,7 +244,8 @@ export class LogTruncator {
    *   may be higher than that of the first old segment.
    */
   replace(old: readonly Segment[], compacted: Segment): void {
-    const { segments, producers, tail } = this.#log
+    const { segments, producers, tail, ownSegments, dir } = this.#log
+    ownSegments?.addComplete(dir, compacted)
     compacted.renameTo(SWAP_SUFFIX)
     segments.replace(old, compacted)
     tail.releaseBelow(segments.next(compacted)!.baseOffset)

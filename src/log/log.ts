@@ -99,6 +99,8 @@ export class Log {
   readonly wasIncomplete: boolean
   /** The latest leader epoch that the files named when they were loaded, even if its records were gone. */
   readonly storedEpoch: number
+  /** True if it was loaded with files that this node has not written, by `OwnSegments`. */
+  readonly hadForeignFiles: boolean
   /** Undefined outside a node, as in a command. */
   readonly volume: Volume | undefined
   readonly #state: LogState
@@ -135,6 +137,7 @@ export class Log {
     this.volume = environment.volumes.of(dir)
     this.wasIncomplete = loaded.isIncomplete
     this.storedEpoch = loaded.storedEpoch
+    this.hadForeignFiles = loaded.hasForeignFiles
     this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
     const onFailure = (error: DiskError) => {

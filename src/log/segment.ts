@@ -94,6 +94,8 @@ export class Segment {
   isRemoved = false
   /** True if tiered storage is to take the segment off the disk, because its log directory exceeds its limit. */
   isSurplus = false
+  /** True if `OwnSegments` knows of the appends of this run. */
+  areWritesListed = false
   /** True while the index files are complete, which the next append ends. */
   #indexesTrimmed = true
   /** True while the segment file is preallocated, and so is longer than the batches in it. */
@@ -344,6 +346,13 @@ export class Segment {
     return this.#firstTimestamp ?? -1
   }
 
+  /** Returns bytes of the file, with zeros for those behind its end. */
+  peek(position: number, length: number): Buffer {
+    const bytes = Buffer.alloc(length)
+    if (position < this.writtenBytes) this.#files.use(this.path, (file) => file.read(position, bytes))
+    return bytes
+  }
+
   readSync<T>(reading: Reading<T>): T {
     return this.#files.use(this.path, (file) => runSync(file, reading))
   }
@@ -378,14 +387,14 @@ export class Segment {
    * Returns a file range that a socket can send with sendfile. The bytes must already be written to the file. Each
    * range keeps its file open, so this method returns undefined if too many files are already held open that way.
    */
-  range(position: number, length: number): FileRange | undefined {
+  range(position: number, length: number, knownNext?: number): FileRange | undefined {
     const lease = this.#files.lease(this.path)
     if (lease === undefined) return undefined
     this.#sharedBytes = Math.max(this.#sharedBytes, position + length)
     const onUnreadable = () => {
       this.isUnreadable = true
     }
-    const nextOffset = () => offsetAfterRange(this, lease.file, position, length)
+    const nextOffset = () => knownNext ?? offsetAfterRange(this, lease.file, position, length)
     return { isExternal: true, file: lease.file, position, length, onUnreadable, nextOffset, release: lease.release }
   }
 

@@ -12,6 +12,12 @@ interface Queued {
   lastOffset: number
 }
 
+export interface WriteWatcher {
+  /** `batches` are the first bytes of the write. */
+  before(segment: Segment, position: number, batches: Buffer): void
+  after(lastOffset: number): void
+}
+
 /**
  * Queues the appended bytes of a log until they are written to the segment files. The bytes are contiguous and in
  * order. The queue does not copy them: it refers to the buffers in which `Tail` caches the log's newest batches.
@@ -37,10 +43,9 @@ export class WriteQueue {
   /**
    * Writes all queued bytes to their files, with one vectored write for each segment.
    *
-   * @param written called after each write, with the last offset that was written
    * @throws DiskError if a write fails. The queue is then unchanged, and the log must not be used any more.
    */
-  write(written: (lastOffset: number) => void): void {
+  write(watcher: WriteWatcher): void {
     const queued = this.#queued
     for (let from = 0; from < queued.length; ) {
       const { segment, position } = queued[from]!
@@ -52,8 +57,9 @@ export class WriteQueue {
         buffers.push(chunk.buffer.subarray(start, end))
         bytes += end - start
       }
+      watcher.before(segment, position, buffers[0]!)
       segment.write(position, buffers, bytes)
-      written(queued[to - 1]!.lastOffset)
+      watcher.after(queued[to - 1]!.lastOffset)
       from = to
     }
     this.clear()

@@ -48,6 +48,16 @@ t.test('in development', async (t) => {
     )
   })
 
+  t.test('a reader that is stuck at an offset gets an entry a second', async (t) => {
+    await test.createTopic('stuck')
+    await test.produce('stuck', 0, batchOf(['a']))
+    const startedMs = Date.now()
+    for (let i = 0; i < 30; i++) await test.fetch('stuck', 0, 0)
+    const seconds = Math.ceil((Date.now() - startedMs + 1) / 1000)
+    const lines = (await journal.past()).filter((line) => line.includes('received stuck-0'))
+    t.ok(lines.length >= 1 && lines.length <= seconds, lines.join())
+  })
+
   t.test('refusals merge', async (t) => {
     for (const _ of [1, 2, 3]) await test.produce('orders', 7, batchOf(['v']))
     t.ok((await journal.past()).includes('test got UNKNOWN_TOPIC_OR_PARTITION for Produce of orders, 3 times'))

@@ -199,7 +199,7 @@ t.test(
     }
     t.equal(feed.memory.pinnedBytes, 0, 'larger than the limit')
     t.equal(pool.freeBytes, 0)
-    queue.write(() => {})
+    queue.write({ before() {}, after() {} })
     t.same(written, [1])
     t.equal(pool.freeBytes, 128 * KIB)
     const slab = pool.take(64 * KIB)

@@ -67,11 +67,16 @@ export class Notebook {
     return this.journal.add<Kind>(isTool ? 'tools' : shelf, fact)
   }
 
-  /** Returns whether an entry can take what happens now. If so, it counts as changed, and the caller must change it. */
+  /** Returns whether an entry can take what happens now. */
+  isOpen(entry: Extensible, pauseMs = RUN.pauseMs, nowMs = this.nowMs): boolean {
+    const isOver = nowMs - (entry.lastMs ?? entry.atMs) > pauseMs || nowMs - entry.atMs > RUN.ageMs
+    return !isOver && entry.revision !== 0 && !this.isTracing
+  }
+
+  /** Like `isOpen`, but the entry then counts as changed, and the caller must change it. */
   extends(entry: Extensible, pauseMs = RUN.pauseMs): boolean {
     const { nowMs } = this
-    const isOver = nowMs - (entry.lastMs ?? entry.atMs) > pauseMs || nowMs - entry.atMs > RUN.ageMs
-    if (isOver || entry.revision === 0 || this.isTracing) return false
+    if (!this.isOpen(entry, pauseMs, nowMs)) return false
     this.journal.revise(entry)
     if (!entry.isTool) this.onFact?.(entry.kind)
     entry['lastMs' in entry ? 'lastMs' : 'atMs'] = nowMs

@@ -124,6 +124,8 @@ export class RecordNotes implements Facts {
     reading.position = sent?.next ?? start
     if (sent === undefined || sent.end <= start) return
     const { entry } = reading
+    // A client that is stuck on a record asks for it again and again, which must not displace the other traffic.
+    if (entry?.start === start && entry.end === sent.end && notebook.isOpen(entry)) return
     if (entry?.end === start && notebook.extends(entry)) entry.end = sent.end
     else {
       const range = { start, end: sent.end, lastMs: notebook.nowMs }

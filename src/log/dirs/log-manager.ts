@@ -21,7 +21,6 @@ import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
-import { forgetLogEnds, noteLogEnds } from './log-ends.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
@@ -62,6 +61,7 @@ const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 const NEW_LOG_BYTES = 12 * 1024
 const TOPIC_ID_CHECKPOINT_MS = 5000
 const SET_ASIDE_CHECK_MS = 5000
+const OWN_SEGMENTS_CHECK_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
  * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
@@ -563,7 +563,6 @@ export class LogManager {
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
     this.checkpoints.areHeld = false
-    for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => forgetLogEnds(this.environment.disk, dir.path))
     for (const logs of [this.#logs, this.#futures, this.#duplicates]) {
       for (const [name, log] of logs) {
         if (log.failure !== undefined || isPlacedHere(log)) continue
@@ -572,6 +571,15 @@ export class LogManager {
       }
     }
     this.#markStray(strays)
+  }
+
+  /** Takes the present segments for this node's own, in development. Call it before the logs take records. */
+  listOwnSegments(): void {
+    const { ownSegments } = this.environment
+    for (const { path: dir } of this.#dirs.online) {
+      const logs = [...this.#everyLog()].filter((log) => path.dirname(log.dir) === dir)
+      this.#guardDir(dir, () => (this.acceptsLoss ? ownSegments.list(dir, logs) : ownSegments.forget(dir)))
+    }
   }
 
   /**
@@ -696,6 +704,9 @@ export class LogManager {
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
     this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
+    this.#tasks.every(OWN_SEGMENTS_CHECK_MS, () => {
+      if (this.#dirs.online.some((dir) => this.environment.ownSegments.isLong(dir.path))) this.listOwnSegments()
+    })
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {
@@ -750,8 +761,6 @@ export class LogManager {
     this.#tasks.stop()
     this.#retired.close()
     this.checkDirs('all')
-    if (this.acceptsLoss)
-      for (const dir of this.#dirs.online) noteLogEnds(this.environment.disk, dir.path, [...this.all()])
     await this.#closeAll()
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts'
 import type { FirstSegmentMark } from '../damage/first-segment-mark.ts'
 import type { LogDamage } from '../damage/log-damage.ts'
 import type { TruncatedBatches } from '../damage/truncated-batches.ts'
+import type { OwnSegments } from '../dirs/own-segments.ts'
 import type { LogEnvironment } from '../environment.ts'
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX, PARTITION_METADATA_FILE, SEGMENT_SUFFIXES } from '../file-names.ts'
 import type { TxnIndexChecksums } from '../indexes/txn-index-checksums.ts'
@@ -48,6 +49,8 @@ export interface LoadedLog {
   truncated: TruncatedBatches | undefined
   firstSegmentMark: FirstSegmentMark | undefined
   unsyncedMarks: UnsyncedMarks | undefined
+  ownSegments: OwnSegments | undefined
+  hasForeignFiles: boolean
   damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
@@ -168,11 +171,12 @@ class Loader {
 
   /** Discards the whole log, because the checkpointed log start offset lies beyond its end. */
   #dropAll(): void {
-    const { checkpointedStart: logStartOffset, facts, parts } = this.#survey
+    const { checkpointedStart: logStartOffset, facts, parts, hasForeignFiles } = this.#survey
     const fields = { dir: this.#options.dir, logStartOffset }
     this.#environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
     const all = [...this.#segments.all]
-    this.#setAside(all, this.#readEndOffset(), facts.clean && facts.lastWriter === 'us' ? 'returned' : 'outdated')
+    const haveReturned = hasForeignFiles || (facts.clean && facts.lastWriter === 'us')
+    this.#setAside(all, this.#readEndOffset(), haveReturned ? 'returned' : 'outdated')
     this.#segments.remove(all)
     for (const segment of all.toReversed()) segment.removeFiles()
     this.#snapshots.removeWhere(() => true)
@@ -248,6 +252,8 @@ class Loader {
       txnChecksums: survey.txnChecksums,
       firstSegmentMark: survey.mark,
       unsyncedMarks: survey.unsyncedMarks,
+      ownSegments: survey.ownSegments,
+      hasForeignFiles: survey.hasForeignFiles,
       damage,
       isIncomplete:
         damage.ranges.length > 0 ||

@@ -8,6 +8,7 @@ import { LogDamage } from '../damage/log-damage.ts'
 import type { Scan } from '../damage/scan-segment.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { TruncatedBatches } from '../damage/truncated-batches.ts'
+import type { OwnSegments } from '../dirs/own-segments.ts'
 import type { LogEnvironment } from '../environment.ts'
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX, SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../file-names.ts'
 import { storedIndexes } from '../indexes/index-checks.ts'
@@ -76,6 +77,9 @@ export class Survey {
   readonly unflushed: readonly Segment[]
   /** Further segments that must be read, because of a hole, of known damage, or of their indexes. */
   readonly suspects = new Set<Segment>()
+  readonly ownSegments: OwnSegments | undefined
+  /** True if another run has written some of the files, so that no crash explains what does not fit. */
+  readonly hasForeignFiles: boolean
   readonly #files: LogFiles
   readonly #config: TopicConfig
   readonly #snapshots: readonly number[]
@@ -116,6 +120,9 @@ export class Survey {
     this.remoteRange = this.remoteRangeFile.read(names) ?? (mayBeTiered ? UNKNOWN_RANGE : undefined)
     ;[this.outdated, this.madeUp] = this.#openSegments()
     this.unflushed = facts.clean ? [] : segments.from(facts.recoveryPoint)
+    this.ownSegments = facts.isMetadataLog ? undefined : environment.ownSegments
+    const stored = { dir, logStartOffset: this.logStartOffset, segments: [...this.outdated, ...segments.all] }
+    this.hasForeignFiles = this.ownSegments?.hasForeignFiles(stored) ?? false
     this.#judgeGapList()
   }
 
@@ -242,7 +249,8 @@ export class Survey {
    * none that was written after the mark.
    */
   get haveOutdatedReturned(): boolean {
-    return this.facts.clean || this.outdated.some(({ modifiedMs }) => modifiedMs > this.mark!.modifiedMs)
+    if (this.facts.clean || this.hasForeignFiles) return true
+    return this.outdated.some(({ modifiedMs }) => modifiedMs > this.mark!.modifiedMs)
   }
 
   /**
@@ -250,7 +258,7 @@ export class Survey {
    * batches also has those that a start has found missing, and they were committed.
    */
   mayHaveOutlastedCut(batch: BatchView): boolean {
-    if (this.facts.clean || !this.parts.truncated?.has(batch)) return false
+    if (this.facts.clean || this.hasForeignFiles || !this.parts.truncated?.has(batch)) return false
     return !this.damage.losses.lost.some(({ start, end }) => start < batch.nextOffset && batch.baseOffset < end)
   }
 
@@ -313,7 +321,7 @@ export class Survey {
   }
 
   #isTorn(segment: Segment, { endPosition, endOffset }: ValidEnd): boolean {
-    if (endOffset < this.facts.recoveryPoint || this.#hasBadBlocks(segment)) return false
+    if (endOffset < this.facts.recoveryPoint || this.hasForeignFiles || this.#hasBadBlocks(segment)) return false
     return segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
   }
 

@@ -175,7 +175,7 @@ export class LogReader {
   #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {
     const { segment, position, bytes } = slice
     const isAllowed = bytes > 0 && isCommitted(this.#log, segment, position + bytes, upTo)
-    const range = isAllowed ? segment.range(position, bytes) : undefined
+    const range = isAllowed ? segment.range(position, bytes, slice.next?.offset) : undefined
     return range && { ...slice, records: [range] }
   }
 

@@ -47,7 +47,8 @@ export function findVerified(segment: Segment, options: ReadOptions, nowMs: numb
   if (lastStart < position + firstBatchBytes) return undefined
   const bytes = bytesToReturn(options, lastStart - position, allowed)
   if (!verified.has(position, position + bytes) || !segment.isCached(position, bytes)) return undefined
-  return { records: [], bytes, leftOutBytes: allowed - bytes, segment, position, firstBatchBytes }
+  const slice = { records: [], bytes, leftOutBytes: allowed - bytes, segment, position, firstBatchBytes }
+  return bytes === firstBatchBytes ? { ...slice, next: { offset: first.batch.nextOffset, position: lastStart } } : slice
 }
 
 /**

@@ -201,6 +201,7 @@ export class BrokerPart {
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
     )
     logs.retainOnly((log) => this.#placed(log) !== undefined)
+    logs.listOwnSegments()
     logs.removePrecautions((topic) => !loader.image.topics.byName.has(topic))
     await logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
     this.#isHosting = true

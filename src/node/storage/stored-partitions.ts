@@ -1,6 +1,5 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
-import { changedLogs } from '../../log/dirs/log-ends.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
 import type { Stray, StrayLogs } from '../../log/dirs/stray-logs.ts'
 import type { Log } from '../../log/log.ts'
@@ -28,9 +27,7 @@ export class StoredPartitions {
   /** @param image the metadata, if it is intact. The metadata logs are read again only if it lacks a partition. */
   constructor(disk: Disk, nodes: readonly { dir: string; logs: LogManager }[], image: MetadataImage | undefined) {
     this.#logs = nodes.flatMap(({ logs }) => [...logs.all()])
-    this.#changed = nodes.flatMap(({ logs }) =>
-      logs.dirs.flatMap(({ path }) => changedLogs(disk, path, [...logs.all()])),
-    )
+    this.#changed = this.#logs.filter((log) => log.hadForeignFiles && log.sizeBytes > 0)
     this.#strays = nodes.flatMap(({ logs: { strays } }) => strays.find().map((stray) => [stray, strays] as const))
     const used = [...this.#logs.filter((log) => log.logEndOffset > 0), ...this.#strays.map(([stray]) => stray)]
     const usedIds = new Set(used.map(({ topicId }) => topicId))
@@ -67,7 +64,7 @@ export class StoredPartitions {
       return 'the metadata log has lost all its records'
     // They may have been written under configs that this metadata has never had.
     const changed = this.#changed.find((log) => partitionOf(log, image))
-    if (changed) return `${changed.dir} has other records than at the last stop`
+    if (changed) return `${changed.dir} has files that its last run did not write`
     return this.#history.hasReturned(image, this.#isUsed) ? 'files with lost topics have come back' : undefined
   }
 

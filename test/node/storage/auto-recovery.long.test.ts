@@ -8,7 +8,18 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
-import { apply, changedFiles, EVERYTHING, filesIn, intactValues, mishaps, rollBackMetadata } from './mishaps.ts'
+import {
+  apply,
+  changedFiles,
+  copyRunning,
+  type Ending,
+  EVERYTHING,
+  end,
+  filesIn,
+  intactValues,
+  mishaps,
+  rollBackMetadata,
+} from './mishaps.ts'
 
 /** For a sweep, set MISHAPS to the number of directories of each kind. */
 const RUNS = Number(process.env.MISHAPS ?? 0)
@@ -72,7 +83,7 @@ async function history(layout: Layout) {
   await using second = await start(layout, dir!, TOPICS)
   for (const topic of Object.keys(FORGETFUL)) await command(second, ['configs', 'alter', 'topic', topic, ...KEEPING])
   values.push(...(await write(second, TOPICS, 7)))
-  cpSync(dir!, running!, { recursive: true, filter: (file) => !/\.(lock|tmp|part)$/.test(file) })
+  copyRunning(dir!, running!)
   return { values, earlier: earlier!, copies: { stopped: dir!, running: running! } }
 }
 
@@ -92,7 +103,7 @@ async function expiringTopics(broker: Running): Promise<string[]> {
 }
 
 /** Starts on `dir`, and writes `count` records to each topic. Returns those that are to last, what is served, and what findings name. */
-async function live(layout: Layout, dir: string, count: number) {
+async function live(layout: Layout, dir: string, count: number, ending: Ending = 'stop') {
   await using broker = await start(layout, dir, TOPICS)
   const acknowledged = count === 0 ? [] : await write(broker, TOPICS, count)
   const expiring = await expiringTopics(broker)
@@ -100,15 +111,15 @@ async function live(layout: Layout, dir: string, count: number) {
   await broker.clock.advance('2h')
   const read = await served(broker)
   const findings = (await broker.findings()).flatMap(({ evidence }) => evidence).join()
-  await broker.stop()
+  await end(broker, dir, ending)
   return { added, read, named: intactValues(dir, (file) => findings.includes(`${join(dir, dirname(file))} has`)) }
 }
 
 /** Returns what a start does not serve of `all`, or else of what is intact and not set aside. */
-async function firstLife(layout: Layout, dir: string, count: number, all?: readonly string[]) {
+async function firstLife(layout: Layout, dir: string, count: number, ending: Ending, all?: readonly string[]) {
   const [intact, before] = [intactValues(dir), filesIn(dir)]
   try {
-    const { added, read } = await live(layout, dir, count)
+    const { added, read } = await live(layout, dir, count, ending)
     const aside = intactValues(dir, (file) => file.includes('-stray'))
     const expected = [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added]
     return { added, missing: expected.filter((value) => !read.has(value)) }
@@ -149,23 +160,27 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         fc.constantFrom('stopped', 'running' as const),
         fc.array(mishaps, { minLength: 1, maxLength: 4 }),
         fc.constantFrom(3, 0),
+        fc.constantFrom('stop', 'kill' as const),
       )
       let replaces = false
-      for (const [copy, list, count] of [
-        ['stopped', [], 3],
-        ['running', [], 3],
-        ['stopped', [EVERYTHING], 3],
-        ['stopped', [EVERYTHING], 0],
+      for (const [copy, list, count, ending] of [
+        ['stopped', [], 3, 'stop'],
+        ['running', [], 3, 'stop'],
+        ['stopped', [EVERYTHING], 3, 'stop'],
+        ['stopped', [EVERYTHING], 0, 'stop'],
+        ['stopped', [EVERYTHING], 3, 'kill'],
         ...fc.sample(cases, RUNS || runs),
       ] as const) {
         replaces = !replaces
         rmSync(dir, { recursive: true, force: true })
         cpSync(copies[copy], dir, { recursive: true })
-        const title = [copy, ...list.map((mishap) => apply(mishap, dir, earlier)), `${count} written`].join('; ')
+        const title = [copy, ...list.map((mishap) => apply(mishap, dir, earlier)), `${count} written`, ending].join(
+          '; ',
+        )
         if (!title.includes(process.env.MISHAPS_LOG ?? '')) continue
         if (RUNS > 0) t.comment(title)
         const back = { from: copies[copy], files: changedFiles(dir, copies[copy]), replaces }
-        const { added, missing } = await firstLife(layout, dir, count, list.length === 0 ? values : undefined)
+        const { added, missing } = await firstLife(layout, dir, count, ending, list.length === 0 ? values : undefined)
         t.strictSame(missing, [], `${title} ${missing}`)
         if (list.length === 0) continue
         const lost = await secondLife(layout, dir, back, values, added).catch((error) => [String(error)])
@@ -174,7 +189,7 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
       rmSync(dir, { recursive: true })
       cpSync(copies.stopped, dir, { recursive: true })
       rollBackMetadata(dir, earlier)
-      t.strictSame((await firstLife(layout, dir, 3)).missing, [], 'all metadata is older than the configs')
+      t.strictSame((await firstLife(layout, dir, 3, 'stop')).missing, [], 'all metadata is older than the configs')
     },
   )
 }

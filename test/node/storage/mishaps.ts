@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
 import fc from 'fast-check'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
@@ -71,6 +71,23 @@ export function intactValues(dir: string, isWanted: (file: string) => boolean = 
     for (const [value] of bytes.toString('latin1', 0, end).matchAll(/<\w+ \d+>/g)) values.add(value)
   }
   return values
+}
+
+/** Copies the directory of a running broker, which gives what a kill leaves. The thread pool may rename a file meanwhile. */
+export function copyRunning(dir: string, to: string): void {
+  const filter = (file: string) => !/\.(lock|tmp|part)$/.test(file)
+  cpSync(dir, to, { recursive: true, preserveTimestamps: true, filter })
+}
+
+export type Ending = 'stop' | 'kill'
+
+/** Ends a broker, and leaves its directory as that ending does. */
+export async function end(broker: { stop(): Promise<void> }, dir: string, ending: Ending): Promise<void> {
+  if (ending === 'stop') return broker.stop()
+  copyRunning(dir, `${dir}.killed`)
+  await broker.stop()
+  rmSync(dir, { recursive: true })
+  renameSync(`${dir}.killed`, dir)
 }
 
 /** Replaces the metadata log of every node in `dir` by that of the earlier copy. */

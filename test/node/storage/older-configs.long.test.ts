@@ -3,9 +3,10 @@ import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
-import { apply, EVERYTHING, filesIn, intactValues, rollBackMetadata } from './mishaps.ts'
+import { apply, EVERYTHING, end, filesIn, intactValues, rollBackMetadata } from './mishaps.ts'
 
 const topics = { aging: { config: { 'internal.segment.bytes': '200', 'retention.ms': '3600000' } } }
 const valuesOf = (from: number, count: number) => Array.from({ length: count }, (_, at) => `<aging ${from + at}>`)
@@ -45,44 +46,70 @@ t.test('the leader epochs of lost records show that the metadata is older, so ne
   t.strictSame((await live(dir, valuesOf(5, 3))).served, valuesOf(5, 3))
 })
 
-t.test('segments that return below a log start which retention has raised are named', async (t) => {
-  const { dir, earlier, later } = await history()
-  apply(EVERYTHING, dir, earlier)
-  t.strictSame(await live(dir, valuesOf(5, 7)), { served: [], named: [] }, 'an earlier copy is healthy')
-  t.notMatch(readdirSync(dir).join(), /set-aside/)
-  cpSync(later, dir, { recursive: true })
-  const { served, named } = await live(dir)
-  t.strictSame([...served, ...named].sort(), KEPT)
-})
+const RETURNS: Record<string, (from: string, to: string) => void> = {
+  'the directory is copied over it': (from, to) => cpSync(from, to, { recursive: true }),
+  'a folder is copied over it': (from, to) => cpSync(join(from, 'aging-0'), join(to, 'aging-0'), { recursive: true }),
+  'a folder replaces its own': (from, to) => {
+    rmSync(join(to, 'aging-0'), { recursive: true })
+    cpSync(join(from, 'aging-0'), join(to, 'aging-0'), { recursive: true })
+  },
+  'only segment files return': (from, to) => {
+    for (const file of filesIn(from))
+      if (/^aging.*\.log$/.test(file)) cpSync(join(from, file), join(to, file), { preserveTimestamps: true })
+  },
+}
 
-t.test('records that return without their metadata are not left to the retention of the other run', async (t) => {
-  const { dir, earlier, later } = await history()
-  apply(EVERYTHING, dir, earlier)
-  await live(dir)
-  cpSync(join(later, 'aging-0'), join(dir, 'aging-0'), { recursive: true })
-  t.strictSame((await live(dir)).served, KEPT)
-})
-
-for (const [count, expires] of [
-  [7, true],
-  [3, true],
-  [7, false],
-  [5, false],
-] as const) {
-  t.test(`a folder that replaces one with ${count} ${expires ? 'expired' : 'other'} records loses none`, async (t) => {
+for (const ending of ['stop', 'kill'] as const) {
+  t.test(`no record that returns after the ${ending} of another run is left to its retention`, async (t) => {
+    t.setTimeout(300_000)
     const { dir, earlier, later } = await history()
-    apply(EVERYTHING, dir, earlier)
-    {
-      await using other = await start(dir)
-      for (const value of valuesOf(5, count)) await other.produce('aging', [value])
-      if (expires) await other.clock.advance('2h')
+    const other = join(dir, '..', 'other')
+    for (const [count, expires] of [
+      [0, false],
+      [3, true],
+      [7, true],
+      [5, false],
+      [7, false],
+    ] as const) {
+      apply(EVERYTHING, dir, earlier)
+      const broker = await start(dir)
+      for (const value of valuesOf(KEPT.length, count)) await broker.produce('aging', [value])
+      if (expires) await broker.clock.advance('2h')
+      await end(broker, dir, ending)
+      rmSync(other, { recursive: true, force: true })
+      cpSync(dir, other, { recursive: true, preserveTimestamps: true })
+      t.strictSame(await live(dir), { served: [], named: [] }, 'the other run alone is healthy')
+      t.notMatch(readdirSync(dir).join(), /set-aside/)
+      for (const [how, bringBack] of Object.entries(RETURNS)) {
+        rmSync(dir, { recursive: true })
+        cpSync(other, dir, { recursive: true, preserveTimestamps: true })
+        bringBack(later, dir)
+        const { served, named } = await live(dir)
+        const lost = KEPT.filter((value) => !served.includes(value) && !named.includes(value))
+        t.strictSame(lost, [], `it has ${count} ${expires ? 'expired ' : ''}records, and ${how}`)
+      }
     }
-    rmSync(join(dir, 'aging-0'), { recursive: true })
-    cpSync(join(later, 'aging-0'), join(dir, 'aging-0'), { recursive: true })
-    const { served, named } = await live(dir)
-    t.strictSame([...new Set([...served, ...named])].sort(), KEPT)
   })
 }
+
+t.test('compaction and retention in a cluster leave retention on after a kill', async (t) => {
+  const dataDir = join(temporaryDir(), 'data')
+  const compacted = { 'internal.segment.bytes': '200', 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' }
+  const options = { dataDir, topics: { ...topics, latest: { config: compacted } }, logLevel: 'error' } as const
+  for (let life = 0; life < 3; life++) {
+    const cluster = await startCluster(options)
+    const run = (...args: string[]) => runCommand([...args, '-b', cluster.bootstrapServers])
+    t.notMatch((await run('topics', 'describe', 'aging')).stdout, /retention\.ms\W+-1/)
+    for (const value of KEPT) await cluster.produce('latest', [{ key: 'same', value }])
+    await cluster.produce('aging', KEPT)
+    await cluster.clock.advance('2h')
+    t.strictSame(await cluster.messages('aging'), [])
+    t.ok((await cluster.messages('latest')).length < KEPT.length)
+    await cluster.produce('aging', KEPT)
+    t.strictSame(await cluster.findings(), [])
+    await end(cluster, dataDir, 'kill')
+  }
+})
 
 for (const runs of [2, 4]) {
   t.test(`the snapshots of ${runs} other runs do not hide the configs of a metadata log that returns`, async (t) => {

@@ -32,7 +32,11 @@ const cases: Record<string, { removed?: string[]; isDamaged?: boolean; reason?: 
   'after a kill': { removed: [CLEAN_SHUTDOWN_FILE] },
   'behind a damaged one': { isDamaged: true },
   'after their loss was acknowledged': { removed: [LOSSES] },
-  'as if a power failure had undone a truncation': { removed: [CLEAN_SHUTDOWN_FILE, LOSSES], reason: 'unconfirmed' },
+  'after that and a kill': { removed: [CLEAN_SHUTDOWN_FILE, LOSSES] },
+  'as if a power failure had undone a truncation in production': {
+    removed: [CLEAN_SHUTDOWN_FILE, LOSSES, 'own-segment-checkpoint'],
+    reason: 'unconfirmed',
+  },
 }
 for (const [title, { removed = [], isDamaged, reason = 'diverged' }] of Object.entries(cases)) {
   t.test(`batches that return ${title} are set aside as ${reason}`, async (t) => {

@@ -1,0 +1,91 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { segmentFile } from '../../../src/log/file-names.ts'
+import { batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
+
+const FILE = '/data/own-segment-checkpoint'
+const list = (w: LogWorld) => w.environment.ownSegments.list('/data', [w.log])
+
+let written = 0
+function append(w: LogWorld, count = 1): void {
+  for (let i = 0; i < count; i++) w.append(batchOf(100, { timestamp: NOW_MS + written++ }))
+  w.log.highWatermark = w.log.logEndOffset
+}
+
+function listedLog(): LogWorld {
+  const w = new LogWorld({ 'internal.segment.bytes': 300 })
+  list(w)
+  return w
+}
+
+const isForeignAfterKill = (w: LogWorld, logStartOffset = w.log.logStartOffset) =>
+  w.reopenUnclean({ logStartOffset }).hadForeignFiles
+
+t.test('no change that a log makes itself looks foreign after a kill', async (t) => {
+  const within = ({ log }: LogWorld, n: number) => Math.min(log.logStartOffset + n, log.logEndOffset)
+  const steps: Record<string, (w: LogWorld, n: number) => unknown> = {
+    append,
+    cut: (w, n) => w.log.truncateTo(within(w, n)),
+    hide: (w, n) => w.log.advanceLogStart(within(w, n)),
+    remove: (w, n) => w.log.removeOldest(n),
+    restart: (w, n) => w.log.truncateFullyAndStartAt(w.log.logEndOffset + n),
+    rewrite: async (w, n) => w.log.segments[n]?.sizeBytes && w.log.repair.rewrite(w.log.segments[n]),
+    list,
+  }
+  const history = fc.array(fc.tuple(fc.constantFrom('append', 'append', 'kill', ...Object.keys(steps)), fc.nat(5)), {
+    size: 'medium',
+  })
+  for (const drawn of fc.sample(history, 60)) {
+    const w = listedLog()
+    const foreign = []
+    for (const [name, n] of [...drawn, ['kill', 0] as const]) {
+      if (name !== 'kill') await steps[name]!(w, n)
+      else {
+        if (isForeignAfterKill(w)) foreign.push(w.files())
+        w.log.highWatermark = w.log.logEndOffset
+        list(w)
+      }
+    }
+    t.strictSame(foreign, [], drawn.join(' '))
+  }
+})
+
+t.test('any segment of another run is foreign, also with the same size and beginning', async (t) => {
+  for (const base of [0, 3, 6]) {
+    const w = listedLog()
+    append(w)
+    list(w)
+    const fork = new LogWorld({ 'internal.segment.bytes': 300 }, { disk: w.disk.copy() })
+    for (const one of [w, fork]) append(one, 7)
+    const file = segmentFile(DIR, base, '.log')
+    w.log.abandon()
+    w.disk.tamper(file, fork.disk.peek(file))
+    t.ok(w.open().hadForeignFiles, file)
+  }
+})
+
+t.test('so is a log start that hides records, unless the log has moved it', async (t) => {
+  const w = listedLog()
+  append(w, 5)
+  w.log.advanceLogStart(1)
+  t.notOk(isForeignAfterKill(w, 1))
+  t.ok(isForeignAfterKill(w, 2))
+})
+
+t.test('a list that cannot be continued ends, and disowns nothing', async (t) => {
+  const w = listedLog()
+  w.disk.lose(FILE)
+  append(w, 5)
+  t.notOk(w.disk.exists(FILE))
+  t.notOk(isForeignAfterKill(w))
+})
+
+t.test('a long list is due to be written anew', async (t) => {
+  const w = listedLog()
+  const { ownSegments } = w.environment
+  for (let offset = 0; !ownSegments.isLong('/data'); offset++) ownSegments.beforeLogStart(DIR, 10 ** 15 + offset)
+  t.ok(w.disk.stat(FILE)!.size < 2 ** 21)
+  list(w)
+  t.equal(String(w.disk.peek(FILE)), '0\n')
+  t.notOk(ownSegments.isLong('/data'))
+})
