@@ -69,8 +69,7 @@ export class LogTruncator {
     this.#remove(gone)
     if (gone.length > 0) environment.disk.syncDir(log.dir)
     const { active } = segments
-    active.truncateTo(offset, environment.clock.wallMs())
-    log.ownSegments?.addComplete(log.dir, active)
+    active.truncateTo(offset, environment.clock.wallMs(), (end) => log.ownSegments?.beforeEnd(log.dir, active, end))
     this.#afterTruncation(active.readEndOffset())
     return true
   }
@@ -229,6 +228,7 @@ export class LogTruncator {
     else if (this.#log.damage.ranges.length > 0) this.#log.damageChanged()
     for (const segment of gone) producers.snapshots.markDeleted(segment.baseOffset)
     this.#retire(gone)
+    this.#log.ownSegments?.afterRemoval(this.#log.dir, gone)
     return gone.reduce((bytes, segment) => bytes + segment.sizeBytes, 0)
   }
 
@@ -245,7 +245,7 @@ export class LogTruncator {
    */
   replace(old: readonly Segment[], compacted: Segment): void {
     const { segments, producers, tail, ownSegments, dir } = this.#log
-    ownSegments?.addComplete(dir, compacted)
+    ownSegments?.beforeEnd(dir, compacted)
     compacted.renameTo(SWAP_SUFFIX)
     segments.replace(old, compacted)
     tail.releaseBelow(segments.next(compacted)!.baseOffset)
@@ -254,6 +254,7 @@ export class LogTruncator {
     }
     this.#retire(old)
     compacted.renameTo('')
+    ownSegments?.afterRemoval(dir, old, compacted)
   }
 
   /**

@@ -498,7 +498,7 @@ export class Segment {
    * first write any pending appends to the file. The truncation is synced to disk. Otherwise the removed records could
    * reappear after a power failure, and a newer checkpoint of the high watermark could make them look committed.
    */
-  truncateTo(wanted: number, nowMs: number): void {
+  truncateTo(wanted: number, nowMs: number, beforeCut: (position: number) => void): void {
     const located = this.cutPosition(wanted)
     // A log never ends in damage. Replication fetches those offsets again.
     const last = this.damage.stretches.find(({ to }) => to === located)
@@ -514,6 +514,7 @@ export class Segment {
     this.verified.clear()
     this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
+      beforeCut(position)
       this.#truncateFile(position)
       this.sizeBytes = position
       this.writtenBytes = position

@@ -613,6 +613,7 @@ export class LogManager {
     disk.syncDir(path.dirname(dir))
     const log = Log.open({ ...this.#logOptions(dir), ...this.#startConfig(), topic, partition, topicId, clean: false })
     this.#logs.set(name, log)
+    this.environment.ownSegments.addLog(log)
     this.#hasLostRecords = true
     const end = this.#formerEnds.get(`${name} ${topicId}`) ?? 0
     if (end > log.logEndOffset) log.damage.losses.expect({ start: 0, end })
@@ -705,7 +706,7 @@ export class LogManager {
     this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
     this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
     this.#tasks.every(OWN_SEGMENTS_CHECK_MS, () => {
-      if (this.#dirs.online.some((dir) => this.environment.ownSegments.isLong(dir.path))) this.listOwnSegments()
+      if (this.#dirs.online.some((dir) => this.environment.ownSegments.isDue(dir.path))) this.listOwnSegments()
     })
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())

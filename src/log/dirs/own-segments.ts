@@ -8,7 +8,7 @@ import type { Segment } from '../segment.ts'
 
 const FILE = 'own-segment-checkpoint'
 const VERSION = '0\n'
-const LINE = /^(\S+) (\d+)(?: (\d+) (\d{1,4}) (\d+))?\n/gm
+const LINE = /^(\S+) (\d+)(?: (gone)| (\d+) (\d{1,4}) (\d+))?\n/gm
 const MAX_BYTES = 64 * 1024 * 1024
 /** The file is written anew when it has doubled, and grown by this much. */
 const GROWTH_BYTES = 1024 * 1024
@@ -31,8 +31,8 @@ interface ListedLog {
 
 /**
  * Lists the segments that a node has written, so that a start in development notices those of another run (ADR 30).
- * A line is added before the change that it describes, and the earlier lines stay true, so a kill never outdates the
- * file. Its lines are `PARTITION LOG_START` and `PARTITION BASE_OFFSET FROM LENGTH CRC32C`.
+ * What a change adds is listed before it, and what it removes afterwards, so a kill never outdates the file. Its lines
+ * are `PARTITION LOG_START`, `PARTITION BASE_OFFSET FROM LENGTH CRC32C` and `PARTITION BASE_OFFSET gone`.
  */
 export class OwnSegments {
   readonly #disk: Disk
@@ -46,9 +46,12 @@ export class OwnSegments {
 
   /** Returns whether a stored log has a segment that is not listed, or hides records below a start that is not. */
   hasForeignFiles({ dir, logStartOffset, segments }: ListedLog): boolean {
-    const filled = segments.filter(({ sizeBytes }) => sizeBytes > 0)
-    const stored = filled.length > 0 && this.#read(path.dirname(dir))
-    if (!stored) return false
+    const kind = parseDirName(path.basename(dir))?.kind
+    const hasBytes = segments.some(({ sizeBytes }) => sizeBytes > 0)
+    const stored = hasBytes && (kind === 'log' || kind === 'future') && this.#read(path.dirname(dir))
+    // A preallocated segment has only zeros until its first write.
+    const filled = stored ? segments.filter((segment) => segment.peek(0, BATCH_OVERHEAD).some(Boolean)) : []
+    if (!stored || filled.length === 0) return false
     const listed = stored.get(nameOf(dir))
     if (listed === undefined) return true
     if (logStartOffset > Math.max(listed.logStartOffset, filled[0]!.baseOffset)) return true
@@ -69,18 +72,18 @@ export class OwnSegments {
   list(logDir: string, logs: readonly ListedLog[]): void {
     this.#stored.delete(logDir)
     this.#write(logDir, { create: true }, (file) => {
-      const lines = logs.flatMap(({ dir, logStartOffset, segments }) => {
-        for (const segment of segments) segment.areWritesListed = false
-        const filled = segments.filter(({ writtenBytes }) => writtenBytes > 0)
-        const fields = [...(logStartOffset > 0 ? [logStartOffset] : []), ...filled.map(endOf)]
-        return fields.map((field) => `${nameOf(dir)} ${field}\n`)
-      })
-      // Writing in place needs no sync: what a kill leaves of the former lines is still true.
-      const text = Buffer.from(VERSION + lines.join(''))
-      file.write(0, [text])
-      file.truncate(text.length)
-      this.#sizes.set(logDir, { bytes: text.length, wholeBytes: text.length })
+      const lines = Buffer.from(logs.map((log) => linesOf(log.dir, contentOf(log))).join(''))
+      // A rename would need a sync. The version comes last, so that a list which a kill has cut is none.
+      file.truncate(0)
+      if (lines.length > 0) file.write(VERSION.length, [lines])
+      file.write(0, [Buffer.from(VERSION)])
+      const bytes = VERSION.length + lines.length
+      this.#sizes.set(logDir, { bytes, wholeBytes: bytes })
     })
+  }
+
+  addLog(log: ListedLog): void {
+    this.#add(log.dir, () => contentOf(log))
   }
 
   /** Stops listing the segments of a directory. */
@@ -90,8 +93,8 @@ export class OwnSegments {
     if (this.#disk.exists(fileIn(logDir, FILE))) this.#disk.remove(fileIn(logDir, FILE))
   }
 
-  /** Returns whether `list` is due again, since most lines may be about removed segments. */
-  isLong(logDir: string): boolean {
+  /** Returns whether `list` is due again, after a failed write, or since most lines may be about removed segments. */
+  isDue(logDir: string): boolean {
     const { bytes, wholeBytes } = this.#sizeIn(logDir)
     return bytes > 2 * wholeBytes + GROWTH_BYTES
   }
@@ -100,27 +103,34 @@ export class OwnSegments {
   beforeWrite(dir: string, segment: Segment, position: number, batches: Buffer): void {
     segment.areWritesListed = true
     const length = Math.min(batches.length, BATCH_OVERHEAD)
-    this.#add(dir, () => `${segment.baseOffset} ${position} ${length} ${crc32c(batches, 0, length)}`)
+    this.#add(dir, () => [`${segment.baseOffset} ${position} ${length} ${crc32c(batches, 0, length)}`])
   }
 
-  /** Lists a segment that was cut, or that is to replace others. */
-  addComplete(dir: string, segment: Segment): void {
-    segment.areWritesListed = false
-    if (segment.writtenBytes > 0) this.#add(dir, () => endOf(segment))
+  /** Lists a segment that is to be cut at `position`, or to replace others. */
+  beforeEnd(dir: string, segment: Segment, position = segment.writtenBytes): void {
+    this.#add(dir, () => endOf(segment, position))
+  }
+
+  /** Files that come back after this are foreign. `successor` may have the base offset of a removed segment. */
+  afterRemoval(dir: string, removed: readonly Segment[], successor?: Segment): void {
+    this.#add(dir, () => [
+      ...removed.map(({ baseOffset }) => `${baseOffset} gone`),
+      ...(successor ? endOf(successor) : []),
+    ])
   }
 
   beforeLogStart(dir: string, offset: number): void {
-    this.#add(dir, () => String(offset))
+    this.#add(dir, () => [String(offset)])
   }
 
-  #add(dir: string, fields: () => string): void {
+  #add(dir: string, fields: () => readonly string[]): void {
     const logDir = path.dirname(dir)
     const size = this.#sizeIn(logDir)
     if (size.bytes === 0) return
     this.#write(logDir, {}, (file) => {
-      const line = Buffer.from(`${nameOf(dir)} ${fields()}\n`)
-      file.write(size.bytes, [line])
-      size.bytes += line.length
+      const lines = Buffer.from(linesOf(dir, fields()))
+      if (lines.length > 0) file.write(size.bytes, [lines])
+      size.bytes += lines.length
     })
   }
 
@@ -136,6 +146,7 @@ export class OwnSegments {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       unlessFailed(undefined, () => this.forget(logDir))
+      this.#sizes.set(logDir, { bytes: 0, wholeBytes: Number.NEGATIVE_INFINITY })
     }
   }
 
@@ -151,19 +162,31 @@ export class OwnSegments {
 /** A future log is listed under the name that it will get. */
 const nameOf = (dir: string): string => partitionDirName(parseDirName(path.basename(dir))!)
 
-function endOf(segment: Segment): string {
-  const from = Math.max(0, segment.writtenBytes - END_BYTES)
-  const length = segment.writtenBytes - from + BATCH_OVERHEAD
-  return `${segment.baseOffset} ${from} ${length} ${crc32c(segment.peek(from, length))}`
+const linesOf = (dir: string, fields: readonly string[]): string =>
+  fields.map((field) => `${nameOf(dir)} ${field}\n`).join('')
+
+const contentOf = ({ logStartOffset, segments }: ListedLog): string[] => [
+  ...(logStartOffset > 0 ? [String(logStartOffset)] : []),
+  ...segments.flatMap((segment) => endOf(segment)),
+]
+
+/** This sample holds only until the next append, which must therefore add its own. */
+function endOf(segment: Segment, end = segment.writtenBytes): string[] {
+  segment.areWritesListed = false
+  if (end === 0) return []
+  const from = Math.max(0, end - END_BYTES)
+  const bytes = segment.peek(from, end - from + BATCH_OVERHEAD).fill(0, end - from)
+  return [`${segment.baseOffset} ${from} ${bytes.length} ${crc32c(bytes)}`]
 }
 
 function parse(text: string): Map<string, Listed> | undefined {
   if (!text.startsWith(VERSION)) return undefined
   const logs = new Map<string, Listed>()
-  for (const [, name, offset, from, length, crc] of text.matchAll(LINE)) {
+  for (const [, name, offset, isGone, from, length, crc] of text.matchAll(LINE)) {
     const log = logs.get(name!) ?? { logStartOffset: 0, samples: new Map<number, Sample[]>() }
     logs.set(name!, log)
-    if (from === undefined) log.logStartOffset = Math.max(log.logStartOffset, Number(offset))
+    if (isGone) log.samples.delete(Number(offset))
+    else if (from === undefined) log.logStartOffset = Math.max(log.logStartOffset, Number(offset))
     else {
       const samples = log.samples.get(Number(offset)) ?? []
       log.samples.set(Number(offset), samples)

@@ -12,8 +12,8 @@ function append(w: LogWorld, count = 1): void {
   w.log.highWatermark = w.log.logEndOffset
 }
 
-function listedLog(): LogWorld {
-  const w = new LogWorld({ 'internal.segment.bytes': 300 })
+function listedLog(preallocate = false): LogWorld {
+  const w = new LogWorld({ 'internal.segment.bytes': 300, preallocate })
   list(w)
   return w
 }
@@ -30,13 +30,14 @@ t.test('no change that a log makes itself looks foreign after a kill', async (t)
     remove: (w, n) => w.log.removeOldest(n),
     restart: (w, n) => w.log.truncateFullyAndStartAt(w.log.logEndOffset + n),
     rewrite: async (w, n) => w.log.segments[n]?.sizeBytes && w.log.repair.rewrite(w.log.segments[n]),
+    roll: (w) => w.log.roll(),
     list,
   }
   const history = fc.array(fc.tuple(fc.constantFrom('append', 'append', 'kill', ...Object.keys(steps)), fc.nat(5)), {
     size: 'medium',
   })
-  for (const drawn of fc.sample(history, 60)) {
-    const w = listedLog()
+  for (const [drawn, preallocate] of fc.sample(fc.tuple(history, fc.boolean()), 60)) {
+    const w = listedLog(preallocate)
     const foreign = []
     for (const [name, n] of [...drawn, ['kill', 0] as const]) {
       if (name !== 'kill') await steps[name]!(w, n)
@@ -72,20 +73,42 @@ t.test('so is a log start that hides records, unless the log has moved it', asyn
   t.ok(isForeignAfterKill(w, 2))
 })
 
+t.test('a segment that the log has removed is foreign when it comes back, unless a crash has left it', async (t) => {
+  const w = listedLog()
+  append(w, 5)
+  const [file, before] = [segmentFile(DIR, 0, '.log'), w.disk.readFile(FILE)]
+  w.log.removeOldest(1)
+  w.disk.rename(`${file}.deleted`, file)
+  const crashed = w.disk.copy()
+  t.ok(isForeignAfterKill(w))
+  t.match(w.environment.setAside.list(), [{ start: 0, end: 3, reason: 'returned' }])
+  crashed.replaceFile(FILE, `${before}t-0 3\n`)
+  t.notOk(new LogWorld({}, { disk: crashed }).log.hadForeignFiles)
+})
+
+t.test('a copy of a folder under another name is not judged', async (t) => {
+  const w = listedLog()
+  append(w)
+  w.log.abandon()
+  w.disk.rename(DIR, `${DIR}.bak`)
+  t.notOk(w.open({ dir: `${DIR}.bak` }).hadForeignFiles)
+})
+
 t.test('a list that cannot be continued ends, and disowns nothing', async (t) => {
   const w = listedLog()
   w.disk.lose(FILE)
   append(w, 5)
   t.notOk(w.disk.exists(FILE))
+  t.ok(w.environment.ownSegments.isDue('/data'))
   t.notOk(isForeignAfterKill(w))
 })
 
 t.test('a long list is due to be written anew', async (t) => {
   const w = listedLog()
   const { ownSegments } = w.environment
-  for (let offset = 0; !ownSegments.isLong('/data'); offset++) ownSegments.beforeLogStart(DIR, 10 ** 15 + offset)
+  for (let offset = 0; !ownSegments.isDue('/data'); offset++) ownSegments.beforeLogStart(DIR, 10 ** 15 + offset)
   t.ok(w.disk.stat(FILE)!.size < 2 ** 21)
   list(w)
   t.equal(String(w.disk.peek(FILE)), '0\n')
-  t.notOk(ownSegments.isLong('/data'))
+  t.notOk(ownSegments.isDue('/data'))
 })
