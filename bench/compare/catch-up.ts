@@ -107,7 +107,14 @@ export const CATCHING_UP: Readonly<Record<string, Workload>> = Object.fromEntrie
       `Catch-up beside a producer, ${client}, cold cache`,
       withColdCache(besideProducer(alone(read, BATCH_BYTES['1 MB']))),
     ],
-    [`Catch-up after a restart, ${client}, batches of 16 kB`, afterRestart(alone(read, BATCH_BYTES['16 kB']))],
     [`Catch-up alone, ${client}, batches of 550 kB`, alone(read, BATCH_BYTES['550 kB'])],
+  ]),
+)
+
+/** These must be the last rows of their brokers, which lose their compiled code and their memory. */
+export const AFTER_A_RESTART: Readonly<Record<string, Workload>> = Object.fromEntries(
+  Object.entries(READERS).map(([client, read]) => [
+    `Catch-up after a restart, ${client}, batches of 16 kB`,
+    afterRestart(alone(read, BATCH_BYTES['16 kB'])),
   ]),
 )

@@ -3,7 +3,7 @@
 import { Connection } from '../connection.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'
 import { batchOf, produceRequest } from '../workload.ts'
-import { CATCHING_UP } from './catch-up.ts'
+import { AFTER_A_RESTART, CATCHING_UP } from './catch-up.ts'
 import { FIRST_REQUESTS_ROW, SMALL_TEST_ROWS } from './cold-starts.ts'
 import { type Contender, type Figures, memoryOf } from './contender.ts'
 import { inNewJvm, javaConsume, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
@@ -153,6 +153,7 @@ export const ROWS: readonly Row[] = [
   ...rowsOn('three nodes', LATENCY),
   memoryRow('3 nodes, memory after load', 'three nodes'),
   ...rowsOn('one node', OTHER_WORK),
+  ...rowsOn('one node', AFTER_A_RESTART),
   ...rowsOn('kfake', BESIDE_KFAKE),
   ...TIERED_ROWS,
   FIRST_REQUESTS_ROW,
