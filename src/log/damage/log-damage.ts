@@ -24,6 +24,9 @@ export interface DamagedRange {
 /** Such a range counts as damage only if another replica has records there. */
 export const isDoubtful = (range: DamagedRange): boolean => range.mayBeCompacted || range.mayBeExpired
 
+export const isAmong = ({ start, end }: DamagedRange, ranges: readonly DamagedRange[]): boolean =>
+  ranges.some((other) => other.start <= start && end <= other.end)
+
 const MAX_LAST_REPAIRS = 100
 
 /**
@@ -107,7 +110,7 @@ export class LogDamage {
     const known = this.#ranges
     this.#ranges = this.find(logStartOffset)
     if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt(this.#segments)
-    const added = this.#ranges.filter((range) => !known.some((old) => old.start <= range.start && range.end <= old.end))
+    const added = this.#ranges.filter((range) => !isAmong(range, known))
     if (added.length === 0) return false
     for (const range of added) this.#report(range)
     this.#unansweredFile.saveNow(undefined)

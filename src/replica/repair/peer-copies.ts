@@ -12,6 +12,8 @@ export class PeerCopies implements CopySource {
   readonly suppliers = new Set<number>()
   /** The live brokers that have not answered. They are not asked again in this attempt. */
   readonly silent = new Set<number>()
+  /** The brokers that were live at each read. One that comes back in between has not heard all questions. */
+  readonly #alwaysLive: Set<number>
   readonly #partition: Partition
   readonly #peers: PeerReader
   #reference: number | undefined
@@ -19,6 +21,12 @@ export class PeerCopies implements CopySource {
   constructor(partition: Partition, peers: PeerReader) {
     this.#partition = partition
     this.#peers = peers
+    this.#alwaysLive = new Set(peers.of(partition))
+  }
+
+  /** The brokers that have answered every question of this attempt. */
+  get answered(): number[] {
+    return [...this.#alwaysLive].filter((id) => !this.silent.has(id))
   }
 
   get #mayHaveGaps(): boolean {
@@ -39,6 +47,7 @@ export class PeerCopies implements CopySource {
   async read(offset: number, end: number): Promise<Piece> {
     const partition = this.#partition
     const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
+    for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
     let withoutRecords: { piece: Piece; brokerId: number } | undefined
     let next = end
     for (const brokerId of asked) {

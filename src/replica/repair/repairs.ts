@@ -6,7 +6,7 @@ import type { Logger } from '../../base/logger.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import { acceptLoss } from '../../log/damage/accept-loss.ts'
-import { type DamagedRange, isDoubtful } from '../../log/damage/log-damage.ts'
+import { type DamagedRange, isAmong, isDoubtful } from '../../log/damage/log-damage.ts'
 import type { Log } from '../../log/log.ts'
 import { SET_ASIDE_DIR } from '../../log/set-aside.ts'
 import { isCompacted } from '../../log/topic-config.ts'
@@ -159,13 +159,16 @@ export class Repairs {
     const copies = peers && new PeerCopies(partition, peers)
     if (log.damage.obstacle === undefined) this.#noteUnanswered(partition, [])
     const ranges: DamagedRange[] = []
-    for (const range of log.damage.ranges)
+    const asked = log.damage.ranges
+    for (const range of asked)
       if (!(await lacksOnlyOldest(log, range)) && (await copies?.hasPartOf(range))) ranges.push(range)
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
       if (copies !== undefined && log.damage.ranges.some(({ end }) => log.repair.correctEpochsAt(end))) return
-      if (!log.isTiered || !(await this.#repairFromStore(partition))) await this.#withoutCopy(partition, job, copies)
+      if (log.isTiered && (await this.#repairFromStore(partition))) return
+      // Damage that was found meanwhile may have a copy. The next attempt asks for it.
+      if (log.damage.ranges.every((range) => isAmong(range, asked))) await this.#withoutCopy(partition, job, copies)
       return
     }
     this.#maybeHandOver(partition, job, ranges, copies)
@@ -207,7 +210,7 @@ export class Repairs {
   async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
     const { log, leader, replicas } = partition
     if (log.isClosed) return
-    const answered = this.#options.peers?.of(partition).filter((id) => !copies?.silent.has(id)) ?? []
+    const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined

@@ -9,8 +9,8 @@ import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
 /** Returns a cluster whose partition has six batches of one record, none of them in memory. */
-async function filled(): Promise<Cluster> {
-  const c = await clusterWithTopic()
+async function filled(config = {}): Promise<Cluster> {
+  const c = await clusterWithTopic({ config })
   for (const value of 'abcdef') void c.append([value])
   await c.run(ROUNDS_MS)
   for (const node of c.nodes) node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
@@ -52,6 +52,51 @@ t.test('a repair waits for the only replica that has the range', async (t) => {
   await c.start(3)
   await c.run(10_000)
   for (const id of [1, 2]) t.same(c.bytes(id), c.bytes(3))
+})
+
+/** Holds back the answers of a replica until the returned function is called. */
+function holdReads(c: Cluster, id: number): () => void {
+  const { log } = c.node(id).partition()
+  const read = log.readToSend.bind(log)
+  let release = () => {}
+  const released = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  log.readToSend = async (options, acceptsRange) => released.then(() => read(options, acceptsRange))
+  return release
+}
+
+t.test('a leader that accepts loss first asks the replica that came back during its attempt', async (t) => {
+  const c = await filled({ 'odradek.auto.recover.enable': true })
+  const whole = c.bytes(3)
+  for (const id of [1, 2]) zero(c, id, 2, 3)
+  c.change({ isr: [1, 2] })
+  c.fence(3)
+  const release = holdReads(c, 2)
+  void c.read(c.node(1), 2)
+  await c.run(100)
+  c.fence(3, false)
+  await c.run(100)
+  release()
+  await c.run(10_000)
+  t.same(c.bytes(1), whole)
+})
+
+t.test('a leader that accepts loss first asks for the damage that it found during its attempt', async (t) => {
+  const c = await filled({ 'odradek.auto.recover.enable': true })
+  for (const id of [1, 2, 3]) zero(c, id, 1, 2)
+  const release = holdReads(c, 2)
+  void c.read(c.node(1), 1)
+  await c.run(100)
+  zero(c, 1, 4, 5)
+  void c.read(c.node(1), 4)
+  await c.run(100)
+  release()
+  await c.run(10_000)
+  t.same(
+    [...batches(c.bytes(1))].map(({ recordCount }) => recordCount),
+    [1, 0, 1, 1, 1, 1],
+  )
 })
 
 t.test('a follower copies a gap of its leader only if no other replica has records there', async (t) => {
