@@ -10,14 +10,16 @@ export const shortened = (text: string): string =>
 
 /** A map with a maximum size. When it is full, it drops the entry that was set least recently. */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
-  readonly #maxSize: number
+  #maxSize: number | (() => number)
 
-  constructor(maxSize: number) {
+  /** @param maxSize a function is called once, when the map has an entry */
+  constructor(maxSize: number | (() => number)) {
     super()
     this.#maxSize = maxSize
   }
 
   get isFull(): boolean {
+    if (typeof this.#maxSize === 'function' && this.size > 0) this.#maxSize = this.#maxSize()
     return this.size === this.#maxSize
   }
 

@@ -5,6 +5,8 @@ import type { Clock } from '../base/time.ts'
 const SHELF_BYTES = { rare: 2 << 20, starts: 2 << 20, traffic: 7 << 19, tools: 1 << 19 }
 export type ShelfName = keyof typeof SHELF_BYTES
 
+/** A shelf holds this much in any heap. */
+const MIN_SHELF_BYTES = 32 << 10
 const MAX_PAGE_BYTES = 1 << 20
 
 /** An entry that its recorder may still change. A revision of 0 marks one that the journal has dropped. */
@@ -31,14 +33,14 @@ class Shelf {
 export class Journal {
   readonly id: string
   readonly #clock: Clock
-  readonly #scale: number
+  readonly #scale: () => number
   readonly #sinceMs: number
   readonly #shelves = { rare: new Shelf(), starts: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
   readonly #forgotten = { count: 0, untilMs: 0, revision: 0 }
   #revision = 0
 
-  /** @param scale at most 1; a broker with a small heap gets a smaller journal */
-  constructor(clock: Clock, id: string, scale = 1) {
+  /** @param scale returns at most 1; a broker with a small heap gets a smaller journal */
+  constructor(clock: Clock, id: string, scale = () => 1) {
     this.#scale = scale
     this.#clock = clock
     this.id = id
@@ -53,7 +55,8 @@ export class Journal {
     const shelf = this.#shelves[name]
     shelf.entries.push(entry)
     shelf.bytes += bytesOf(entry)
-    while (shelf.bytes > this.#scale * SHELF_BYTES[name]) this.#dropOldest(shelf, name !== 'tools')
+    while (shelf.bytes > MIN_SHELF_BYTES && shelf.bytes > this.#scale() * SHELF_BYTES[name])
+      this.#dropOldest(shelf, name !== 'tools')
     return entry as unknown as OpenEntry<Kind>
   }
 

@@ -11,8 +11,8 @@ export const LOGGER_NAME = 'odradek.journal'
 export interface NotebookOptions {
   readonly clock: Clock
   readonly logger: Logger
-  /** The factor by which the journal and its tables shrink in a small heap. */
-  readonly scale: number
+  /** Returns the factor by which the journal and its tables shrink in a small heap. A start must not pay for that. */
+  readonly scale: () => number
   newId(): string
   keepsTraffic(): boolean
 }
@@ -40,7 +40,7 @@ export class Notebook {
 
   /** Returns a table of what the next facts may continue. */
   table<Value>(maxSize: number): BoundedMap<string, Value> {
-    return new BoundedMap(Math.ceil(this.#options.scale * maxSize))
+    return new BoundedMap(() => Math.ceil(this.#options.scale() * maxSize))
   }
 
   get nowMs(): number {
