@@ -6,7 +6,7 @@ import { findDifferences } from './equal-replicas.ts'
 import { acceptLossEarly, type Scene, segmentsOf } from './incidents.ts'
 import { PLAIN_TOPIC } from './plan.ts'
 import type { ReferenceLog } from './reference-log.ts'
-import { waitUntil } from './sick-nodes.ts'
+import { hasEnded, waitUntil } from './sick-nodes.ts'
 import { DATA_DIR, intactBatches, recordsOf, withOtherValues } from './stored-records.ts'
 
 /**
@@ -78,6 +78,7 @@ export async function restoreTwoNodes(scene: RestoreScene): Promise<void> {
   await start([third])
   await world.sleep(500 + random.below(1500))
   await waitUntil(world, `${third.host} has all records`, () => scene.isComplete(third))
+  if (hasEnded(nodes)) return
   const { latestEpoch, logEndOffset } = logOf(third)!
   killAll()
   for (const [index, { disk }] of restored.entries()) {

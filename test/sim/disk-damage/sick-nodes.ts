@@ -77,7 +77,7 @@ async function writesGoOn(world: World): Promise<void> {
 }
 
 /** A node may still meet the damage of an earlier incident. This incident is then cut short for the operator. */
-const hasEnded = (nodes: readonly SimNode[]): boolean => nodes.some(({ state }) => state === 'down')
+export const hasEnded = (nodes: readonly SimNode[]): boolean => nodes.some(({ state }) => state === 'down')
 
 export async function waitUntil(
   world: World,
