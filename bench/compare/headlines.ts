@@ -16,7 +16,11 @@ const HEADLINES = [
   ['A Java consumer catches up beside a producer, batches of 550 kB', `${CATCH_UP}, Java, batches of 550 kB`, 'MB/s'],
   ['The same from the disk, batches of 1 MB', `${CATCH_UP}, Java, cold cache`, 'MB/s'],
   ["The broker's CPU time when kcat catches up from the disk", `${CATCH_UP}, kcat, cold cache`, 'CPU s/GB'],
-  ['Latency beside a Java catch-up, batches of 16 kB', `${CATCH_UP}, Java, batches of 16 kB`, 'p99 ms of the producer'],
+  [
+    'Latency beside a Java catch-up, batches of 550 kB',
+    `${CATCH_UP}, Java, batches of 550 kB`,
+    'p99 ms of the producer',
+  ],
   ['A whole small test, beside kfake', 'Beside kfake: a whole small test', 'ms, first after an install'],
   [
     'A small test with `maxWaitTimeInMs: 10`, beside kfake',
