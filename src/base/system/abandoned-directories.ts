@@ -12,6 +12,7 @@ export const TEMPORARY_PREFIX = 'odradek-'
  */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
+const LOCKED_WITHIN_MS = 60_000
 
 /**
  * Returns the path of the marker file that flags `dir` as temporary. The file is locked while the directory is in use.
@@ -33,7 +34,7 @@ export async function removeAbandoned(folder: string): Promise<void> {
 
 async function removeIfAbandoned(dir: string): Promise<void> {
   const marker = markerOf(dir)
-  const lock = isPrivate(dir) ? lockIfAbandoned(marker) : undefined
+  const lock = isPrivate(dir) && !isAboutToBeLocked(marker) ? lockIfAbandoned(marker) : undefined
   if (lock === undefined) return
   // The marker file is how abandoned directories are recognized, so remove it last. If this cleanup is interrupted,
   // another process can still find the directory and finish the job.
@@ -72,6 +73,12 @@ function isPrivate(dir: string): boolean {
   const stats = fs.lstatSync(dir)
   const uid = process.getuid?.()
   return stats.isDirectory() && (uid === undefined || (stats.uid === uid && (stats.mode & WRITABLE_BY_OTHERS) === 0))
+}
+
+/** A process creates its marker before it can lock it, and writes into it only then. */
+function isAboutToBeLocked(marker: string): boolean {
+  const { size, mtimeMs } = fs.lstatSync(marker)
+  return size === 0 && Date.now() - mtimeMs < LOCKED_WITHIN_MS
 }
 
 /** Locks the marker file of a temporary directory. Returns undefined if a running process holds the lock. */

@@ -9,6 +9,7 @@ import fs, {
   readFileSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -29,6 +30,7 @@ function abandoned(tmp: string, name = 'odradek-AbC123'): string {
   const dir = join(tmp, name)
   mkdirSync(dir, { mode: 0o700 })
   writeFileSync(markerOf(dir), '')
+  utimesSync(markerOf(dir), 0, 0)
   return dir
 }
 
@@ -55,6 +57,15 @@ t.test('cleanup removes the temporary directories of killed processes, and no ot
   running.program.signal('SIGTERM')
   t.equal((await running.program.exited).code, 0)
   t.same(readdirSync(tmp).sort(), ['odradek-file', 'odradek-new', 'odradek-photos', 'other'])
+})
+
+t.test('cleanup leaves a directory whose process has created its marker, and not locked it yet', async (t) => {
+  const tmp = t.testdir()
+  const dir = join(tmp, 'odradek-AbC123')
+  mkdirSync(dir, { mode: 0o700 })
+  writeFileSync(markerOf(dir), '')
+  await removeAbandoned(tmp)
+  t.ok(existsSync(markerOf(dir)))
 })
 
 t.test(
