@@ -1,6 +1,6 @@
 import type { Argv } from 'yargs'
 import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
-import { FINDING_KINDS } from '../../tools/findings/finding.ts'
+import { FINDING_KINDS, paragraphOf, published } from '../../tools/findings/finding.ts'
 import { reportText } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
@@ -50,7 +50,8 @@ async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<type
     (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
     DOCTOR_CLIENT_ID,
   )
-  const { findings, unchecked, failures, undecided, refused } = report
+  const { unchecked, failures, refused } = report
+  const [findings, undecided] = [report.findings.map(published), report.undecided?.map(paragraphOf)]
   process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
   if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
   else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED

@@ -52,7 +52,7 @@ export const FINDING_KINDS = [
 export type FindingKind = (typeof FINDING_KINDS)[number]
 
 /** A problem that was detected in a cluster or in its clients, with evidence and advice. */
-export interface Finding {
+export interface PublicFinding {
   readonly kind: FindingKind
   /** The severity of the problem. It is `error` if records currently fail to reach their consumers. */
   readonly severity: 'error' | 'warning'
@@ -71,3 +71,26 @@ export interface Finding {
   readonly clientId?: string
   readonly transactionalId?: string
 }
+
+/** A finding as its check returns it. Users get it through `published`. */
+export interface Finding extends PublicFinding {
+  /**
+   * Tells it from the others of its kind, and stays the same while the problem lasts. The default is the node, topic,
+   * partition, group, client and transactional id, so a check sets it if one of these is only an example.
+   */
+  readonly key?: readonly (string | number | boolean | undefined)[]
+  /** The rest of the advice: sentences with a command that needs the running cluster. */
+  readonly command?: string | undefined
+}
+
+/** Returns a text that is equal for the findings of one problem in successive reports. */
+export const identityOf = ({ kind, key, ...of }: Finding): string =>
+  JSON.stringify([kind, key ?? [of.nodeId, of.topic, of.partition, of.groupId, of.clientId, of.transactionalId]])
+
+export const published = ({ key, command = '', ...finding }: Finding): PublicFinding => ({
+  ...finding,
+  advice: `${finding.advice} ${command}`.trim(),
+})
+
+export const paragraphOf = (finding: Finding): string =>
+  [finding.summary, ...finding.evidence, published(finding).advice].join(' ').trim()

@@ -16,9 +16,9 @@ export function withOneWait(findings: readonly Finding[]): readonly Finding[] {
     ({ kind, topic }) => kind !== 'partition-waiting' && !(kind === 'partition-offline' && topics.has(topic!)),
   )
   if (waits.length === 1) return [...others, first]
-  const { kind, severity, advice } = first
+  const { kind, severity, advice, command } = first
   const summary = `${count(topics.size, 'topic')} have partitions without a leader, whose most complete replica may be on a broker that is down.`
   const evidence = waits.slice(0, MAX_TOPICS_SHOWN).map((one) => `${one.topic}: ${one.evidence[0]}`)
   if (waits.length > MAX_TOPICS_SHOWN) evidence.push(`Also waiting: ${listed([...topics].slice(MAX_TOPICS_SHOWN))}.`)
-  return [...others, { kind, severity, summary, evidence, advice }]
+  return [...others, { kind, severity, summary, evidence, advice, command }]
 }

@@ -1,4 +1,5 @@
 import { printable } from '../../base/words.ts'
+import { paragraphOf, published } from './finding.ts'
 import type { Report } from './report.ts'
 
 const section = (title: string, items: readonly string[] = []): string[] =>
@@ -9,13 +10,15 @@ const textOf = (lines: readonly string[]): string => lines.map((line) => `${prin
 /** Words a report for a terminal, without the verdict at its end. */
 export const detailsText = ({ findings, unchecked, undecided, refused }: Report): string =>
   textOf([
-    ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
-      `${severity} [${kind}] ${summary}`,
-      ...evidence.map((line) => `  - ${line}`),
-      ...(advice === '' ? [] : [`  ${advice}`]),
-      '',
-    ]),
-    ...section('Undecided:', undecided),
+    ...findings
+      .map(published)
+      .flatMap(({ severity, kind, summary, evidence, advice }) => [
+        `${severity} [${kind}] ${summary}`,
+        ...evidence.map((line) => `  - ${line}`),
+        ...(advice === '' ? [] : [`  ${advice}`]),
+        '',
+      ]),
+    ...section('Undecided:', undecided?.map(paragraphOf)),
     ...section('Refused recently:', refused),
     ...section('Not checked:', unchecked),
   ])

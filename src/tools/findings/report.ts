@@ -25,7 +25,7 @@ export interface Report {
    */
   readonly failures: readonly string[]
   /** Describes the groups that may be stuck or healthy, if there are any. They are neither findings nor failures. */
-  readonly undecided?: readonly string[]
+  readonly undecided?: readonly Finding[]
   /** Describes recent refusals that no retry cures, if there are any. They are no findings either. */
   readonly refused?: readonly string[]
 }

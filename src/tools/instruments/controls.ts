@@ -2,7 +2,7 @@ import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request
 import type { Faults } from '../../api/faults/fault.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { ClusterEvent, EventKind } from '../../journal/events.ts'
-import type { Finding, FindingKind } from '../findings/finding.ts'
+import type { PublicFinding as Finding, FindingKind } from '../findings/finding.ts'
 import type {
   DecodedMessage,
   GroupState,

@@ -8,7 +8,7 @@ import { VERSION } from '../../node/version.ts'
 import { Client, type Transport } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
-import { FINDING_KINDS, type Finding, type FindingKind } from '../findings/finding.ts'
+import { FINDING_KINDS, type Finding, type FindingKind, published } from '../findings/finding.ts'
 import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import { transportTo } from '../initial-data/local-cluster/local-connection.ts'
 import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
@@ -53,8 +53,8 @@ export async function findingsOf(
     await pause(system.timers, RETRY_MS)
     report = await look()
   }
-  const { findings, failures } = report
-  return failures.length === 0 || ignore.includes('not-checked') ? [...findings] : [...findings, notChecked(failures)]
+  const [findings, { failures }] = [report.findings.map(published), report]
+  return failures.length === 0 || ignore.includes('not-checked') ? findings : [...findings, notChecked(failures)]
 }
 
 function newestBroker(view: ClusterView): BrokerPart {

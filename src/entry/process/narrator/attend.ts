@@ -39,7 +39,7 @@ export function attend(stage: Stage): void {
     process.on('message', async (message: { odradekAsks?: string } | null) => {
       if (message?.odradekAsks !== 'findings') return
       const odradekFindings = await import('./stage-client.ts')
-        .then(({ findingsText }) => findingsText(stage, (summary) => narrator?.findings.hasTold(summary) === true))
+        .then(({ findingsText }) => findingsText(stage, (finding) => narrator?.findings.hasTold(finding) === true))
         .catch((error) => {
           logger.error('the findings could not be checked', { error })
           return ''

@@ -1,3 +1,4 @@
+import { type Finding, identityOf, paragraphOf } from '../../../tools/findings/finding.ts'
 import type { Report } from '../../../tools/findings/report.ts'
 
 /** A finding that was gone for this long is told again when it returns. */
@@ -8,10 +9,6 @@ export interface Line {
   readonly text: string
 }
 
-/** The counts and times in a text change while its finding lasts. */
-const withoutAmounts = (text: string): string =>
-  text.replace(/(?<= )\d[\d,]* (?:second|minute|hour|day|time|record|member|partition)s?|\d+%/g, '')
-
 /** Words each finding once. It must be in two reports in a row, since a start or a rebalance passes through odd states. */
 export class FindingLines {
   readonly #known = new Map<string, { isTold: boolean; goneMs?: number }>()
@@ -21,19 +18,16 @@ export class FindingLines {
     return [...this.#known.values()].some(({ isTold }) => !isTold)
   }
 
-  hasTold(summary: string): boolean {
-    return this.#known.get(withoutAmounts(summary))?.isTold === true
+  hasTold(finding: Finding): boolean {
+    return this.#known.get(identityOf(finding))?.isTold === true
   }
 
   take({ findings, undecided = [], failures }: Report, nowMs: number): Line[] {
     const current = new Map<string, Line>()
-    for (const { kind, summary, evidence, advice } of findings)
-      current.set(withoutAmounts(summary), {
-        level: 'warn',
-        text: [`[${kind}]`, summary, ...evidence, advice].join(' '),
-      })
-    for (const text of undecided)
-      current.set(withoutAmounts(text.split('. ')[0]!), { level: 'info', text: `[undecided] ${text}` })
+    for (const one of findings)
+      current.set(identityOf(one), { level: 'warn', text: `[${one.kind}] ${paragraphOf(one)}` })
+    for (const one of undecided)
+      current.set(`undecided ${identityOf(one)}`, { level: 'info', text: `[undecided] ${paragraphOf(one)}` })
     for (const [key, one] of this.#known) {
       if (current.has(key) || (one.isTold && failures.length > 0)) continue
       one.goneMs ??= nowMs

@@ -6,6 +6,7 @@ import { VERSION } from '../../../node/version.ts'
 import { Client, type Transport } from '../../../tools/client/client.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
 import { examine } from '../../../tools/findings/examine.ts'
+import type { Finding } from '../../../tools/findings/finding.ts'
 import { detailsText } from '../../../tools/findings/report-text.ts'
 import { startView } from '../../../tools/initial-data/initial-data.ts'
 import { transportTo } from '../../../tools/initial-data/local-cluster/local-connection.ts'
@@ -42,26 +43,22 @@ export function clientOf({ nodes, addresses, hasOthers, options }: Stage): Clien
 }
 
 /** The broker of `odradek run` ends with its command, so a sentence that advises a command for it comes too late. */
-const withoutCommands = (text: string): string =>
-  text
-    .split(/(?<=\.) (?=[A-Z"])/)
-    .filter((sentence) => !/\bodradek .* -b /.test(sentence))
-    .join(' ')
+const withoutCommand = ({ command, ...finding }: Finding): Finding => finding
 
 /**
  * Returns the findings for the end of `odradek run`, or nothing if there is nothing to say of the applications.
- * @param isTold whether the log has the finding with this summary, which then gets only a reminder
+ * @param isTold whether the log has a finding, which then gets only a reminder
  */
-export async function findingsText(stage: Stage, isTold: (summary: string) => boolean): Promise<string> {
+export async function findingsText(stage: Stage, isTold: (finding: Finding) => boolean): Promise<string> {
   try {
     const report = await examine(clientOf(stage))
     if (report.findings.length === 0 && !report.undecided && !report.refused) return ''
-    const findings = report.findings.map((one) =>
-      isTold(one.summary)
-        ? { ...one, summary: `${one.summary} See the log above.`, evidence: [], advice: '' }
-        : { ...one, advice: withoutCommands(one.advice) },
-    )
-    return detailsText({ ...report, findings, undecided: report.undecided?.map(withoutCommands) ?? [] })
+    const findings = report.findings
+      .map(withoutCommand)
+      .map((one) =>
+        isTold(one) ? { ...one, summary: `${one.summary} See the log above.`, evidence: [], advice: '' } : one,
+      )
+    return detailsText({ ...report, findings, undecided: report.undecided?.map(withoutCommand) ?? [] })
   } catch (error) {
     if (error instanceof ExpectedError) return ''
     throw error

@@ -5,6 +5,7 @@ import { CONSOLE_CLIENT_ID } from '../../../base/request.ts'
 import { required } from '../../../http/fields.ts'
 import { clientRequests, groupEvents, seenClients } from '../../client/observations.ts'
 import { examine } from '../../findings/examine.ts'
+import { paragraphOf, published } from '../../findings/finding.ts'
 import { Clients, Findings, GroupEvents, Requests } from '../answers.ts'
 import { byName, endpoint } from '../endpoint.ts'
 
@@ -25,24 +26,26 @@ export const OBSERVATIONS = [
     run: async ({ client }) => {
       const { findings, unchecked, undecided = [], refused = [] } = await examine(client)
       return {
-        findings: findings.map(
-          ({
-            kind,
-            severity,
-            summary,
-            evidence,
-            advice,
-            topic = null,
-            partition = null,
-            offset = null,
-            groupId = null,
-            clientId = null,
-          }) => {
-            return { kind, severity, summary, evidence, advice, topic, partition, offset, groupId, clientId }
-          },
-        ),
+        findings: findings
+          .map(published)
+          .map(
+            ({
+              kind,
+              severity,
+              summary,
+              evidence,
+              advice,
+              topic = null,
+              partition = null,
+              offset = null,
+              groupId = null,
+              clientId = null,
+            }) => {
+              return { kind, severity, summary, evidence, advice, topic, partition, offset, groupId, clientId }
+            },
+          ),
         refused,
-        unchecked: [...undecided, ...unchecked],
+        unchecked: [...undecided.map(paragraphOf), ...unchecked],
       }
     },
   }),

@@ -8,6 +8,7 @@ export function fillingBudgets({ budgets }: Survey): Finding[] {
     const { budget, nodeId, percent, isRefusing, holder, client } = use
     return {
       kind: 'memory-budget',
+      key: [nodeId, budget],
       severity: isRefusing ? 'error' : 'warning',
       summary: `The ${budget} of broker ${nodeId} use ${percent}% of their memory limit.`,
       evidence: [

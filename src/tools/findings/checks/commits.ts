@@ -18,6 +18,7 @@ export const commitsOutOfOrder = ({ groupHistory, partitionHistory }: Survey): F
     const { topic, partition, from, to } = setbacks
     return {
       kind: 'commits-out-of-order',
+      key: [groupId],
       severity: 'warning',
       summary: `Group ${groupId} keeps committing offsets below its earlier ones, last in ${partitionKey(setbacks)}.`,
       evidence: [`Its offsets have gone back at least ${count(setbacks.count, 'time')}, last from ${from} to ${to}.`],
@@ -47,6 +48,7 @@ export async function offsetsBeyondEnd(survey: Survey): Promise<Finding[]> {
       const { topic, partition, offset } = all[0]!
       return {
         kind: 'offset-beyond-end',
+        key: [groupId],
         severity: 'warning',
         summary: `Group ${groupId} has committed offset ${offset} of ${topic}-${partition}, which is beyond its end.`,
         evidence: all
@@ -56,8 +58,8 @@ export async function offsetsBeyondEnd(survey: Survey): Promise<Finding[]> {
               `${partitionKey(one)} ends at ${survey.spans.get(partitionKey(one))!.end}, before offset ${one.offset}.`,
           ),
         advice:
-          'The log has lost records, or the offset is of another partition or cluster. At its next start the consumer may skip ' +
-          `records. Stop it, and give it an offset that exists, such as the end: ${survey.client.commands.moveGroupToEnd(groupId, { topic, partition })}`,
+          'The log has lost records, or the offset is of another partition or cluster. At its next start the consumer may skip records.',
+        command: `Stop it, and give it an offset that exists, such as the end: ${survey.client.commands.moveGroupToEnd(groupId, { topic, partition })}`,
         groupId,
         topic,
         partition,

@@ -11,7 +11,10 @@ import { count, duration } from '../words.ts'
  */
 const UNEXPLAINED_MS = 60 * 60_000
 
-type Causes = Record<CompactionObstacle | 'unknown', { readonly evidence: string; readonly advice: string }>
+type Causes = Record<
+  CompactionObstacle | 'unknown',
+  { readonly evidence: string } & Pick<Finding, 'advice' | 'command'>
+>
 
 const causes = (commands: ClusterCommands, topic: string): Causes => ({
   disabled: {
@@ -20,7 +23,8 @@ const causes = (commands: ClusterCommands, topic: string): Causes => ({
   },
   transaction: {
     evidence: 'Compaction stops at an open transaction.',
-    advice: `Find the transaction with "${commands.listTransactions()}" or "${commands.findHanging(topic)}", and end it.`,
+    advice: '',
+    command: `Find the transaction with "${commands.listTransactions()}" or "${commands.findHanging(topic)}", and end it.`,
   },
   unknown: {
     evidence: 'The cleaner of its broker is on.',
@@ -39,7 +43,7 @@ export function compactionBehind({ client, partitionHistory, nowMs }: Survey): F
   )
   return [...groupBy(behind, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { partition, dueSinceMs, dirtyBytes, obstacle } = partitions[0]!
-    const { evidence, advice } = causes(client.commands, topic)[obstacle ?? 'unknown']
+    const { evidence, advice, command } = causes(client.commands, topic)[obstacle ?? 'unknown']
     return {
       kind: 'compaction-behind',
       severity: 'warning',
@@ -49,6 +53,7 @@ export function compactionBehind({ client, partitionHistory, nowMs }: Survey): F
         evidence,
       ],
       advice,
+      command,
       topic,
     }
   })

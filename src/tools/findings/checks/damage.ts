@@ -107,7 +107,8 @@ const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence, command
       evidence: firstOf(
         differences.map(({ start, end, others }) => sentence(`${offsetRange(start, end)} on broker ${listed(others)}`)),
       ),
-      advice: `No majority decides. Start all replicas and run "${commands.scrub()}", or choose one yourself. ${MANUAL}`,
+      advice: 'No majority decides.',
+      command: `Start all replicas and run "${commands.scrub()}", or choose one yourself. ${MANUAL}`,
       nodeId,
       topic,
       partition,
@@ -119,7 +120,8 @@ const lostEnds = ({ nodeId, lost = [] }: DamageEvidence, commands: ClusterComman
     severity: 'error',
     summary: `Partition ${topic}-${partition} has lost its committed records at ${offsetRange(start, end)}.`,
     evidence: [`They were gone when broker ${nodeId} started, and it became the leader without them.`],
-    advice: `New records get these offsets again, so check the offsets of the consumer groups. ${checkDisk(commands, nodeId, file && `you remove ${file}`)} ${MANUAL}`,
+    advice: 'New records get these offsets again, so check the offsets of the consumer groups.',
+    command: `${checkDisk(commands, nodeId, file && `you remove ${file}`)} ${MANUAL}`,
     nodeId,
     topic,
     partition,
@@ -145,7 +147,8 @@ function repairedLogs({ nodeId, logs, scrub }: DamageEvidence, commands: Cluster
         ...firstOf(repairs),
         lastRound(scrub),
       ],
-      advice: checkDisk(commands, nodeId),
+      advice: '',
+      command: checkDisk(commands, nodeId),
       nodeId,
     },
   ]
@@ -167,7 +170,8 @@ const damagedFiles = ({ nodeId, scrub, metadata }: DamageEvidence, commands: Clu
       severity: isRepaired ? 'warning' : 'error',
       summary: `Node ${nodeId} ${isRepaired ? 'has repaired' : 'cannot check or repair'} ${count(flaws.length, 'file')} of its logs.`,
       evidence: [...firstOf(flaws.map(({ file, reason }) => sentence(`${file}: ${reason}`))), lastRound(scrub)],
-      advice: isRepaired ? checkDisk(commands, nodeId) : `Remove the cause, and run "${commands.scrub()}". ${MANUAL}`,
+      advice: '',
+      command: isRepaired ? checkDisk(commands, nodeId) : `Remove the cause, and run "${commands.scrub()}". ${MANUAL}`,
       nodeId,
     }),
   )
@@ -204,8 +208,9 @@ function damagedMetadata({ nodeId, metadata }: DamageEvidence, commands: Cluster
     sentence(`${file}${start === undefined || end === undefined ? '' : `, ${offsetRange(start, end)}`}: ${reason}`),
   )
   const summary = `Node ${nodeId} has found damage in the metadata log.`
-  const advice = `A node replaces damaged metadata by itself. ${checkDisk(commands, nodeId)}`
-  return [{ kind: 'metadata-damaged', severity: 'warning', summary, evidence: firstOf(lines), advice, nodeId }]
+  const advice = 'A node replaces damaged metadata by itself.'
+  const command = checkDisk(commands, nodeId)
+  return [{ kind: 'metadata-damaged', severity: 'warning', summary, evidence: firstOf(lines), advice, command, nodeId }]
 }
 
 function abstainingVoter({ nodeId, abstention, recoverCommand }: DamageEvidence): Finding[] {
@@ -245,7 +250,8 @@ function waitingPartitions({ waiting }: DamageEvidence, survey: Survey): Finding
           return `Partition ${partition} waits for broker ${listed(absent)}, ${limit}.`
         }),
       ),
-      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: ${survey.client.commands.electUnclean()}`,
+      advice: 'Start those brokers.',
+      command: `If they are gone for good, end the wait and risk their records: ${survey.client.commands.electUnclean()}`,
       topic,
     }),
   )

@@ -41,17 +41,17 @@ interface Attempts extends Suspect {
 
 export interface FailingConsumers {
   readonly findings: Finding[]
-  /** A sentence for each group whose requests are also those of a healthy application that is stopped or restarted. */
-  readonly undecided: ReadonlyMap<string, string>
+  /** The groups whose requests are also those of a healthy application that is stopped or restarted. */
+  readonly undecided: readonly Finding[]
 }
 
 /** Judges consumers by repeats, without waiting for minutes to pass, if odradek.findings.repeats.enable asks for that. */
 export async function failingConsumers(survey: Survey): Promise<FailingConsumers> {
   const findings: Finding[] = []
-  const undecided = new Map<string, string>()
+  const undecided: Finding[] = []
   const all = survey.judgesRepeats ? await attemptsOf(survey) : []
   all.sort((one, other) => other.codecs.length - one.codecs.length)
-  for (const [groupId, ofGroup] of groupBy(all, ({ groupId }) => groupId)) {
+  for (const ofGroup of groupBy(all, ({ groupId }) => groupId).values()) {
     const short = ofGroup.find(commitsTooFew)
     const loops = ofGroup.filter((one) => isLoop(survey, one) && isRunning(survey, one))
     const certain = loops.find(isCertain)
@@ -59,9 +59,9 @@ export async function failingConsumers(survey: Survey): Promise<FailingConsumers
     const dropped = ofGroup.find((one) => isDropped(survey, one))
     if (short) findings.push(findingOfCommits(short))
     else if (certain) findings.push(findingOfLoop(survey, certain))
-    else if (loops[0]) undecided.set(groupId, doubtOfLoop(loops[0]))
-    else if (dead) undecided.set(groupId, doubtOfEnd(survey, dead))
-    else if (dropped) undecided.set(groupId, doubtOfDrop(dropped))
+    else if (loops[0]) undecided.push(doubtOfLoop(loops[0]))
+    else if (dead) undecided.push(doubtOfEnd(survey, dead))
+    else if (dropped) undecided.push(doubtOfDrop(dropped))
   }
   return { findings, undecided }
 }
@@ -180,12 +180,12 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
   const { groupId, topic, partition, record, isCommitted } = one
   return {
     kind: 'group-stuck',
+    key: [groupId, topic, partition, record.offset],
     severity: 'error',
     summary: `Group ${groupId} keeps coming back to ${placeText(one)}.`,
     evidence: [`Its consumer ${loopText(one)}.`, recordText(one)],
-    advice:
-      'The consumer fails at this record, or at a later one before it commits: see its log. ' +
-      `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`,
+    advice: 'The consumer fails at this record, or at a later one before it commits: see its log.',
+    command: `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`,
     groupId,
     topic,
     partition,
@@ -197,6 +197,7 @@ function findingOfCommits(one: Attempts): Finding {
   const { groupId, topic, partition, offset } = one
   return {
     kind: 'group-stuck',
+    key: [groupId, 'one too few'],
     severity: 'warning',
     summary: `Group ${groupId} commits the offset of its last record in ${partitionKey(one)}, and so gets that record again at each start.`,
     evidence: [`Its last two members each committed the last offset that they had received, the latest one ${offset}.`],
@@ -207,20 +208,37 @@ function findingOfCommits(one: Attempts): Finding {
   }
 }
 
-const doubtOfLoop = (one: Attempts): string =>
-  `Group ${one.groupId} ${loopText(one)}. ${recordText(one)} ` +
-  'Either its consumer fails at this record or a later one, or it is restarted before it commits: see its log.'
+const doubtAt = (one: Attempts, summary: string, advice: string): Finding => ({
+  kind: 'group-stuck',
+  key: [one.groupId, one.topic, one.partition, one.record.offset],
+  severity: 'warning',
+  summary,
+  evidence: [recordText(one)],
+  advice,
+  groupId: one.groupId,
+})
 
-function doubtOfEnd({ nowMs }: Survey, one: Attempts): string {
+const doubtOfLoop = (one: Attempts): Finding =>
+  doubtAt(
+    one,
+    `Group ${one.groupId} ${loopText(one)}.`,
+    'Either its consumer fails at this record or a later one, or it is restarted before it commits: see its log.',
+  )
+
+function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
   const { atMs, how, end, isShort } = one.failures.at(-1)!
-  return (
+  return doubtAt(
+    one,
     `The last member of group ${one.groupId} ${how === 'expelled' ? 'was expelled' : 'left'} ${duration(nowMs - atMs)} ago ` +
-    `without committing ${placeText(one)}, which it had received${one.span.stable > end ? ', and the lag grows' : ''}. ` +
-    `${recordText(one)} Either the consumer has failed at this record, or it was stopped: see its log.` +
-    (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : '')
+      `without committing ${placeText(one)}, which it had received${one.span.stable > end ? ', and the lag grows' : ''}.`,
+    'Either the consumer has failed at this record, or it was stopped: see its log.' +
+      (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : ''),
   )
 }
 
-const doubtOfDrop = (one: Attempts): string =>
-  `A member of group ${one.groupId} has gone with ${placeText(one)}, and the group, which has no commit, has begun again behind it. ` +
-  `${recordText(one)} Either the consumer has failed at this record, or it was restarted just then: see its log.`
+const doubtOfDrop = (one: Attempts): Finding =>
+  doubtAt(
+    one,
+    `A member of group ${one.groupId} has gone with ${placeText(one)}, and the group, which has no commit, has begun again behind it.`,
+    'Either the consumer has failed at this record, or it was restarted just then: see its log.',
+  )

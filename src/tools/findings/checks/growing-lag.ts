@@ -65,6 +65,7 @@ function findingOf(trends: readonly Trend[]): Finding {
   const { groupId, topic } = trends[0]!
   return {
     kind: 'lag-growing',
+    key: [groupId],
     severity: 'warning',
     summary: `Group ${groupId} falls further and further behind in ${listed(trends.map(partitionKey))}.`,
     evidence: [

@@ -63,6 +63,7 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
     const { topic, partition } = hot
     findings.push({
       kind: 'hot-partition',
+      key: [topic],
       severity: 'warning',
       summary: `Partition ${partition} has ${Math.floor((100 * sizeOf(hot)) / total)}% of the records of topic ${topic}.`,
       evidence: [

@@ -33,13 +33,19 @@ export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: 
 }
 
 /** Describes such groups in which all members have work. Instances that were started on purpose look the same. */
-export function undecidedMembers(survey: Survey, findings: readonly Finding[]): string[] {
+export function undecidedMembers(survey: Survey, findings: readonly Finding[]): Finding[] {
   const named = new Set(findings.filter(({ kind }) => kind === 'idle-members').map(({ groupId }) => groupId))
-  const sentences = [...survey.groups.values()].flatMap((group) => {
+  const doubts = [...survey.groups.values()].flatMap((group): Finding | [] => {
     const leftovers = named.has(group.groupId) ? undefined : leftoversOf(survey, group)
-    return leftovers === undefined
-      ? []
-      : `In group ${group.groupId}, ${leftovers} They may share the work on purpose. ${LEFTOVER_ADVICE}`
+    if (leftovers === undefined) return []
+    return {
+      kind: 'idle-members',
+      severity: 'warning',
+      summary: `In group ${group.groupId}, ${leftovers}`,
+      evidence: [],
+      advice: `They may share the work on purpose. ${LEFTOVER_ADVICE}`,
+      groupId: group.groupId,
+    }
   })
-  return sentences.slice(0, MAX_DESCRIBED)
+  return doubts.slice(0, MAX_DESCRIBED)
 }

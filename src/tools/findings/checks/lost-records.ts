@@ -29,6 +29,7 @@ export function lostRecords(survey: Survey): Finding[] {
     const clientId = lost.find((one) => one.clientId !== undefined)?.clientId ?? (isCertain ? undefined : acksOneClient)
     return {
       kind: 'records-lost',
+      key: [topic, partition],
       severity: isCertain ? 'error' : 'warning',
       summary: `Partition ${topic}-${partition} ${isCertain ? 'lost' : 'may have lost up to'} ${records}.`,
       evidence: lost.slice(0, MAX_EVIDENCE).map((one) => describe(one, survey.nowMs, acksOneClient)),

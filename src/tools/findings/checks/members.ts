@@ -63,7 +63,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []
     const add = survey.client.commands.alterTopic(topics[0]!, 'partitions', members.length)
-    const share = `each consumer is to get all records, give each its own group id. To share the work, add partitions: ${add}`
+    const share = 'each consumer is to get all records, give each its own group id.'
     return {
       kind: 'idle-members',
       severity: 'warning',
@@ -74,6 +74,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
         ...(leftovers === undefined ? [] : [leftovers]),
       ],
       advice: leftovers === undefined ? `If ${share}` : `${LEFTOVER_ADVICE} If they all run on purpose and ${share}`,
+      command: `To share the work, add partitions: ${add}`,
       groupId,
     }
   })

@@ -121,6 +121,7 @@ function findingOf(survey: Survey, skips: readonly Skip[], ageMs: number): Findi
     : `Set ${setting}, or produce only when the consumer has its position.`
   return {
     kind: 'missed-records',
+    key: [topic, isAgain, ...groupIds],
     severity: 'warning',
     summary: `${who} began at the end of topic ${topic}${isAgain ? ' again' : ''}, and missed ${missed}.`,
     evidence: isAgain
@@ -136,7 +137,8 @@ function findingOf(survey: Survey, skips: readonly Skip[], ageMs: number): Findi
             ? ['These groups share that client id, so the brokers cannot tell them apart.']
             : []),
         ],
-    advice: `${cure} To read the records now, stop the consumers and run: ${reset}`,
+    advice: cure,
+    command: `To read the records now, stop the consumers and run: ${reset}`,
     ...(groupId !== undefined && { groupId }),
     clientId,
     topic,

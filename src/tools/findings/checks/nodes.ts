@@ -141,6 +141,7 @@ export const diskFindings = ({ id: nodeId, logDirs }: ProbedBroker): Finding[] =
     if (totalBytes <= 0 || usableBytes < 0 || usableBytes >= leastBytes) return []
     return {
       kind: 'disk-nearly-full',
+      key: [nodeId, path],
       severity: 'warning',
       summary: `The disk of broker ${nodeId} is nearly full.`,
       evidence: [`The volume of ${path} has ${mebibytes(usableBytes)} free of ${mebibytes(totalBytes)}.`],

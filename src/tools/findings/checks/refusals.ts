@@ -99,6 +99,7 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
   const what = api === LOGIN ? 'connection' : `${listed(series.map(({ api }) => api))} request`
   return {
     kind: 'client-refused',
+    key: [who, error, topic, groupId, transactionalId],
     severity: 'error',
     summary:
       api === LOGIN

@@ -87,6 +87,7 @@ const refusedWrites = (topic: string, short: Partitions, minIsr: number, behind:
 
 const stuckWrites = (topic: string, stuck: Partitions, down: readonly number[]): Finding => ({
   kind: 'too-few-in-sync',
+  key: [topic, 'time out'],
   severity: 'error',
   summary: `Writes with acks=all to topic ${topic} time out in ${count(stuck.length, 'partition')}, and may be stored all the same.`,
   evidence: [
@@ -190,7 +191,8 @@ function noSpareReplica(
       severity: 'warning',
       summary: `Topic ${topic} refuses writes with acks=all as soon as one of its brokers stops.`,
       evidence: [`It has ${factor} replicas, and ${MIN_ISR} is ${minIsr}.`],
-      advice: `${minIsr < brokers ? `Give the topic ${minIsr + 1} replicas, or lower` : 'Lower'} the limit: ${lower}`,
+      advice: '',
+      command: `${minIsr < brokers ? `Give the topic ${minIsr + 1} replicas, or lower` : 'Lower'} the limit: ${lower}`,
       topic,
     },
   ]

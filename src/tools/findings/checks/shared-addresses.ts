@@ -18,6 +18,7 @@ export function sharedAddresses({ brokers }: Nodes): Finding[] {
     const ids = all.map(({ id }) => id)
     return {
       kind: 'advertised-address',
+      key: [address],
       severity: 'error',
       summary:
         all.length > 1

@@ -80,10 +80,11 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
   const others = stalls.length > 1 ? `, and in ${count(stalls.length - 1, 'more partition')}` : ''
   const look = survey.client.commands.showRecord({ topic, partition }, offset)
   const offByOne = stalls.every((one) => one.lag === 1 && !one.isFetched)
-    ? 'If it has handled the record, it commits one too few: a commit is the offset of the next record. '
+    ? ' If it has handled the record, it commits one too few: a commit is the offset of the next record.'
     : ''
   return {
     kind: 'group-stuck',
+    key: [groupId],
     severity: 'error',
     summary: `Group ${groupId} is stuck at ${mayBeAhead ? 'or before ' : ''}offset ${offset} of ${topic}-${partition}${others}.`,
     evidence: stalls
@@ -94,8 +95,10 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
       ),
     advice: mayBeAhead
       ? 'The consumer fails or hangs at this record or an earlier one: see its log.'
-      : 'The consumer fails or hangs at this record, or no longer commits: see its log. ' +
-        `${offByOne}"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
+      : `The consumer fails or hangs at this record, or no longer commits: see its log.${offByOne}`,
+    command: mayBeAhead
+      ? undefined
+      : `"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
     groupId,
     topic,
     partition,

@@ -51,9 +51,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
         `The subscription is that of client ${listed(clientIds)}.`,
         ...(twin ? [`Topic ${twin} exists.`] : []),
       ],
-      advice: twin
-        ? `Subscribe to ${twin}, if that is the topic you mean.`
-        : `Correct the name, or create the topic: ${survey.client.commands.createTopic(topic)}`,
+      advice: twin ? `Subscribe to ${twin}, if that is the topic you mean.` : '',
+      command: twin ? undefined : `Correct the name, or create the topic: ${survey.client.commands.createTopic(topic)}`,
       groupId,
       topic,
     }
@@ -70,6 +69,7 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       if (twin === undefined) return []
       return {
         kind: 'missing-topic',
+        key: [topic],
         severity: 'warning',
         summary: `Client ${clientId} has asked for topic ${topic}, which does not exist.`,
         evidence: [`It first asked ${duration(nowMs - sinceMs)} ago.`, `Topic ${twin} exists.`],

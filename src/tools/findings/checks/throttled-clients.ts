@@ -26,7 +26,9 @@ export function throttledClients({ client, clients, nowMs }: Survey): Finding[] 
           `For ${duration(forMs)} it has had to wait ${Math.round(100 * share)}% of the time, last after a ${api} request.`,
           `The client's user is ${user}.`,
         ],
-        advice: `"${client.commands.listQuotas()}" shows the quotas. Raise or remove the one that applies, or the records of a producer may time out, and a consumer may fall behind.`,
+        advice:
+          'Raise or remove the quota that applies, or the records of a producer may time out, and a consumer may fall behind.',
+        command: `"${client.commands.listQuotas()}" shows the quotas.`,
         clientId,
       }
     },

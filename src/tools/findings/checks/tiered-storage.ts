@@ -62,9 +62,10 @@ function storeAhead(all: readonly Led[], commands: ClusterCommands): Finding[] {
       evidence: [
         `Partition ${partition} ends before the stored ${offsetRange(start, end)}, which new records would get again.`,
       ],
-      advice:
+      advice: '',
+      command:
         `If these disks are an earlier copy of a cluster that is gone, run "${commands.takeOverStore()}" before clients write: ` +
-        'the partitions then continue behind the stored records. If this finding stays, start an empty cluster with --restore.',
+        'the partitions then continue after the stored records. If this finding stays, start an empty cluster with --restore.',
       topic,
     }
   })
@@ -84,7 +85,8 @@ function failedReads(all: readonly Led[], nowMs: number, commands: ClusterComman
       evidence: [
         `Broker ${nodeId} failed at offset ${offset} of partition ${partition}, ${duration(nowMs - atMs)} ago: ${reason}.`,
       ],
-      advice: `Make the store available to the broker, or restore the object that is lost or damaged. "${commands.scrub()}" lists such objects.`,
+      advice: 'Make the store available to the broker, or restore the object that is lost or damaged.',
+      command: `"${commands.scrub()}" lists such objects.`,
       topic,
     }
   })

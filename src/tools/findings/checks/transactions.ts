@@ -111,6 +111,7 @@ async function ongoing(
   return [
     {
       kind: 'open-transaction',
+      key: [transactionalId],
       severity: 'error',
       summary: `The transaction of ${transactionalId} has been open for ${duration(openMs)}, and holds up the readers of ${listed(parts.map((part) => part.topic))}.`,
       evidence: [
@@ -139,6 +140,7 @@ function abandoned(
   const waiting = first ? `the readers of ${listed(parts.map(({ topic }) => topic))}` : `group ${groupId}`
   return {
     kind: 'open-transaction',
+    key: [transactionalId, 'gone'],
     severity: 'error',
     summary: `The producer of ${transactionalId} has gone, and its open transaction holds up ${waiting}.`,
     evidence: [
@@ -149,9 +151,8 @@ function abandoned(
         : [`Group ${groupId} cannot begin to read, since the transaction holds its offsets.`]),
       `Its coordinator aborts it in ${duration(leftMs)}.`,
     ],
-    advice:
-      'A producer that starts with the same transactional id ends the wait at once. Unless the application commits the ' +
-      `transaction after a restart, as Flink does, abort it: ${survey.client.commands.terminateTransaction(transactionalId)}`,
+    advice: 'A producer that starts with the same transactional id ends the wait at once.',
+    command: `Unless the application commits the transaction after a restart, as Flink does, abort it: ${survey.client.commands.terminateTransaction(transactionalId)}`,
     transactionalId,
     clientId,
     ...(first && { topic: first.topic, partition: first.partition }),
@@ -166,13 +167,15 @@ function hanging(survey: Survey, parts: readonly OpenTransaction[]): Finding[] {
   return [
     {
       kind: 'open-transaction',
+      key: [topic, String(producerId)],
       severity: 'error',
       summary: `A transaction of producer ${producerId} hangs, and holds up the readers of ${topic}.`,
       evidence: [
         ...heldUpText(survey, parts),
         `No coordinator lists the transaction, and its last record is ${duration(idleMs)} old.`,
       ],
-      advice: `Abort it: ${survey.client.commands.abortTransaction({ topic, partition }, startOffset)}`,
+      advice: '',
+      command: `Abort it: ${survey.client.commands.abortTransaction({ topic, partition }, startOffset)}`,
       topic,
       partition,
     },

@@ -30,6 +30,7 @@ export async function unassignedPartitions(survey: Survey): Promise<Finding[]> {
     groupBy(waiting, ({ groupId }) => groupId),
     ([groupId, spans]) => ({
       kind: 'unread-partitions',
+      key: [groupId, 'unassigned'],
       severity: 'error',
       summary: `Group ${groupId} has assigned ${listed(spans.map(partitionKey))} to no member.`,
       evidence: [

@@ -17,6 +17,7 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
 const MAX_DESCRIBED = 5
+const DOUBT = { kind: 'group-stuck', severity: 'warning', evidence: [] } as const
 
 /** A group has not committed the offsets from `offset` up to `to`. */
 type Doubt = Stall & { readonly to: number }
@@ -26,18 +27,19 @@ type Doubt = Stall & { readonly to: number }
  * prefetches for a hanging handler looks like one that never commits on purpose. Once it has left its group at
  * max.poll.interval.ms, it looks like one that has unsubscribed.
  *
- * @param byRepeats the sentences of `failingConsumers`, by group
+ * @param byRepeats the undecided groups of `failingConsumers`
  */
 export async function undecidedGroups(
   survey: Survey,
   findings: readonly Finding[],
-  byRepeats: ReadonlyMap<string, string> = new Map(),
-): Promise<string[]> {
+  byRepeats: readonly Finding[] = [],
+): Promise<Finding[]> {
   const stuck = new Set(findings.filter(({ kind }) => kind === 'group-stuck').map(({ groupId }) => groupId))
+  const named = new Set([...stuck, ...byRepeats.map(({ groupId }) => groupId)])
   const stalls = recordedStalls(survey, new Map([...survey.deserted, ...survey.groupHistory]).values()).filter(
-    (stall) => !stuck.has(stall.groupId) && !byRepeats.has(stall.groupId) && isOpenCase(survey, stall),
+    (stall) => !named.has(stall.groupId) && isOpenCase(survey, stall),
   )
-  const failing = [...byRepeats].filter(([groupId]) => !stuck.has(groupId))
+  const failing = byRepeats.filter(({ groupId }) => !stuck.has(groupId))
   if (stalls.length + failing.length === 0) return []
   const stalled = new Set(stalls.map(({ groupId }) => groupId))
   const offsets = (await survey.offsets()).filter(({ groupId }) => stalled.has(groupId))
@@ -48,13 +50,15 @@ export async function undecidedGroups(
     .filter(({ offset, to, end }) => offset < Math.min(to, end))
     .sort((one, other) => other.to - other.offset - (one.to - one.offset))
   const groups = [...groupBy(doubts, ({ groupId }) => groupId).values()]
-  const sentences = failing.splice(0, MAX_DESCRIBED).map(([, sentence]) => sentence)
-  for (let reads = 0; reads < MAX_READ && groups.length > 0 && sentences.length < MAX_DESCRIBED; reads++) {
+  const described = failing.splice(0, MAX_DESCRIBED)
+  for (let reads = 0; reads < MAX_READ && groups.length > 0 && described.length < MAX_DESCRIBED; reads++) {
     const ofGroup = groups.shift()!
-    if (await mayHaveRecords(survey, ofGroup[0]!)) sentences.push(describe(survey, ofGroup))
+    if (await mayHaveRecords(survey, ofGroup[0]!)) described.push(describe(survey, ofGroup))
   }
-  const others = [...failing.map(([groupId]) => groupId), ...groups.map(([first]) => first!.groupId)]
-  return others.length > 0 ? [...sentences, `These groups may be stuck too: ${listed(others)}.`] : sentences
+  const others = [...failing.map(({ groupId }) => groupId!), ...groups.map(([first]) => first!.groupId)]
+  if (others.length === 0) return described
+  const summary = `These groups may be stuck too: ${listed(others)}.`
+  return [...described, { ...DOUBT, summary, advice: '' }]
 }
 
 const placeOf = (one: GroupOffset): string => `${partitionKey(one)} ${one.groupId}`
@@ -88,17 +92,17 @@ async function mayHaveRecords(survey: Survey, doubt: Doubt): Promise<boolean> {
   return records?.length !== 0
 }
 
-function describe(survey: Survey, doubts: readonly Doubt[]): string {
+function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
   const first = doubts[0]!
   const { groupId, offset, forMs, isFetched, mayBeAhead } = first
   const total = doubts.reduce((sum, one) => sum + one.to - one.offset, 0)
   const records = `up to ${count(total, 'record')} of ${listed(doubts.map(partitionKey))}`
   const received = doubts.every((one) => one.isFetched) ? 'has received' : 'may have received'
-  const facts = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
-  const readings = hasLeft(survey, groupId)
+  const summary = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
+  const advice = hasLeft(survey, groupId)
     ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
       'Either its handler hangs and has exceeded max.poll.interval.ms (kafkajs: sessionTimeout), or it has unsubscribed on purpose: see its log.'
     : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
   const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
-  return [facts, readings, ...(isFetched && !mayBeAhead ? [skip] : [])].join(' ')
+  return { ...DOUBT, summary, advice, command: isFetched && !mayBeAhead ? skip : undefined, groupId }
 }

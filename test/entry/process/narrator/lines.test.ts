@@ -33,14 +33,18 @@ t.test('a look, a seek and a new connection get no line, and a flood gets eleven
 
 t.test('a finding is told at its second report, and again only after a minute without it', async (t) => {
   const lines = new FindingLines()
-  const told = (second: number, ...summaries: string[]) => {
-    const findings = summaries.map(
-      (summary): Finding => ({ kind: 'group-stuck', severity: 'error', summary, evidence: [], advice: '' }),
-    )
-    return lines.take({ findings, unchecked: [], failures: [] }, 1000 * second).length
-  }
-  const stuck = (offset: number, seconds: number) => `Group 7 is at offset ${offset} of a-0 for ${seconds} seconds.`
-  t.same([told(0, 'Passing.'), told(1), told(2, 'Passing.')], [0, 0, 0])
+  const told = (second: number, ...findings: Finding[]) =>
+    lines.take({ findings, unchecked: [], failures: [] }, 1000 * second).length
+  const stuck = (offset: number, seconds: number): Finding => ({
+    kind: 'group-stuck',
+    key: [offset],
+    severity: 'error',
+    summary: `It is stuck, last in a-${seconds}.`,
+    evidence: [],
+    advice: '',
+    partition: seconds,
+  })
+  t.same([told(0, stuck(0, 0)), told(1), told(2, stuck(0, 0))], [0, 0, 0])
   t.same([told(3, stuck(1, 3)), told(4, stuck(1, 4)), told(5, stuck(1, 5))], [0, 1, 0])
   t.same([told(6), told(7, stuck(1, 7)), told(8, stuck(1, 8))], [0, 0, 0])
   t.same([told(9, stuck(2, 9)), told(10, stuck(2, 10))], [0, 1], 'another offset is another finding')
