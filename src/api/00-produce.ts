@@ -22,9 +22,10 @@ import { ProduceRequest, ProduceResponse } from '../../protocol/api/00-produce.t
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import { transactionalBatch } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { REGISTRY_CLIENT_ID } from '../clients/identity.ts'
 import type { AppendRequest, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
-import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.ts'
+import { withExpectedOffset } from './conditional-append.ts'
 import { failed } from './failed-produce.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
@@ -116,7 +117,7 @@ function checkTopics(
       else refused.push(failed(topic ?? name, topicId, partition, refusal))
     }
   }
-  return { entries: context.clientId === CONDITIONAL_PRODUCER ? entries.map(withExpectedOffset) : entries, refused }
+  return { entries: context.clientId === REGISTRY_CLIENT_ID ? entries.map(withExpectedOffset) : entries, refused }
 }
 
 /** Returns undefined if the client may write to the topic, and otherwise the error that each of its partitions gets. */

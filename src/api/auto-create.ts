@@ -1,6 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { type Right, topicAccess } from './authorize.ts'
-import { IN_PROCESS, type RequestContext } from './handler.ts'
+import type { RequestContext } from './handler.ts'
 import { internalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
@@ -14,9 +14,6 @@ interface NewTopic {
 
 export const errorOfMissing = (name: string): ErrorCode =>
   isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
-
-/** The topic that each client has created last. Its Metadata and JoinGroup requests may go to different nodes. */
-const createdTopics = new WeakMap<object, { readonly topic: string; readonly produceRequests: number }>()
 
 /**
  * Auto-creates missing topics, and returns a map from topic name to error code (NONE on success). Existing topics are
@@ -33,13 +30,7 @@ export async function createMissingTopics(
     if (!isLegalTopicName(name)) return errorOfMissing(name)
     if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
     const outcome = await createMissingTopic(services, name)
-    if (outcome === ErrorCode.NONE && context.connection !== IN_PROCESS) {
-      services.observer?.autoCreated(name, context.clientId)
-      const topic = services.image().topics.byName.get(name)
-      if (topic !== undefined) services.journal?.autoCreated(topic, context.clientId)
-      const client = services.clients?.clientOf(context.connection)
-      if (client !== undefined) createdTopics.set(client, { topic: name, produceRequests: client.produceRequests })
-    }
+    if (outcome === ErrorCode.NONE) services.witness?.autoCreated(context.connection, name)
     return outcome
   }
   const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
@@ -56,16 +47,14 @@ export function subscriptionWarning(services: Services): (context: RequestContex
   let hasWarned = false
   return ({ connection, clientId }) => {
     if (hasWarned || connection.library !== 'kafkajs') return
-    const client = services.clients?.clientOf(connection)
-    const created = client && createdTopics.get(client)
-    // A client that has written since has created the topic as a producer.
-    if (created === undefined || created.produceRequests !== client!.produceRequests) return
+    const topic = services.clients?.createdTopicOf(connection)
+    if (topic === undefined) return
     if (services.config['odradek.auto.create.topics.answer'] !== 'warn') return
     hasWarned = true
     services.logger.warn(
       'a kafkajs consumer has subscribed to a topic that did not exist. On Apache Kafka subscribe() fails there with ' +
         'UNKNOWN_TOPIC_OR_PARTITION, so create the topic first. odradek.auto.create.topics.answer=unknown gives that answer',
-      { topic: created.topic, client: clientId },
+      { topic, client: clientId },
     )
   }
 }

@@ -2,12 +2,9 @@ import { BATCH_OVERHEAD, BatchView } from '../../protocol/records/batch.ts'
 import type { ProduceEntry } from '../replica/types.ts'
 
 /**
- * The client id with which the built-in schema registry produces to another node. A batch from this client is appended
- * only if its base offset equals the log end offset, which makes the write a compare-and-set (ADR 16). Apache Kafka, in
- * contrast, refuses any base offset but 0.
+ * A batch that the built-in schema registry produces to another node is appended only if its base offset equals the log
+ * end offset, which makes the write a compare-and-set (ADR 16). Apache Kafka, in contrast, refuses any base offset but 0.
  */
-export const CONDITIONAL_PRODUCER = '__odradek_schema_registry'
-
 export function withExpectedOffset(entry: ProduceEntry): ProduceEntry {
   const { records } = entry
   if (records.length < BATCH_OVERHEAD) return entry

@@ -1,5 +1,5 @@
 import { clusterCommands } from '../base/advice.ts'
-import { TOOL_CLIENT_IDS } from '../base/request.ts'
+import { claimedRole } from '../clients/identity.ts'
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { RequestContext } from './handler.ts'
@@ -38,8 +38,7 @@ export async function removeGoneMembers(
   kind: 'description' | 'change',
   groupIds: readonly string[],
 ): Promise<void> {
-  const isOwn =
-    connection.isOpen === undefined || connection.library === 'Odradek' || TOOL_CLIENT_IDS.includes(clientId)
+  const isOwn = connection.isOpen === undefined || connection.library === 'Odradek' || claimedRole(clientId) === 'tool'
   if (kind === 'description' && isOwn) return
   await Promise.all(groupIds.flatMap((groupId) => groups.departures.makeWay(groupId, { kind }) ?? []))
 }

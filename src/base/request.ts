@@ -14,18 +14,6 @@ export interface RequestHeader {
 /** The client software name that a node sends in ApiVersions when it connects to other nodes. */
 export const NODE_SOFTWARE_NAME = 'odradek-node'
 
-/** Client id of the web console. */
-export const CONSOLE_CLIENT_ID = 'odradek-console'
-
-/** Client id of `odradek doctor`, `watch` and `trace`. */
-export const DOCTOR_CLIENT_ID = 'odradek-doctor'
-
-/** The clients that only look at a cluster. */
-export const TOOL_CLIENT_IDS: readonly string[] = [CONSOLE_CLIENT_ID, DOCTOR_CLIENT_ID]
-
-/** Client id with which the load of a dump asks brokers in other processes. */
-export const LOAD_CLIENT_ID = 'odradek-load'
-
 /** The client libraries that the broker can tell apart. Wrappers such as kcat and Spring Kafka count as their library. */
 export type Library =
   | 'Java'

@@ -13,7 +13,7 @@ export interface Closing {
 }
 
 /** The end of the conversation on one connection. */
-export interface Link {
+export interface Conversation {
   fetches: boolean
   lastApiKey: number
   /** The time of the last request, or of the answer for which a member has waited. */
@@ -41,28 +41,32 @@ const KAFKA_GO_TIMEOUT_MS = 4500
 /** No connection counts as idle sooner. librdkafka closes one up to 2 s before its limit. */
 const MIN_IDLE_MS = 2500
 
-export function isEndOfProcess(link: Link, library: Library | undefined, circumstances: Circumstances): boolean {
+export function isEndOfProcess(
+  talk: Conversation,
+  library: Library | undefined,
+  circumstances: Circumstances,
+): boolean {
   const { closing, hasOthers, isReading } = circumstances
   if (NEVER_CLOSE.includes(library)) return true
-  if (library === 'kafka-go') return !mayHaveEndedGeneration(link)
-  if (library === undefined && link.mustRejoin) return false
+  if (library === 'kafka-go') return !mayHaveEndedGeneration(talk)
+  if (library === undefined && talk.mustRejoin) return false
   // The others close one connection at a time, except for those that are idle. A process takes all of its own with it,
   // but what stays open may be of another process.
-  if (link.fetches) return !hasOthers || closing.connections > 1
+  if (talk.fetches) return !hasOthers || closing.connections > 1
   if (isReading && closing.fetchers > 0) return true
-  return !mayHaveIdled(link) && (!hasOthers || (!isReading && closing.connections > 1))
+  return !mayHaveIdled(talk) && (!hasOthers || (!isReading && closing.connections > 1))
 }
 
-const silenceMs = ({ lastActiveMs, endMs }: Link): number => endMs - lastActiveMs
+const silenceMs = ({ lastActiveMs, endMs }: Conversation): number => endMs - lastActiveMs
 
 /** A connection that has lasted from one heartbeat to the next is never idle for long enough. */
-const mayHaveIdled = (link: Link): boolean => link.heartbeats < 2 && silenceMs(link) > MIN_IDLE_MS
+const mayHaveIdled = (talk: Conversation): boolean => talk.heartbeats < 2 && silenceMs(talk) > MIN_IDLE_MS
 
 /**
  * kafka-go closes all its connections when it must rejoin, when its Metadata request finds new partitions, and after a
  * timeout. A broker that stood still reads the request that timed out just before the end of the connection.
  */
-const mayHaveEndedGeneration = (link: Link): boolean =>
-  link.mustRejoin ||
-  link.lastApiKey === API_KEY.METADATA ||
-  Math.max(silenceMs(link), link.lastGapMs) >= KAFKA_GO_TIMEOUT_MS
+const mayHaveEndedGeneration = (talk: Conversation): boolean =>
+  talk.mustRejoin ||
+  talk.lastApiKey === API_KEY.METADATA ||
+  Math.max(silenceMs(talk), talk.lastGapMs) >= KAFKA_GO_TIMEOUT_MS

@@ -3,8 +3,9 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
 import { BREAKPOINTS_KEY, type Breakpoints } from './breakpoints.ts'
-import { type Closing, isEndOfProcess, type Link } from './closings.ts'
+import { type Closing, type Conversation, isEndOfProcess } from './closings.ts'
 import { LibraryClues } from './library.ts'
+import type { Link } from './link.ts'
 import { Presence } from './presence.ts'
 import { SHORTCUT } from './shortcuts.ts'
 
@@ -25,16 +26,23 @@ interface Config {
 
 /** The connections from one host with one client id. They may belong to several processes. */
 interface Client {
+  readonly key: string
   /** The oldest comes first. */
   readonly open: Set<Tracked>
   /** The number of open connections of each library. */
   readonly libraries: Map<Library | undefined, number>
   uses(library: Library): boolean
   closing: Closing | undefined
-  produceRequests: number
+  /** The last topic that it has created by naming it, unless it has written since. */
+  createdTopic: string | undefined
 }
 
-interface Tracked extends Link {
+interface Answer {
+  readonly incoming: { readonly header: RequestHeader }
+  readonly response: unknown
+}
+
+interface Tracked extends Conversation {
   readonly client: Client
   readonly clues: LibraryClues
   /** Counts the connections of all clients. */
@@ -43,7 +51,10 @@ interface Tracked extends Link {
   closing: Closing | undefined
 }
 
-/** Knows the library of each connection, and what else its client has open. The nodes of one process share one. */
+/**
+ * Knows the library of each connection, and what else its client has open. It is the first listener of a broker's
+ * witness. The nodes of one process share one.
+ */
 export class ConnectedClients {
   /** The transactional ids of the open connections. It stays empty if `odradek.breakpoints` is off. */
   readonly transactionalIds = new Presence<ClientConnection>()
@@ -62,8 +73,8 @@ export class ConnectedClients {
   }
 
   /** Sets the connection's `library`. */
-  requested(connection: ClientConnection, header: RequestHeader, request: unknown): void {
-    const tracked = this.#tracked.get(connection) ?? this.#track(connection, header.clientId)
+  requested({ connection }: Link, header: RequestHeader, request: unknown): void {
+    const tracked = this.#tracked.get(connection)
     if (tracked === undefined) return
     const { client, clues } = tracked
     if (this.#judgesClosings) noteRequest(tracked, header.apiKey, this.#clock.wallMs())
@@ -71,7 +82,7 @@ export class ConnectedClients {
       const { transactionalId } = request as { transactionalId?: string | null }
       if (transactionalId) this.transactionalIds.heard(transactionalId, connection)
     }
-    if (header.apiKey === API_KEY.PRODUCE) client.produceRequests++
+    if (header.apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
     const before = clues.library
     clues.note(header, request, client.uses)
     connection.library = clues.library
@@ -80,8 +91,8 @@ export class ConnectedClients {
     count(client, clues.library, 1)
   }
 
-  answered(connection: ClientConnection, { apiKey }: RequestHeader, response: unknown): void {
-    if (!this.#judgesClosings || !OF_CLASSIC_MEMBERS.includes(apiKey)) return
+  answered({ connection }: Link, { incoming, response }: Answer): void {
+    if (!this.#judgesClosings || response === null || !OF_CLASSIC_MEMBERS.includes(incoming.header.apiKey)) return
     const tracked = this.#tracked.get(connection)
     if (tracked === undefined || !connection.isOpen) return
     tracked.lastActiveMs = this.#clock.wallMs()
@@ -101,15 +112,18 @@ export class ConnectedClients {
     return isEndOfProcess(tracked, tracked.clues.library, { closing: tracked.closing, hasOthers, isReading })
   }
 
-  /** Returns the same object for all connections of a client. */
-  clientOf(connection: ClientConnection): { readonly produceRequests: number } | undefined {
-    return this.#tracked.get(connection)?.client
+  autoCreated({ connection }: Link, topic: { readonly name: string }): void {
+    const client = this.#tracked.get(connection)?.client
+    if (client !== undefined) client.createdTopic = topic.name
   }
 
-  #track(connection: ClientConnection, clientId: string | null): Tracked | undefined {
-    if (!connection.isOpen || connection.whenClosed === undefined) return undefined
-    const key = `${connection.remote.host} ${clientId}`
-    const client = this.#clients.get(key) ?? newClient()
+  createdTopicOf(connection: ClientConnection): string | undefined {
+    return this.#tracked.get(connection)?.client.createdTopic
+  }
+
+  connected({ connection, client: key }: Link): void {
+    if (!connection.isOpen || connection.whenClosed === undefined) return
+    const client = this.#clients.get(key) ?? newClient(key)
     const tracked: Tracked = {
       client,
       clues: new LibraryClues(),
@@ -127,18 +141,16 @@ export class ConnectedClients {
     this.#tracked.set(connection, tracked)
     client.open.add(tracked)
     count(client, undefined, 1)
-    connection.whenClosed(() => {
-      this.#closed(tracked, connection.isEndedByClient === true)
-      if (client.open.size === 0) this.#clients.delete(key)
-    })
-    return tracked
   }
 
-  #closed(tracked: Tracked, isEndedByClient: boolean): void {
+  disconnected({ connection }: Link): void {
+    const tracked = this.#tracked.get(connection)
+    if (tracked === undefined) return
     const { client } = tracked
     client.open.delete(tracked)
     count(client, tracked.clues.library, -1)
-    if (!isEndedByClient) return
+    if (client.open.size === 0) this.#clients.delete(client.key)
+    if (!connection.isEndedByClient) return
     tracked.endMs = this.#clock.wallMs()
     let { closing } = client
     if (closing === undefined || tracked.endMs - closing.startMs > TOGETHER_MS || tracked.number > closing.lastNumber)
@@ -149,19 +161,19 @@ export class ConnectedClients {
   }
 }
 
-function newClient(): Client {
+function newClient(key: string): Client {
   const libraries: Client['libraries'] = new Map()
   const uses = (library: Library) => (libraries.get(library) ?? 0) > 0
-  return { open: new Set(), libraries, uses, closing: undefined, produceRequests: 0 }
+  return { key, open: new Set(), libraries, uses, closing: undefined, createdTopic: undefined }
 }
 
-function noteRequest(link: Link, apiKey: number, nowMs: number): void {
-  link.lastGapMs = nowMs - link.lastActiveMs
-  link.lastActiveMs = nowMs
-  link.lastApiKey = apiKey
-  if (apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH) link.fetches = true
-  if (apiKey === API_KEY.JOIN_GROUP) link.heartbeats = 0
-  if (HEARTBEATS.includes(apiKey)) link.heartbeats++
+function noteRequest(talk: Conversation, apiKey: number, nowMs: number): void {
+  talk.lastGapMs = nowMs - talk.lastActiveMs
+  talk.lastActiveMs = nowMs
+  talk.lastApiKey = apiKey
+  if (apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH) talk.fetches = true
+  if (apiKey === API_KEY.JOIN_GROUP) talk.heartbeats = 0
+  if (HEARTBEATS.includes(apiKey)) talk.heartbeats++
 }
 
 function count({ libraries }: Client, library: Library | undefined, change: number): void {

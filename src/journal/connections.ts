@@ -1,6 +1,7 @@
+import { clientKey } from '../clients/identity.ts'
 import type { ClusterEvent } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
-import { clientKey, connectionKey, trackedMap } from './readers.ts'
+import { connectionKey, trackedMap } from './readers.ts'
 
 const TOGETHER_MS = 1000
 

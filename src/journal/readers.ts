@@ -2,8 +2,8 @@
 // and host. Among the claims of one client id, the connection and the offset decide.
 import type { OfClient, OfPartition } from '../../protocol/journal.ts'
 import { BoundedMap } from '../base/bounded.ts'
-import { isLoopback } from '../base/loopback.ts'
 import { fitToHeap } from '../base/system/heap.ts'
+import { clientKey } from '../clients/identity.ts'
 import type { Seen } from './merge.ts'
 
 const MAX_TRACKED = 50_000
@@ -48,9 +48,6 @@ interface Spot {
   readonly readers: Set<Reader>
 }
 
-/** A client may use IPv4 for one connection to `localhost`, and IPv6 for the next. */
-export const clientKey = ({ host, clientId }: Pick<OfClient, 'host' | 'clientId'>): string =>
-  `${isLoopback(host) ? '' : host} ${clientId}`
 export const connectionKey = ({ nodeId, connection }: { nodeId: number; connection: number }): string =>
   `${nodeId} ${connection}`
 const partitionKey = ({ topic, partition }: OfPartition): string => `${topic} ${partition}`

@@ -2,8 +2,8 @@
 import type { OfPartition } from '../../protocol/journal.ts'
 import type { Offsets } from '../../protocol/offsets.ts'
 import { listed } from '../base/words.ts'
+import { clientKey } from '../clients/identity.ts'
 import { type ClusterEvent, groupIdsOf, topicsOf } from './events.ts'
-import { clientKey } from './readers.ts'
 
 export interface PlacedRecord extends OfPartition {
   readonly offset: number

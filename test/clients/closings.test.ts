@@ -21,6 +21,19 @@ t.test('a killed client has gone, also beside another process with its client id
   }
 })
 
+t.test('the connections of both address families are of one client', async (t) => {
+  for (const hasTwin of [false, true]) {
+    const clients = new Clients()
+    if (hasTwin) java(clients)
+    const group = clients.open('librdkafka HEARTBEAT/3')
+    const fetcher = clients.open('librdkafka FETCH/16', { host: '::1' })
+    group.close()
+    t.notOk(group.hasGone())
+    fetcher.close()
+    t.ok(group.hasGone())
+  }
+})
+
 t.test('a client that closes its idle connections lives while it has the one that fetches', async (t) => {
   const clients = new Clients()
   const { bootstrap, group, fetcher } = java(clients)

@@ -3,6 +3,7 @@ import { IN_PROCESS } from '../../src/api/handler.ts'
 import type { ClientConnection } from '../../src/base/request.ts'
 import type { Clock } from '../../src/base/time.ts'
 import { ConnectedClients } from '../../src/clients/connected-clients.ts'
+import { Link } from '../../src/clients/link.ts'
 
 const FETCH = { replicaId: -1, sessionId: 0, sessionEpoch: 0, topics: [] }
 
@@ -23,17 +24,20 @@ export class Clients {
       isOpen: true,
       whenClosed: (task) => tasks.push(task),
     }
+    const link = new Link(connection, 0, clientId)
+    this.clients.connected(link)
     const send = (words: string, body: object = FETCH, errorCode = 0) => {
       for (const [name = '', version] of words.split(' ').map((word) => word.split('/'))) {
         const apiKey = version === undefined ? API_KEY.API_VERSIONS : API_KEY[name as keyof typeof API_KEY]
         const header = { apiKey, apiVersion: Number(version ?? 3), correlationId: 0, clientId }
-        this.clients.requested(connection, header, { clientSoftwareName: name, ...body })
-        this.clients.answered(connection, header, { errorCode })
+        this.clients.requested(link, header, { clientSoftwareName: name, ...body })
+        this.clients.answered(link, { incoming: { header }, response: { errorCode } })
       }
       return connection.library
     }
     const close = (isEndedByClient = true) => {
       Object.assign(connection, { isOpen: false, isEndedByClient })
+      this.clients.disconnected(link)
       for (const task of tasks) task()
     }
     const hasGone = (isReading = true) => this.clients.hasGone(connection, isReading)

@@ -46,7 +46,7 @@ t.test('a connection without ApiVersions has the library of its client, if its v
   clients.open('kgo')
   t.equal(clients.open('JOIN_GROUP/9').library, undefined, 'two libraries fit')
   t.equal(clients.open('FETCH/11', { clientId: 'other' }).library, undefined)
-  t.equal(clients.open('FETCH/11', { host: '127.0.0.2' }).library, undefined)
+  t.equal(clients.open('FETCH/11', { host: '10.0.0.2' }).library, undefined)
   kafkajs.close()
   t.equal(fetcher.send('FETCH/11'), 'kafkajs')
   fetcher.close()

@@ -125,7 +125,6 @@ export class Dispatcher {
         return this.#close(incoming, undefined, `${handler.request.name} v${apiVersion}: ${error.message}`)
       throw error
     }
-    this.#clients?.requested(connection, header, request)
     this.#witness?.requested(incoming, request)
     const startedMs = this.#services.requests === undefined ? 0 : this.#services.clock.monotonicMs()
     const response = await this.#respond({ handler, request, incoming, context })
@@ -134,7 +133,6 @@ export class Dispatcher {
     if (context.usage?.throttleMs && this.kind === 'broker')
       this.#services.observer?.throttled(incoming, context.usage.throttleMs)
     if (response === null) return { kind: 'none' }
-    this.#clients?.answered(connection, header, response)
     this.onResponse?.(apiKey, response)
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
       return this.#unsupportedApiVersions(correlationId, versions)
@@ -154,10 +152,6 @@ export class Dispatcher {
 
   get #witness(): Services['witness'] {
     return this.kind === 'broker' ? this.#services.witness : undefined
-  }
-
-  get #clients(): Services['clients'] {
-    return this.kind === 'broker' ? this.#services.clients : undefined
   }
 
   /** Passes a request to the controller without decoding it. */

@@ -1,6 +1,7 @@
 import type { Entry, JournalPage } from '../../../protocol/journal.ts'
 import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
-import { BoundedMap, shortened } from '../../base/bounded.ts'
+import { BoundedMap } from '../../base/bounded.ts'
+import { Link } from '../../clients/link.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import { RUN } from '../../journal/merge.ts'
 import { metadataFacts } from '../../journal/metadata-facts.ts'
@@ -9,7 +10,7 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import { IN_PROCESS } from '../handler.ts'
 import { isInternalTopic } from '../internal-topics.ts'
-import type { Exchange, Facts, Link } from '../witness/facts.ts'
+import type { Exchange, Facts } from '../witness/facts.ts'
 import { apiName, type Failure, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
 import { GroupNotes, type Membership } from './groups.ts'
 import { clientOf, Notebook, type NotebookOptions } from './notebook.ts'
@@ -17,7 +18,7 @@ import { RecordNotes } from './records.ts'
 
 const MAX_REFUSALS = 1000
 /** Writes from the broker's own process, as of a test's `produce`. */
-const OWN_LINK: Link = { connection: IN_PROCESS, number: 0, clientId: 'odradek', isTool: false }
+const OWN_LINK = new Link(IN_PROCESS, 0, 'odradek')
 
 export interface RecorderOptions extends NotebookOptions, Membership {
   readonly nodeId: number
@@ -74,8 +75,8 @@ export class JournalRecorder implements Facts {
     this.#hasMetadata = true
   }
 
-  autoCreated({ name: topic, id: topicId, partitions }: TopicImage, clientId: string): void {
-    const fact = { topic, topicId, partitions: partitions.size, clientId: shortened(clientId) }
+  autoCreated({ clientId }: Link, { name: topic, id: topicId, partitions }: TopicImage): void {
+    const fact = { topic, topicId, partitions: partitions.size, clientId }
     if (!isInternalTopic(topic)) this.#notebook.note('rare', { kind: 'topic-created', ...fact })
   }
 
@@ -101,15 +102,7 @@ export class JournalRecorder implements Facts {
 
   #refused(link: Link, api: string, { error, message, topic, groupId, transactionalId }: Failure): void {
     const notebook = this.#notebook
-    const key = JSON.stringify([
-      link.clientId,
-      link.connection.remote.host,
-      api,
-      error,
-      topic,
-      groupId,
-      transactionalId,
-    ])
+    const key = JSON.stringify([link.client, api, error, topic, groupId, transactionalId])
     const last = this.#refusals.get(key)
     if (last !== undefined && notebook.extends(last, RUN.ageMs)) last.count++
     else {

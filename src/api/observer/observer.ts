@@ -19,7 +19,7 @@ import type { Logger } from '../../base/logger.ts'
 import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
@@ -160,12 +160,8 @@ export class Observer implements Facts {
     this.#clientOf(link, nowMs).loginFailed(refusal, nowMs)
   }
 
-  /** Notes that a topic was created automatically because this client asked for the topic's metadata. */
-  autoCreated(topic: string, clientId: string): void {
-    const { image, clock } = this.#options
-    const topicId = image().topics.byName.get(topic)?.id
-    if (topicId !== undefined && !this.#autoCreated.has(topicId))
-      this.#autoCreated.set(topicId, { topic, clientId: shortened(clientId), atMs: clock.wallMs() })
+  autoCreated({ clientId }: Link, { name: topic, id }: TopicImage): void {
+    if (!this.#autoCreated.has(id)) this.#autoCreated.set(id, { topic, clientId, atMs: this.#options.clock.wallMs() })
   }
 
   /** Records that a follower is about to truncate its log to `offset`, because the leader lacks the later records. */

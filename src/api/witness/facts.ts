@@ -1,19 +1,13 @@
 import type { LoginRefusal } from '../../../protocol/observations.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import type { FileRange } from '../../base/chunks.ts'
-import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
+import type { IncomingRequest, RequestHeader } from '../../base/request.ts'
+import type { Link } from '../../clients/link.ts'
+import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { Failure } from './failure.ts'
 
-/** One connection of a client. */
-export interface Link {
-  readonly connection: ClientConnection
-  readonly number: number
-  /** That of its last request, shortened. */
-  clientId: string
-  /** Whether this is the console or a command that only looks, by its name and its right to diagnostics. */
-  isTool: boolean
-}
+export type { Link }
 
 /** A partition that exists. */
 export interface Place {
@@ -60,9 +54,11 @@ export interface Facts {
   /** The broker has closed a connection before the login or the first valid request. */
   turnedAway?(link: Link, refusal: LoginRefusal): void
   /** Comes before the request is handled, and before its other facts. */
-  requested?(link: Link, apiKey: number, request: unknown): void
+  requested?(link: Link, header: RequestHeader, request: unknown): void
   /** Comes after all injected faults, and before the other facts of the response. */
   answered?(link: Link, exchange: Exchange): void
+  /** A request has named a missing topic, and so created it. */
+  autoCreated?(link: Link, topic: TopicImage): void
 
   listed?(link: Link, place: Place, offset: number, isEnd: boolean): void
   /** A consumer asks for records at the cursor. */
@@ -90,7 +86,7 @@ export interface Facts {
 }
 
 const NAMES = [
-  ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered'] as const),
+  ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered', 'autoCreated'] as const),
   ...([
     'listed',
     'fetching',

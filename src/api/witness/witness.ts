@@ -1,14 +1,17 @@
+import type { ApiVersionsRequest } from '../../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { LoginRefusal } from '../../../protocol/observations.ts'
 import { shortened } from '../../base/bounded.ts'
-import { type ClientConnection, type IncomingRequest, isFromNode, TOOL_CLIENT_IDS } from '../../base/request.ts'
+import { type ClientConnection, type IncomingRequest, isFromNode, NODE_SOFTWARE_NAME } from '../../base/request.ts'
+import { claimedRole } from '../../clients/identity.ts'
+import { Link } from '../../clients/link.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Operation } from '../../security/authorizer.ts'
 import { mayOnCluster, rightTo } from '../authorize.ts'
 import type { Services } from '../services.ts'
-import { allOf, type Facts, type Link } from './facts.ts'
+import { allOf, type Facts } from './facts.ts'
 import { type Failure, isNormalStep, subjectOf } from './failure.ts'
 import { Fetches } from './fetches.ts'
 import { firstError } from './first-error.ts'
@@ -30,17 +33,13 @@ export interface WitnessOptions {
   isInjected(code: number): boolean
 }
 
-interface Known extends Scene {
-  sentId: string | null
-}
-
 /** Reads the requests of a broker's clients and their responses, once for all listeners. It runs for each request. */
 export class Witness {
   readonly #options: WitnessOptions
   readonly #fetches: Fetches
   readonly #readings: ReadonlyMap<number, Reading>
   /** Null marks the connection of another node. */
-  readonly #known = new WeakMap<ClientConnection, Known | null>()
+  readonly #known = new WeakMap<ClientConnection, Scene | null>()
   #connections = 0
   readonly #tell: Required<Facts>
 
@@ -55,10 +54,12 @@ export class Witness {
 
   requested(incoming: IncomingRequest, request: unknown): void {
     const { apiKey } = incoming.header
-    // Only its handler sets the software name, by which a node is known.
-    const scene = apiKey === API_KEY.API_VERSIONS ? undefined : this.#sceneOf(incoming)
+    // The connection gets its software name only from the handler.
+    if (apiKey === API_KEY.API_VERSIONS && (request as ApiVersionsRequest).clientSoftwareName === NODE_SOFTWARE_NAME)
+      return
+    const scene = this.#sceneOf(incoming)
     if (scene === undefined) return
-    scene.tell.requested(scene.link, apiKey, request)
+    scene.tell.requested(scene.link, incoming.header, request)
     if (apiKey === API_KEY.FETCH) this.#fetches.requested(request as never, scene)
   }
 
@@ -87,8 +88,13 @@ export class Witness {
   }
 
   turnedAway(clientId: string | null, connection: ClientConnection, { error, message }: LoginRefusal): void {
-    const link = { connection, number: ++this.#connections, clientId: shortened(clientId ?? ''), isTool: false }
+    const link = new Link(connection, ++this.#connections, clientId)
     this.#tell.turnedAway(link, { error, message: shortened(message) })
+  }
+
+  autoCreated(connection: ClientConnection, name: string): void {
+    const [link, topic] = [this.linkOf(connection), this.#topicOf(name, undefined)]
+    if (link && topic) this.#tell.autoCreated(link, topic)
   }
 
   /** Returns undefined for the connection of a node, or one that has sent no request. */
@@ -110,18 +116,18 @@ export class Witness {
       return undefined
     }
     const isNew = known === undefined
-    known ??= this.#add(connection)
+    known ??= this.#add(connection, header.clientId)
     const { link } = known
-    if (known.sentId !== header.clientId) link.clientId = shortened(header.clientId ?? '')
-    known.sentId = header.clientId
-    link.isTool = TOOL_CLIENT_IDS.includes(link.clientId) && (isLogin || this.#may(connection, 'DESCRIBE_CONFIGS'))
+    link.identify(header.clientId)
+    const role = claimedRole(link.clientId)
+    link.role = role !== 'tool' || isLogin || this.#may(connection, 'DESCRIBE_CONFIGS') ? role : 'application'
     if (isNew) known.tell.connected(link)
     return known
   }
 
-  #add(connection: ClientConnection): Known {
-    const link = { connection, number: ++this.#connections, clientId: '', isTool: false }
-    const known: Known = { link, tell: this.#tell, topicOf: this.#topicOf, sentId: null }
+  #add(connection: ClientConnection, clientId: string | null): Scene {
+    const link = new Link(connection, ++this.#connections, clientId)
+    const known: Scene = { link, tell: this.#tell, topicOf: this.#topicOf }
     this.#known.set(connection, known)
     connection.whenClosed?.(() => {
       this.#fetches.forget(link)

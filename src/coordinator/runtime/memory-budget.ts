@@ -2,8 +2,8 @@ import type { BudgetUse } from '../../../protocol/observations.ts'
 import { Accounts, namePattern, type Spender } from '../../base/budgets/spenders.ts'
 import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
 import type { Logger } from '../../base/logger.ts'
-import { LOAD_CLIENT_ID } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
+import { LOAD_CLIENT_ID } from '../../clients/identity.ts'
 import { type Holder, type Holdings, largeHolders } from './large-holders.ts'
 
 const MIB = 1024 * 1024

@@ -1,5 +1,5 @@
 import type { Argv } from 'yargs'
-import { DOCTOR_CLIENT_ID } from '../../base/request.ts'
+import { DOCTOR_CLIENT_ID } from '../../clients/identity.ts'
 import { FINDING_KINDS, paragraphOf, published } from '../../tools/findings/finding.ts'
 import { reportText } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, command } from './common/command.ts'

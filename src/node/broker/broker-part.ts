@@ -11,7 +11,7 @@ import type { Witness } from '../../api/witness/witness.ts'
 import type { Offset } from '../../base/brand.ts'
 import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
-import { ConnectedClients } from '../../clients/connected-clients.ts'
+import type { ConnectedClients } from '../../clients/connected-clients.ts'
 import { type Shortcuts, shortcutsOf } from '../../clients/shortcuts.ts'
 import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
@@ -120,7 +120,7 @@ export class BrokerPart {
     this.observer = diagnostics.observer
     this.journal = diagnostics.journal
     this.witness = diagnostics.witness
-    this.clients = resources.setup.clients ?? new ConnectedClients(clock, values)
+    this.clients = diagnostics.clients
     const shortcuts = shortcutsOf(resources.setup.config.given)
     this.fetchWaits = new FetchWaits(values, shortcuts, clock)
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))

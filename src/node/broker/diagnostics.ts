@@ -5,6 +5,7 @@ import { type CurrentOffset, currentOffsetOf } from '../../api/observer/trends.t
 import type { Services } from '../../api/services.ts'
 import { Witness } from '../../api/witness/witness.ts'
 import type { System } from '../../base/ports.ts'
+import { ConnectedClients } from '../../clients/connected-clients.ts'
 import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
 import { heapBytesOf } from '../heap-share.ts'
 import type { NodeResources } from '../node-resources.ts'
@@ -18,6 +19,7 @@ type Time = Pick<System, 'clock' | 'timers'>
 /** Creates the witness of a broker's requests and its listeners. They use the other parts of `broker` only later. */
 export function createDiagnostics(resources: NodeResources, services: Services, broker: BrokerPart, time: Time) {
   const { live, logger, quorum, setup, system } = resources
+  const clients = setup.clients ?? new ConnectedClients(system.clock, live.values)
   const observer = createObserver(resources, broker, time)
   let journals = 0
   const journal = new JournalRecorder({
@@ -33,13 +35,13 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
     services,
-    listeners: [...observer.listeners, ...journal.listeners],
+    listeners: [clients, ...observer.listeners, ...journal.listeners],
     guest: () => setup.hooks?.listener(),
     image: () => quorum.loader.image,
     replicas: () => broker.replicas,
     isInjected: (code) => setup.hooks?.faults.hasInjected(code) ?? false,
   })
-  return { observer, journal, witness }
+  return { clients, observer, journal, witness }
 }
 
 function createObserver(resources: NodeResources, broker: BrokerPart, { clock, timers }: Time): Observer {

@@ -1,7 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import { CONDITIONAL_PRODUCER } from '../../api/conditional-append.ts'
+import { REGISTRY_CLIENT_ID } from '../../clients/identity.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
 import type { NodeConnector } from '../../net/connector.ts'
@@ -48,7 +48,7 @@ export class NodeSchemasTopic implements SchemasTopic {
     this.#nodeId = live.values['node.id']
     this.#brokers = new BrokerClient({
       nodeId: this.#nodeId,
-      clientId: CONDITIONAL_PRODUCER,
+      clientId: REGISTRY_CLIENT_ID,
       listener,
       connector,
       image: () => this.#image,

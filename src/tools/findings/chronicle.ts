@@ -3,12 +3,12 @@ import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap, pushBounded } from '../../base/bounded.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { fitToHeap } from '../../base/system/heap.ts'
+import { clientKey, isLookingClient, isLookingGroup } from '../../clients/identity.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
-import { clientKey, connectionKey } from '../../journal/readers.ts'
+import { connectionKey } from '../../journal/readers.ts'
 import type { Client } from '../client/client.ts'
 import { JournalReader } from '../client/journal.ts'
 import { partitionKey } from '../client/topic-partitions.ts'
-import { isLookingClient, isLookingGroup } from './looks.ts'
 
 const MAX_READINGS = 20_000
 const MAX_GROUPS = 2000

@@ -1,7 +1,7 @@
 import { CRASH_PAUSE_MS, type GroupEvidence, STALL_MS } from '../../../protocol/observations.ts'
+import { isLookingGroup } from '../../clients/identity.ts'
 import { partitionKey, type TopicPartition } from '../client/topic-partitions.ts'
 import type { GroupOffset } from './groups.ts'
-import { isLookingGroup } from './looks.ts'
 import type { Survey } from './survey.ts'
 
 /** The check for stuck groups reads unconsumed records from at most this many partitions. */

@@ -1,7 +1,7 @@
 // Members of the group `billing` on real connections.
 import type { Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { DOCTOR_CLIENT_ID } from '../../../src/base/request.ts'
+import { DOCTOR_CLIENT_ID } from '../../../src/clients/identity.ts'
 import type { BrokerOptions } from '../../../src/entry/library/start-broker.ts'
 import { TestBroker, type Wire } from '../../api/harness.ts'
 import { joinOf } from '../../api/streams-commands.ts'

@@ -1,6 +1,6 @@
 import type { HostPort } from '../../../base/network.ts'
-import { DOCTOR_CLIENT_ID } from '../../../base/request.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
+import { CLI_CLIENT_ID, DOCTOR_CLIENT_ID } from '../../../clients/identity.ts'
 import { VERSION } from '../../../node/version.ts'
 import { Client } from '../../../tools/client/client.ts'
 import { InternalTopicError } from '../../../tools/client/internal-topics.ts'
@@ -11,7 +11,6 @@ import { ControllerWatch, lacksMajority, type Outage } from './controller-watch.
 import type { Bootstrap } from './options.ts'
 import { warn } from './progress.ts'
 
-const CLIENT_ID = 'odradek-cli'
 const SOFTWARE = { name: 'odradek', version: VERSION }
 /** Shown when a broker hangs up without answering. SASL listeners do that to clients that do not log in. */
 const SASL_HINT = 'If this listener uses SASL, give --command-config.'
@@ -27,7 +26,7 @@ const watches = new WeakMap<Client, ControllerWatch>()
 export async function withClient<T>(
   { servers, security, timeoutMs, reach, retry, slabs }: Bootstrap,
   use: (client: Client) => Promise<T>,
-  clientId = CLIENT_ID,
+  clientId = CLI_CLIENT_ID,
 ): Promise<T> {
   const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined

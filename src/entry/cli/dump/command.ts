@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { SlabPool } from '../../../base/slabs.ts'
+import { DUMP_CLIENT_ID } from '../../../clients/identity.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer } from '../common/options.ts'
@@ -8,7 +9,6 @@ import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
 
-const CLIENT_ID = 'odradek-dump'
 const RATE_UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }
 
 const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
@@ -77,7 +77,7 @@ async function dump(args: ArgumentsOf<typeof dumpOptions>): Promise<void> {
   const { takeDump } = await import('../../../tools/dump/take/take-dump.ts')
   // A pool lets Fetch responses reuse buffers, which saves time on allocation and garbage collection.
   const source = { ...args.bootstrapServer, slabs: new SlabPool() }
-  const dumping = withClient(source, (client) => takeDump(client, output, options), CLIENT_ID)
+  const dumping = withClient(source, (client) => takeDump(client, output, options), DUMP_CLIENT_ID)
   process.stdout.write(`${await dumping.finally(() => progress(''))}\n`)
 }
 

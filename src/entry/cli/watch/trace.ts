@@ -1,6 +1,6 @@
 import type { Argv } from 'yargs'
-import { DOCTOR_CLIENT_ID } from '../../../base/request.ts'
 import { count, listed, printable, withCommas } from '../../../base/words.ts'
+import { DOCTOR_CLIENT_ID } from '../../../clients/identity.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { timeOf } from '../../../journal/line.ts'
 import type { Client } from '../../../tools/client/client.ts'

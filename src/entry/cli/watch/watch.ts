@@ -1,7 +1,7 @@
 import type { Argv } from 'yargs'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import { DOCTOR_CLIENT_ID } from '../../../base/request.ts'
 import { count, printable } from '../../../base/words.ts'
+import { DOCTOR_CLIENT_ID } from '../../../clients/identity.ts'
 import { type ClusterEvent, fits } from '../../../journal/events.ts'
 import { lineOf } from '../../../journal/line.ts'
 import { textOf } from '../../../journal/text.ts'

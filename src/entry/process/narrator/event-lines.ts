@@ -1,9 +1,9 @@
 import { BoundedMap } from '../../../base/bounded.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { count, listed } from '../../../base/words.ts'
+import { isLookingGroup } from '../../../clients/identity.ts'
 import type { ClusterEvent } from '../../../journal/events.ts'
 import { textOf } from '../../../journal/text.ts'
-import { isLookingGroup } from '../../../tools/findings/looks.ts'
 
 const MAX_LINES = 10
 const MAX_TOPICS = 1000

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import { DOCTOR_CLIENT_ID } from '../../../base/request.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
+import { DOCTOR_CLIENT_ID } from '../../../clients/identity.ts'
 import { VERSION } from '../../../node/version.ts'
 import { Client, type Transport } from '../../../tools/client/client.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'

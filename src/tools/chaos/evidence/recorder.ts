@@ -1,5 +1,6 @@
 import { OrderedTasks } from '../../../base/ordered-tasks.ts'
 import type { Timer } from '../../../base/time.ts'
+import { claimedRole } from '../../../clients/identity.ts'
 import type { AppendListener } from '../../../replica/types.ts'
 import { findOffsets } from '../../initial-data/local-cluster/groups.ts'
 import type { ChaosTimeline } from '../../instruments/chaos-timeline.ts'
@@ -9,7 +10,6 @@ import { timelineOf } from '../timeline.ts'
 import { CatchUp } from '../verdicts/catch-up.ts'
 import { judge, judgeLosses } from '../verdicts/judge.ts'
 import type { Judgement, Rules } from '../verdicts/verdict.ts'
-import { isOwnClient } from './clients.ts'
 import { readEarlierRecords } from './earlier-records.ts'
 import { addEffects, type Effect } from './effects.ts'
 import type { FailureNotice } from './failures.ts'
@@ -97,7 +97,12 @@ export class Recorder implements Recording {
     this.onAppend = witness.produces.appended
     history.hasEarlierDeliveries = cluster.requests
       .list()
-      .some(({ api, clientId }) => CONSUMER_APIS.includes(api) && !isOwnClient(clientId))
+      .some(
+        ({ api, clientId }) =>
+          CONSUMER_APIS.includes(api) &&
+          claimedRole(clientId) === 'application' &&
+          !/^(broker-\d+|raft-client)-/.test(clientId),
+      )
     cluster.recording?.stop()
     cluster.recording = this
     cluster.timeline = () =>

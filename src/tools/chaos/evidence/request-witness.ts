@@ -3,7 +3,8 @@ import type { Offsets } from '../../../../protocol/offsets.ts'
 import { isInternalTopic } from '../../../api/internal-topics.ts'
 import type { Commit, Link as Connection, Cursor, Exchange, Facts, Member, Place } from '../../../api/witness/facts.ts'
 import type { FileRange } from '../../../base/chunks.ts'
-import { type Client, isOwnClient, type Link } from './clients.ts'
+import type { RequestHeader } from '../../../base/request.ts'
+import type { Client, Link } from './clients.ts'
 import { ConsumeWitness } from './consume-witness.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
@@ -25,8 +26,8 @@ export class RequestWitness implements Facts {
     this.#consumes = new ConsumeWitness(history)
   }
 
-  requested(from: Connection, apiKey: number, request: unknown): void {
-    const link = this.#linkOf(from)
+  requested(from: Connection, { apiKey }: RequestHeader, request: unknown): void {
+    const link = apiKey === API_KEY.API_VERSIONS ? undefined : this.#linkOf(from)
     if (link === undefined) return
     const { client } = link
     link.lastRequestMs = this.#history.nowMs
@@ -103,7 +104,7 @@ export class RequestWitness implements Facts {
   #linkOf(from: Connection): Link | undefined {
     if (this.#history.isFull) return undefined
     const known = this.#links.get(from)
-    if (known !== undefined || isOwnClient(from.clientId)) return known
+    if (known !== undefined || from.role !== 'application') return known
     const link = { client: this.#clientOf(from.clientId), lastRequestMs: this.#history.nowMs }
     this.#links.set(from, link)
     return link

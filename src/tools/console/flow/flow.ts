@@ -1,5 +1,6 @@
 // Gathers who writes and reads which topic. The journal adds to what the protocol and the list of clients tell.
-import { CONSOLE_CLIENT_ID } from '../../../base/request.ts'
+
+import { CONSOLE_CLIENT_ID } from '../../../clients/identity.ts'
 import type { Client } from '../../client/client.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { seenClients } from '../../client/observations.ts'

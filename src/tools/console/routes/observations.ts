@@ -1,7 +1,7 @@
 // Routes that return the brokers' diagnostic data: detected problems, clients, their requests, and group events.
 
 import { groupBy } from '../../../base/group-by.ts'
-import { CONSOLE_CLIENT_ID } from '../../../base/request.ts'
+import { CONSOLE_CLIENT_ID } from '../../../clients/identity.ts'
 import { required } from '../../../http/fields.ts'
 import { clientRequests, groupEvents, seenClients } from '../../client/observations.ts'
 import { examine } from '../../findings/examine.ts'

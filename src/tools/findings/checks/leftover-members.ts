@@ -1,6 +1,6 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { clientKey } from '../../../journal/readers.ts'
+import { clientKey } from '../../../clients/identity.ts'
 import type { Member } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { Group } from '../groups.ts'

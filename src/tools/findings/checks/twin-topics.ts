@@ -1,7 +1,7 @@
+import { isLookingClient, isLookingGroup } from '../../../clients/identity.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
-import { isLookingClient, isLookingGroup } from '../looks.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'

@@ -1,5 +1,5 @@
 import type { System } from '../../../base/ports.ts'
-import { LOAD_CLIENT_ID } from '../../../base/request.ts'
+import { LOAD_CLIENT_ID } from '../../../clients/identity.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
 import { AWAIT_LOAD } from '../../../node/client-hold.ts'
 import { VERSION } from '../../../node/version.ts'
