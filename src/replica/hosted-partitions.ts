@@ -195,7 +195,8 @@ export class HostedPartitions {
         partition.config = config
         partition.log.config = config
         // With a lower min.insync.replicas the high watermark may advance.
-        if (partition.leaderState?.advanceHighWatermark()) changed.add(partition)
+        partition.leaderState?.advanceHighWatermark()
+        changed.add(partition)
       }
     }
   }

@@ -4,6 +4,9 @@ import type { AlterPartitionRequest, AlterPartitionResponse } from '../../protoc
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { BrokerEpoch } from '../base/brand.ts'
 
+/** One partition of a Fetch response. */
+export type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
+
 /**
  * A follower's connection to a leader. A call rejects if the connection breaks. It rejects with the NetworkError
  * ETIMEDOUT if no response arrives in time. After either failure the follower closes the connection and opens a new

@@ -434,6 +434,7 @@ export class ReplicaManager {
    * changed, or when the partition was deleted.
    */
   changed(partition: Partition): void {
+    this.fetchers?.changed(partition)
     this.moves.changed(partition)
     this.produces.check(partition)
     this.fetches.check(partition)

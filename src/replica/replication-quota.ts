@@ -107,6 +107,11 @@ export class FollowerQuota extends ReplicationQuota {
    * is never throttled.
    */
   throttles(partition: Partition, lag: number | undefined): boolean {
-    return lag !== 0 && this.isListed(partition) && this.isExceeded
+    return this.appliesTo(partition, lag) && this.isExceeded
+  }
+
+  /** Returns whether the partition is throttled whenever the rate is above the limit. */
+  appliesTo(partition: Partition, lag: number | undefined): boolean {
+    return lag !== 0 && this.isListed(partition)
   }
 }

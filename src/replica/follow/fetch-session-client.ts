@@ -12,6 +12,8 @@ export interface AskedPartition {
   readonly lastFetchedEpoch: LeaderEpoch
   readonly logStartOffset: Offset
   readonly maxBytes: number
+  /** A request lists its partitions by rising rank. */
+  readonly rank: number
 }
 
 type SessionFields = Required<
@@ -26,31 +28,46 @@ export class FetchSessionClient {
   #id = NO_SESSION
   #epoch = INITIAL_EPOCH
   /** The follower's copy of the leader's fetch session: each partition with the fetch parameters last sent for it. */
-  #asked: ReadonlyMap<string, AskedPartition> = new Map()
+  readonly #asked = new Map<string, AskedPartition>()
+  /** What the next request adds to `#asked` or changes in it, and what it removes. */
+  #wanted = new Map<string, AskedPartition>()
+  #unwanted = new Map<string, AskedPartition>()
+
+  /** True if the next request would leave the session without partitions. */
+  get isEmpty(): boolean {
+    return this.#wanted.size === 0 && this.#unwanted.size === this.#asked.size
+  }
 
   /** Returns the fetch parameters that were most recently sent to the leader for a partition of this session. */
   asked(key: string): AskedPartition | undefined {
     return this.#asked.get(key)
   }
 
-  partitions(): IterableIterator<string> {
-    return this.#asked.keys()
+  /** Fetches a partition with these parameters from the next request on. */
+  want(key: string, partition: AskedPartition): void {
+    this.#unwanted.delete(key)
+    if (isSame(this.#asked.get(key), partition)) this.#wanted.delete(key)
+    else this.#wanted.set(key, partition)
+  }
+
+  forget(key: string): void {
+    const asked = this.#asked.get(key)
+    this.#wanted.delete(key)
+    if (asked !== undefined) this.#unwanted.set(key, asked)
   }
 
   /**
    * Builds those fields of the next Fetch request that depend on the session: its id, its epoch, and the partitions to
    * update or forget.
-   *
-   * @param wanted all partitions to fetch, with the most urgent first. The caller must not change the map afterwards.
    */
-  request(wanted: ReadonlyMap<string, AskedPartition>): SessionFields {
-    const before = this.#asked
-    this.#asked = wanted
+  request(): SessionFields {
+    for (const [key, partition] of this.#wanted) this.#asked.set(key, partition)
+    for (const key of this.#unwanted.keys()) this.#asked.delete(key)
     const isFull = this.#epoch === INITIAL_EPOCH
-    const changed: AskedPartition[] = []
-    const gone: AskedPartition[] = []
-    for (const [key, partition] of wanted) if (isFull || !isSame(before.get(key), partition)) changed.push(partition)
-    if (!isFull) for (const [key, partition] of before) if (!wanted.has(key)) gone.push(partition)
+    const changed = [...(isFull ? this.#asked : this.#wanted).values()].sort((one, other) => one.rank - other.rank)
+    const gone = isFull ? [] : [...this.#unwanted.values()]
+    this.#wanted = new Map()
+    this.#unwanted = new Map()
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,

@@ -6,6 +6,7 @@ import type { Log } from '../../log/log.ts'
 import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
 import type { Partition } from '../partition.ts'
+import type { PartitionAnswer } from '../ports.ts'
 import type { Truncation } from './follower.ts'
 import { truncationAtStart } from './follower.ts'
 
@@ -20,6 +21,12 @@ export interface FetchTarget {
   readonly log: Log
   truncateTo(offset: Offset, keepAs?: SetAsideReason): void
   restartAt(offset: Offset, keepAs?: SetAsideReason, history?: RemoteHistory): void
+}
+
+/** Pairs the fetch state of a partition with that partition's data in a Fetch response. */
+export interface Answered {
+  readonly state: FetchState
+  readonly answer: PartitionAnswer
 }
 
 /**
@@ -42,14 +49,12 @@ export class FetchState<Target extends FetchTarget = Partition> {
    * until the first response.
    */
   lag: number | undefined
-  /** Monotonic time before which the partition is not fetched. */
-  readyAtMs = Number.NEGATIVE_INFINITY
+  /** A Fetch request lists its partitions by rising rank. */
+  rank = 0
   /**
    * The number of Fetch requests that a newly elected leader rejected because it had not yet learned of its election.
    */
   earlyFetches = 0
-  /** True while other replicas are asked about gaps or the last batch. The partition is not fetched meanwhile. */
-  isAskingPeers = false
   /** The fetch offset at which the last batch was compared with the leader's. */
   checkedOffset: Offset | undefined
   /** Why the leader's records could not be copied, and at which fetch offset. */

@@ -1,7 +1,8 @@
 import { javaHash } from '../../base/hash.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
-import { Fetcher, type FetcherContext, type Refusal } from './fetcher.ts'
+import { Fetcher, type Refusal } from './fetcher.ts'
+import type { FetcherContext } from './fetcher-context.ts'
 
 /**
  * Manages the fetchers that replicate partitions from their leaders to this broker. Fetchers are created on demand, up
@@ -12,6 +13,8 @@ export class FetcherManager {
   refused = 0
   readonly #context: FetcherContext
   readonly #fetchers = new Map<string, Fetcher>()
+  /** The fetcher of each partition, by partition key. */
+  readonly #assigned = new Map<string, Fetcher>()
   /** The partitions whose replication has failed. They are not fetched again until their leader epoch changes. */
   readonly #failed = new Map<string, Partition>()
   /** While a test has stalled this broker: the partitions that it would fetch. */
@@ -80,10 +83,15 @@ export class FetcherManager {
     for (const partition of all) this.#remove(partition)
     for (const partition of all) {
       if (!canFetch(partition)) continue
-      if (this.#stalled === undefined) this.#fetcherOf(partition).add(partition)
+      if (this.#stalled === undefined) this.#add(partition)
       else this.#stalled.add(partition)
     }
     this.#closeIdle()
+  }
+
+  /** Called when the offsets, the ISR, the config or the state of a partition have changed. */
+  changed(partition: Partition): void {
+    this.#assigned.get(partition.key)?.changed(partition)
   }
 
   /** Ends replication of these partitions. */
@@ -123,10 +131,17 @@ export class FetcherManager {
     this.#fetchers.clear()
   }
 
+  #add(partition: Partition): void {
+    const fetcher = this.#fetcherOf(partition)
+    this.#assigned.set(partition.key, fetcher)
+    fetcher.add(partition)
+  }
+
   #remove(partition: Partition): void {
     this.#failed.delete(partition.key)
     this.#stalled?.delete(partition)
-    for (const fetcher of this.#fetchers.values()) if (fetcher.remove(partition)) return
+    this.#assigned.get(partition.key)?.remove(partition)
+    this.#assigned.delete(partition.key)
   }
 
   #fetcherOf({ topic, index, leader }: Partition): Fetcher {

@@ -25,24 +25,13 @@ export interface GapVerdict {
   readonly refusal?: string
 }
 
-/** Pauses the partition, and compares the batches that its leader has sent with those of the other replicas. */
+/** Compares the batches that the leader has sent with those of the other replicas. */
 export async function checkGaps(
-  peers: PeerReader,
-  state: FetchState,
-  fetched: readonly BatchView[],
-): Promise<GapVerdict> {
-  if (fetched.length === 0) return {}
-  state.isAskingPeers = true
-  const verdict = await askPeers(peers, state, fetched)
-  state.isAskingPeers = false
-  return verdict
-}
-
-async function askPeers(
   peers: PeerReader,
   { partition, fetchOffset: offset }: FetchState,
   fetched: readonly BatchView[],
 ): Promise<GapVerdict> {
+  if (fetched.length === 0) return {}
   const bases = new Set(fetched.map(({ baseOffset }) => baseOffset))
   const last = fetched.at(-1)!
   let end = last.nextOffset

@@ -15,9 +15,20 @@ const asked = (index: number, fetchOffset = 0, topicId = 'BBBBBBBBBBBBBBBBBBBBBA
   lastFetchedEpoch: 0,
   logStartOffset: 0,
   maxBytes: 1000,
+  rank: index,
 })
 
 const wanted = (...partitions: AskedPartition[]) => new Map(partitions.map((each) => [partitionKey(each), each]))
+
+const lastWanted = new WeakMap<FetchSessionClient, Iterable<string>>()
+
+/** Returns the request after which the session has just these partitions. */
+function requestFor(client: FetchSessionClient, partitions: ReadonlyMap<string, AskedPartition>) {
+  for (const key of lastWanted.get(client) ?? []) client.forget(key)
+  for (const [key, partition] of partitions) client.want(key, partition)
+  lastWanted.set(client, partitions.keys())
+  return client.request()
+}
 
 const indexes = ({ topics }: { topics: readonly { partitions: readonly { partition: number }[] }[] }) =>
   topics.flatMap(({ partitions }) => partitions.map(({ partition }) => partition))
@@ -26,16 +37,16 @@ t.test(
   'the first request of a fetch session lists all partitions, and later requests list only added, changed and removed partitions',
   (t) => {
     const client = new FetchSessionClient()
-    const first = client.request(wanted(asked(0), asked(1), asked(2)))
+    const first = requestFor(client, wanted(asked(0), asked(1), asked(2)))
     t.match(first, { sessionId: 0, sessionEpoch: 0, forgottenTopicsData: [] })
     t.same(indexes(first), [0, 1, 2])
     t.equal(client.accept({ errorCode: 0, sessionId: 77 }), ErrorCode.NONE)
-    const second = client.request(wanted(asked(0), asked(1, 5), asked(3)))
+    const second = requestFor(client, wanted(asked(0), asked(1, 5), asked(3)))
     t.match(second, { sessionId: 77, sessionEpoch: 1 })
     t.same(indexes(second), [1, 3])
     t.same(second.forgottenTopicsData, [{ topicId: 'BBBBBBBBBBBBBBBBBBBBBA', partitions: [2] }])
     client.accept({ errorCode: 0, sessionId: 77 })
-    const third = client.request(wanted(asked(0), asked(1, 5), asked(3)))
+    const third = requestFor(client, wanted(asked(0), asked(1, 5), asked(3)))
     t.match(third, { sessionId: 77, sessionEpoch: 2, topics: [], forgottenTopicsData: [] })
     t.equal(client.asked(partitionKey(asked(1)))?.fetchOffset, 5, 'the last requested offset is kept')
     t.end()
@@ -47,13 +58,13 @@ t.test(
   (t) => {
     const open = () => {
       const client = new FetchSessionClient()
-      client.request(wanted(asked(0)))
+      requestFor(client, wanted(asked(0)))
       client.accept({ errorCode: 0, sessionId: 77 })
-      client.request(wanted(asked(0)))
+      requestFor(client, wanted(asked(0)))
       return client
     }
     const next = (client: FetchSessionClient) => {
-      const request = client.request(wanted(asked(0)))
+      const request = requestFor(client, wanted(asked(0)))
       return [request.sessionId, request.sessionEpoch, indexes(request)]
     }
     const gone = open()
@@ -86,7 +97,7 @@ t.test('leader and follower agree on the partitions of a session after any seque
         const now = wanted(
           ...want.map(({ index, fetchOffset, topic }) => asked(index, fetchOffset, `BBBBBBBBBBBBBBBBBBBBB${topic}`)),
         )
-        const { topics, forgottenTopicsData, sessionId = 0, sessionEpoch = 0 } = client.request(now)
+        const { topics, forgottenTopicsData, sessionId = 0, sessionEpoch = 0 } = requestFor(client, now)
         const context = leader.begin({
           sessionId,
           sessionEpoch,

@@ -1,0 +1,94 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { writerOf } from '../../log/space/volume.ts'
+import { validateForFollower } from '../../log/validator.ts'
+import type { FetchSchedule } from './fetch-schedule.ts'
+import type { Answered, FetchState } from './fetch-state.ts'
+import type { FetcherContext } from './fetcher-context.ts'
+import { checkGaps, hasUnexplainedGap } from './gap-check.ts'
+import { WriteBarrier } from './write-barrier.ts'
+
+/** The errors for data that was damaged in transit or at the leader. Such data is fetched again after the backoff. */
+const RETRIABLE_DAMAGE: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_RECORD])
+
+/** Appends the records that a fetcher has received, and applies the leader's offsets. */
+export class FollowerAppender {
+  readonly #context: FetcherContext
+  readonly #schedule: FetchSchedule
+
+  constructor(context: FetcherContext, schedule: FetchSchedule) {
+    this.#context = context
+    this.#schedule = schedule
+  }
+
+  /** Appends the fetched records of a partition. Returns false if they could not be appended. */
+  append({ state, answer: { records, highWatermark } }: Answered, barrier: WriteBarrier): boolean {
+    if (records === null || records.length === 0) return true
+    const { partition } = state
+    if (partition.log.volume?.admits(writerOf(partition.topic), records.length) === false) {
+      this.#schedule.backOff(state)
+      // The leader's offsets still apply, since they let this replica delete records.
+      return true
+    }
+    try {
+      if (hasUnexplainedGap(partition, records, highWatermark)) {
+        // The buffer of the response is reused while the other replicas are asked.
+        const fetched = validateForFollower(Buffer.from(records), 0, state.leaderEpoch)
+        this.#schedule.hold(state, this.#appendWithGaps(state, fetched))
+        return true
+      }
+      if (!state.append(records)) {
+        this.#schedule.backOff(state)
+        return false
+      }
+    } catch (error) {
+      this.#appendFailed(state, error)
+      return false
+    }
+    barrier.add(partition)
+    this.#schedule.moveToEnd(state)
+    this.#context.traffic.received(partition, records.length)
+    return true
+  }
+
+  #appendFailed(state: FetchState, error: unknown): void {
+    if (error instanceof ProtocolError && RETRIABLE_DAMAGE.has(error.code)) this.#schedule.refuse(state, error.message)
+    else this.#schedule.fail(state.partition, error)
+  }
+
+  async #appendWithGaps(state: FetchState, fetched: readonly BatchView[]): Promise<void> {
+    const { partition, fetchOffset } = state
+    this.#schedule.backOff(state)
+    const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
+    if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
+    if (refusal !== undefined) this.#schedule.refuse(state, refusal)
+    if (records === undefined) return
+    try {
+      this.#context.traffic.received(partition, records.length)
+      if (!state.append(records)) return
+      this.#schedule.backOff(state, 0)
+      await this.write(state)
+    } catch (error) {
+      this.#appendFailed(state, error)
+    }
+  }
+
+  /** Resolves when the pending appends of the partition are written, or have failed. */
+  write({ partition }: FetchState): Promise<void> {
+    const barrier = new WriteBarrier(this.#context.writer)
+    barrier.add(partition)
+    return barrier.wait()
+  }
+
+  /** Applies the leader's high watermark, then its log start offset. */
+  applyLeaderOffsets({ state, answer }: Answered): void {
+    if (!this.#schedule.isCurrent(state)) return
+    const { partition } = state
+    state.advanced(answer.highWatermark)
+    try {
+      if (partition.applyLeaderOffsets(answer.highWatermark, answer.logStartOffset)) this.#context.changed(partition)
+    } catch (error) {
+      this.#schedule.fail(partition, error)
+    }
+  }
+}

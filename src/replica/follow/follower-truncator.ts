@@ -1,0 +1,122 @@
+import { type ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
+import { isCompacted } from '../../log/topic-config.ts'
+import type { Partition } from '../partition.ts'
+import type { PartitionAnswer } from '../ports.ts'
+import type { FetchSchedule } from './fetch-schedule.ts'
+import type { Answered, FetchState } from './fetch-state.ts'
+import type { FetcherContext } from './fetcher-context.ts'
+import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
+import { findOtherHistory } from './history-check.ts'
+
+/** Truncates or restarts the logs of a fetcher that do not continue into the leader's. */
+export class FollowerTruncator {
+  readonly #context: FetcherContext
+  readonly #schedule: FetchSchedule
+
+  constructor(context: FetcherContext, schedule: FetchSchedule) {
+    this.#context = context
+    this.#schedule = schedule
+  }
+
+  /**
+   * Truncates the logs for which a Fetch response reports a diverging epoch. The high watermark and the log start offset
+   * of those answers are not applied.
+   */
+  handleDivergences(diverged: readonly Answered[]): void {
+    const cuts = diverged.map(({ state, answer }) => {
+      const { log } = state.partition
+      const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
+      if (truncation.kind === 'cut') log.expectCut(truncation.to)
+      return { state, truncation, isRefetched: seemsRefetched(log, answer) }
+    })
+    for (const { state, truncation, isRefetched } of cuts)
+      if (this.#schedule.isCurrent(state)) this.#truncate(state, truncation, isRefetched ? 'refetched' : undefined)
+  }
+
+  /** Compares the last batch with the leader's, since the next fetch may put the partition into the ISR. */
+  async checkHistory(state: FetchState): Promise<void> {
+    const { fetchOffset } = state
+    const from = await findOtherHistory(state, this.#context.peers)
+    if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
+    if (from === 'later') this.#schedule.retrySoon(state)
+    else if (from === undefined) state.checkedOffset = fetchOffset
+    else if (typeof from === 'object') this.handleDivergences([{ state, answer: from }])
+    else this.#truncate(state, { kind: 'cut', to: from }, 'diverged')
+  }
+
+  /** Lets the log continue after a segment in tiered storage (KIP-405). */
+  async startFromStore(state: FetchState): Promise<void> {
+    const { partition } = state
+    try {
+      const history = await partition.log.tiering.historyFor(partition)
+      const isWanted = this.#schedule.isCurrent(state) && partition.log.isTiered && history.offset > state.fetchOffset
+      if (isWanted) this.#truncate(state, { kind: 'restart', at: history.offset, history })
+      else this.#schedule.backOff(state)
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error
+      if (this.#schedule.isCurrent(state)) this.#schedule.refuse(state, error.message)
+    }
+  }
+
+  /** Fits the log to the leader's range of offsets after OFFSET_OUT_OF_RANGE. */
+  resolveOutOfRange(state: FetchState, range: Offsets | ErrorCode): void {
+    const { partition } = state
+    if (!this.#schedule.isCurrent(state)) return
+    if (typeof range === 'object') {
+      // The checksum omits a batch's leader epoch. One above the leader's is damage, and no fetch would ever pass it.
+      const to = partition.log.epochs.entries.find(({ epoch }) => epoch > state.leaderEpoch)?.startOffset
+      this.#truncate(state, to === undefined ? truncationOutOfRange(partition.log, range) : { kind: 'cut', to })
+      state.advanced(range.end)
+    } else if (reactionTo(range, partition.leaderEpoch === state.leaderEpoch) === 'fail') {
+      this.#schedule.fail(partition, new ProtocolError(range))
+    } else {
+      this.#schedule.backOff(state)
+    }
+  }
+
+  #truncate(state: FetchState, truncation: Truncation, cause?: 'refetched' | 'diverged'): void {
+    const isRefetched = cause === 'refetched'
+    const { partition } = state
+    const { highWatermark, logEndOffset } = partition.log
+    const { isInSync } = partition
+    const mayExceedLeader = partition.mayExceedLeader || cause === 'diverged'
+    const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
+    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
+    try {
+      if (truncation.kind === 'cut' && partition.log.repair.correctEpochsAt(truncation.to)) {
+        state.lastFetchedEpoch = partition.log.latestEpoch
+        return
+      }
+      if (truncation.kind === 'cut' && keepAs === 'diverged' && !partition.log.canSetAside(truncation.to)) {
+        this.#schedule.refuse(state, 'the disk is too full to set aside the records that the leader lacks')
+        return
+      }
+      // A follower that the leader makes fetch the whole log again has not diverged.
+      if (truncation.kind === 'cut' && truncation.to < logEndOffset && !isRefetched)
+        this.#context.onDivergence?.(partition, truncation.to)
+      if (!state.truncate(truncation, keepAs)) return
+    } catch (error) {
+      this.#schedule.fail(partition, error)
+      return
+    }
+    const { topic, index, log } = partition
+    const fields = { topic, partition: index, from: logEndOffset, to: log.logEndOffset }
+    if (isCopiedAnew && keepAs !== 'diverged')
+      this.#context.logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
+    else if (log.logEndOffset < highWatermark)
+      this.#context.logger.warn('log truncated below the high watermark', fields)
+    else this.#context.logger.debug('log truncated', fields)
+    this.#context.changed(partition)
+  }
+}
+
+/**
+ * Guesses whether the leader is making this follower refetch the whole log. A leader forces a refetch if the follower
+ * may have missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch
+ * response looks the same as for a diverged log.
+ */
+function seemsRefetched(log: Partition['log'], { divergingEpoch, highWatermark }: PartitionAnswer): boolean {
+  const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
+  return divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
+}
