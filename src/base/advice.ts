@@ -35,6 +35,7 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
     listTransactions: () => line('transactions', 'list'),
     moveGroupToEnd: (group: string, at: Partition) => reset(group, placeOf(at), '--to-latest', '--execute'),
     moveGroupToStart: (group: string, topic: string) => reset(group, topic, '--to-earliest', '--execute'),
+    resumeCleaning: () => line('storage', 'resume-cleaning'),
     scrub: () => line('scrub'),
     setFeature: (feature: string, level: number) => line('features', 'set', `${feature}=${level}`),
     showRecord: (at: Partition, offset: number) =>
@@ -49,6 +50,8 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
       ),
     takeOverStore: () => line('storage', 'take-over'),
     terminateTransaction: (transactionalId: string) => line('transactions', 'terminate', transactionalId),
+    unconfigureTopic: (topic: string, keys: readonly string[]) =>
+      line('configs', 'alter', 'topic', topic, ...keys.flatMap((key) => ['--delete-config', key])),
     truncate: (at: Partition, offset: number) => line('topics', 'truncate', placeOf(at), '--to-offset', offset),
   }
 }

@@ -166,3 +166,6 @@ export function parseDirName(name: string): (TopicPartition & { kind: DirKind })
   if (dash <= 0 || !/^\d{1,10}$/.test(digits)) return undefined
   return { topic: plain.slice(0, dash), partition: Number(digits), kind: (marked?.[2] as DirKind) ?? 'log' }
 }
+
+/** Error codes with which a file system refuses a name. */
+export const NAME_PROBLEMS: ReadonlySet<string> = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])

@@ -14,5 +14,8 @@ export const STORE_NOTE = 'odradek.store.note.'
 /** The time at which a start has rebuilt the metadata, which may have lost the notes of earlier claims. */
 export const RECOVERED_NOTE = `${STORE_NOTE}recovered.ms`
 
+/** Lists the partitions of a topic whose retention and compaction a start has put on hold (ADR 30). */
+export const holdNoteOf = (topicId: string): string => `${STORE_NOTE}hold.${topicId}`
+
 /** In CreateTopics, a restore gives a topic its former id and a leader epoch as the value `ID:EPOCH` of this config. */
 export const RESTORED_AS = 'odradek.restored.as'

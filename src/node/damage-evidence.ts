@@ -12,6 +12,7 @@ import type { Voter } from '../raft/types.ts'
 import type { ControllerClient } from './controller-client.ts'
 import { healthOf } from './health/evidence.ts'
 import type { NodeComponents } from './node-components.ts'
+import { heldTopics, overwrittenTopics } from './recovery/cleaning-holds.ts'
 
 /** Below the time for which `findings()` waits for a broker. */
 const VOTER_TIMEOUT_MS = 1500
@@ -48,6 +49,8 @@ export function damageOf(
     scrub: scrubber.evidence,
     refusals: broker?.replicas.fetchers?.refusals ?? [],
     setAside: [...logs.strays.reported, ...setAside.sort((one, other) => other.createdMs - one.createdMs)],
+    held: heldTopics(quorum.loader.image),
+    overwritten: overwrittenTopics(quorum.loader.image),
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,
     recoverCommand: quorum.recoverCommand,

@@ -32,14 +32,15 @@ import { openAdmin } from './metrics/admin-server.ts'
 import { Measurements } from './metrics/measurements.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { type NodeQuorumPeers, quorumPeers } from './quorum-peers.ts'
+import { markProduction, maybeWithoutRecovery } from './recovery/production-mark.ts'
+import type { LoadedNode } from './recovery/rebuild-metadata.ts'
+import { beforeLogsLoad, beforeQuorumOpens } from './recovery/recovery.ts'
+import { httpListenersOf } from './recovery/taken-ports.ts'
 import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer, warnOfKeySets } from './sasl.ts'
 import { noteVersion } from './sent-versions.ts'
-import { type LoadedNode, recoverIfNeeded, renameWrongFiles } from './storage/auto-recovery.ts'
 import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
-import { markProduction, RECOVER_KEY, withholdsRecovery, withoutRecovery } from './storage/production-mark.ts'
 import { refuseUnusableDirs } from './storage/start-checks.ts'
-import { httpListenersOf, refuseTakenPorts } from './storage/taken-ports.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
@@ -107,8 +108,7 @@ export class Node {
    *   damaged. If the node's disks have failed, the error is a DiskError.
    */
   constructor(system: System, given: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
-    const isWithheld = withholdsRecovery(system.disk, given.config, allDirsOf(given))
-    const setup = isWithheld ? withoutRecovery(given) : given
+    const setup = maybeWithoutRecovery(system.disk, given)
     this.#system = system
     this.#ownHold = ownHoldOf(setup)
     this.#setup = this.#ownHold ? { ...setup, clientHold: this.#ownHold } : setup
@@ -211,16 +211,7 @@ export class Node {
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
     refuseUnusableDirs(this.#system, this.#setup)
-    // A cluster in one process has tried the ports of all its nodes.
-    if (this.#setup.nodesInProcess === undefined && !this.#setup.temporary) {
-      const { clients, controllers } = this.#listeners
-      await refuseTakenPorts(this.#system, this.#setup.config.values, allDirsOf(this.#setup), [
-        ...controllers,
-        ...clients,
-        ...httpListenersOf(this.#setup.config.values, this.#roles.broker),
-      ])
-    }
-    renameWrongFiles(this.#system, this.#setup, this.#logger)
+    await this.#beforeLogsLoad(this.#listeners)
     const volumes = volumesOf(this.#system, this.#setup, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {
       const disk = volumes.guard(this.#system.disk)
@@ -232,10 +223,21 @@ export class Node {
     // A failure is thrown last, because a locked directory explains more than a port in use.
     await Promise.allSettled(bound)
     this.#logs = await this.#openLogs(volumes)
-    if (!this.#logs.acceptsLoss && !this.#setup.temporary)
+    if (!this.#live.values['odradek.auto.recover.enable'] && !this.#setup.temporary)
       for (const { path, isOnline } of this.#logs.dirs) if (isOnline) markProduction(this.#system.disk, path)
     await Promise.all(bound)
     this.#registry = await this.#openRegistry()
+  }
+
+  #beforeLogsLoad({ clients, controllers }: NodeListeners): Promise<void> {
+    const setup = this.#setup
+    const config = setup.config.values
+    const triesPorts = setup.nodesInProcess === undefined && !setup.temporary
+    const addresses = triesPorts ? [...controllers, ...clients, ...httpListenersOf(config, this.#roles.broker)] : []
+    return beforeLogsLoad(
+      { system: this.#system, config, logger: this.#logger },
+      { dirs: allDirsOf(setup), addresses, setup },
+    )
   }
 
   async #openAdmin(): Promise<void> {
@@ -285,7 +287,11 @@ export class Node {
       await this.bind()
       await this.#start(voters)
     } catch (error) {
-      if (error instanceof QuorumError && this.profile === 'development' && !this.#live.values[RECOVER_KEY])
+      if (
+        error instanceof QuorumError &&
+        this.profile === 'development' &&
+        !this.#live.values['odradek.auto.recover.enable']
+      )
         this.#logger.warn('this directory has run in production: only --profile development lets a start recover it')
       await this.stop()
       throw error
@@ -521,7 +527,7 @@ export class Node {
     const endpoints = (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised }))
     const withVoters = { ...config, ...(voters && { 'controller.quorum.voters': voters }) }
     if (voters === undefined && topologyOf(config) !== 'has-others')
-      recoverIfNeeded(this.#system, [loaded], config, this.#logger)
+      beforeQuorumOpens({ system: this.#system, config, logger: this.#logger }, [loaded])
     return MetadataQuorum.open({
       environment: {
         ...logs.environment,

@@ -30,7 +30,7 @@ export class HostedPartitions {
    */
   readonly #blocked = new Map<string, { topicId: string; index: number }>()
   readonly #context: PartitionContext
-  readonly #topicConfig: (image: MetadataImage, topic: string) => TopicConfig
+  readonly #topicConfig: (image: MetadataImage, topic: string, partition: number) => TopicConfig
   readonly #changed: (partition: Partition) => void
 
   constructor(options: {
@@ -38,7 +38,7 @@ export class HostedPartitions {
     logger: Logger
     timers: Timers
     context: PartitionContext
-    topicConfig: (image: MetadataImage, topic: string) => TopicConfig
+    topicConfig: (image: MetadataImage, topic: string, partition: number) => TopicConfig
     changed: (partition: Partition) => void
     /** Called when a replica is opened with damage, and whenever more is found. */
     damaged: (partition: Partition) => void
@@ -134,7 +134,7 @@ export class HostedPartitions {
 
   #create(topic: string, topicId: string, registration: PartitionImage, image: MetadataImage): Partition {
     const { index } = registration
-    const config = this.#topicConfig(image, topic)
+    const config = this.#topicConfig(image, topic, index)
     const found = this.#logs.get(topic, index)
     // A log with another topic id belongs to a deleted topic of the same name. The log still exists because a crash
     // interrupted the deletion of that topic.
@@ -190,8 +190,8 @@ export class HostedPartitions {
     for (const topic of topics) {
       const partitions = this.#byTopic.get(topic)
       if (partitions === undefined) continue
-      const config = this.#topicConfig(image, topic)
-      for (const partition of partitions.values()) {
+      for (const [index, partition] of partitions) {
+        const config = this.#topicConfig(image, topic, index)
         partition.config = config
         partition.log.config = config
         // With a lower min.insync.replicas the high watermark may advance.

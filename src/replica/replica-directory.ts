@@ -25,7 +25,7 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 export function whyAbsent(
   partition: PartitionImage,
   brokerId: number,
-  { dirs, acceptsLoss }: Pick<LogManager, 'dirs' | 'acceptsLoss'>,
+  { dirs, config }: Pick<LogManager, 'dirs' | 'config'>,
   isOld: boolean,
 ): string | undefined {
   const assigned = assignedDirectoryOf(partition, brokerId)
@@ -33,5 +33,5 @@ export function whyAbsent(
   const isNamed = assigned !== DIRECTORY.UNASSIGNED && assigned !== DIRECTORY.MIGRATING
   if (dirs.some(({ isOnline }) => !isOnline)) return isNamed || isOld ? ABSENT.OFFLINE : undefined
   const hasSource = partition.leader !== NO_LEADER && partition.leader !== brokerId
-  return isNamed && !hasSource && !acceptsLoss ? ABSENT.LOST : undefined
+  return isNamed && !hasSource && !config['odradek.auto.recover.enable'] ? ABSENT.LOST : undefined
 }

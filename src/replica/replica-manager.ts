@@ -71,8 +71,8 @@ export interface ReplicaManagerOptions {
   config: ReplicaConfig
   /** The log manager, which must already have loaded its logs. */
   logs: LogManager
-  /** Returns the effective config of a topic on this broker. */
-  topicConfig(image: MetadataImage, topic: string): TopicConfig
+  /** Returns the effective config of a partition on this broker. */
+  topicConfig(image: MetadataImage, topic: string, partition: number): TopicConfig
   logger: Logger
   /**
    * Returns how many response bytes are still waiting to be sent to clients (default: 0). As this backlog grows, the
@@ -207,7 +207,7 @@ export class ReplicaManager {
       peers: this.#peers,
       timers,
       logger,
-      acceptsLoss: options.logs.acceptsLoss,
+      config: options.logs.config,
       isRegistered: () =>
         ports === undefined || this.#image.cluster.brokers.get(brokerId)?.epoch === ports.brokerEpoch(),
       handOver: (partition, successors) => this.isr?.handOver(partition, successors),

@@ -42,6 +42,8 @@ const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands
   findHanging: [['open'], /open\s+0\s+7/],
   abortTransaction: [[{ topic: 'open', partition: 0 }, 0], /^$/],
   terminateTransaction: [['checkout'], /^$/],
+  resumeCleaning: [[], /Nothing is on hold/],
+  unconfigureTopic: [['orders', ['retention.ms']], /orders/],
   scrub: [[], /no damage/],
   giveUpStored: [['cold'], /No records of cold are lost/],
   takeOverStore: [[], /now owns/],

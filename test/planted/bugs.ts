@@ -217,7 +217,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/replica/replica-directory.ts',
-        find: 'return isNamed && !hasSource && !acceptsLoss ? ABSENT.LOST : undefined',
+        find: "return isNamed && !hasSource && !config['odradek.auto.recover.enable'] ? ABSENT.LOST : undefined",
         replace: 'return isNamed && hasSource ? undefined : undefined',
       },
       // This second patch disables the controller's own check for lost log directories. That check would hide the bug

@@ -40,6 +40,8 @@ function visibleDamage(all: DamageEvidence, { services, may }: Caller): DamageEv
     comparisons: visible(all.comparisons ?? []),
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),
+    held: visible(all.held ?? []),
+    overwritten: visible(all.overwritten ?? []),
     waiting: visible(all.waiting),
     hiddenDamage: 0,
   }

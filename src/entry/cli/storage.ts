@@ -16,6 +16,7 @@ import {
 import { recoverStorage } from '../../node/storage/recover-storage.ts'
 import { type ArgumentsOf, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { resumeCleaningCommand } from './resume-cleaning.ts'
 import { tieredCommands } from './tiered.ts'
 
 type DirArguments = ArgumentsOf<typeof configOption>
@@ -172,6 +173,7 @@ export const storageCommand = commandGroup(
   {},
   [
     ...tieredCommands,
+    resumeCleaningCommand,
     command(
       'random-uuid',
       'print a new cluster id',

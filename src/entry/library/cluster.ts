@@ -10,7 +10,9 @@ import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { Node } from '../../node/node.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
-import { recoverIfNeeded } from '../../node/storage/auto-recovery.ts'
+import { withRecoveryDefault } from '../../node/recovery/production-mark.ts'
+import { beforeLogsLoad, beforeQuorumOpens } from '../../node/recovery/recovery.ts'
+import { httpListenersOf } from '../../node/recovery/taken-ports.ts'
 import {
   commonClusterId,
   nodeDirectory,
@@ -18,10 +20,8 @@ import {
   refuseSingleNode,
   refuseTooManyEmpty,
 } from '../../node/storage/data-dirs.ts'
-import { withRecoveryDefault } from '../../node/storage/production-mark.ts'
 import { refuseOwnVoters } from '../../node/storage/start-checks.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
-import { httpListenersOf, refuseTakenPorts } from '../../node/storage/taken-ports.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
 import {
@@ -222,13 +222,14 @@ export class Cluster {
       const { host = 'localhost' } = this.#setup
       const addresses = this.brokers.map(({ port }) => ({ name: CLIENT_LISTENER, host, port }))
       const ofHttp = this.nodes.flatMap((node, at) => httpListenersOf(this.#common, this.brokers.includes(node), at))
-      await refuseTakenPorts(this.#system, this.#common, this.dataDirs, [...addresses, ...ofHttp])
+      const start = { system: this.#system, config: this.#common, logger: this.#warnings }
+      await beforeLogsLoad(start, { dirs: this.dataDirs, addresses: [...addresses, ...ofHttp] })
       storeLayout(this.#system.disk, this.#setup.dataDir, this.#setup)
       // Bind the ports of all nodes first, since each node needs the ports of all controllers when it starts.
       for (const node of [...this.#controllers, ...this.#observers]) await node.bind()
       const voters = this.#voters
       const loaded = this.nodes.map(({ broker }) => broker!.loaded())
-      recoverIfNeeded(this.#system, loaded, { ...this.#common, 'controller.quorum.voters': voters }, this.#warnings)
+      beforeQuorumOpens({ ...start, config: { ...this.#common, 'controller.quorum.voters': voters } }, loaded)
       await Promise.all(this.nodes.map((node) => node.start(voters)))
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.brokers.map((node) => node.hasTopics(topics)))

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
-import { DiskError, isBusy } from '../../base/disk.ts'
+import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -9,7 +9,7 @@ import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
 import { LogCleaner } from '../cleaner/log-cleaner.ts'
 import { createLogEnvironment, type LogEnvironment } from '../environment.ts'
-import { futureDirName, partitionDirName } from '../file-names.ts'
+import { futureDirName, NAME_PROBLEMS, partitionDirName } from '../file-names.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
 import { NO_REMOTE_LOGS, type RemoteLogs } from '../remote/remote-logs.ts'
@@ -26,6 +26,7 @@ import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { type Stray, StrayLogs } from './stray-logs.ts'
+import { type StrayHost, takeBack } from './take-back.ts'
 import { TopicIdRepair } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
@@ -55,8 +56,6 @@ export interface LogManagerOptions {
   volumes?: Volumes
 }
 
-/** Error codes with which a file system refuses a name. */
-const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 /** The blocks that the directory and the first files of a log take. */
 const NEW_LOG_BYTES = 12 * 1024
 const TOPIC_ID_CHECKPOINT_MS = 5000
@@ -145,7 +144,10 @@ export class LogManager {
     this.#logger = options.logger
     const { system, maxTailBytes, heapBytes, volumes } = options
     // An operator needs to know each log that has lost records.
-    this.#lines = new GatheredLines(options.logger, this.acceptsLoss ? ['warn', 'error'] : ['warn'])
+    this.#lines = new GatheredLines(
+      options.logger,
+      this.config['odradek.auto.recover.enable'] ? ['warn', 'error'] : ['warn'],
+    )
     const { logger } = this.#lines
     this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
     this.limit = new DirLimit(this.environment)
@@ -208,9 +210,8 @@ export class LogManager {
     return this.#dirs.online.some((dir) => dir.ignoresCase)
   }
 
-  /** True if the node gives up data that no replica has, instead of waiting for an operator. */
-  get acceptsLoss(): boolean {
-    return this.#options.config['odradek.auto.recover.enable']
+  get config(): LogConfig {
+    return this.#options.config
   }
 
   usage(): DirUsage[] {
@@ -276,7 +277,7 @@ export class LogManager {
     return loadStoredLogs(this.#dirs.online, {
       environment: this.environment,
       logsAtATime: this.#options.config['num.recovery.threads.per.data.dir'],
-      toleratesOtherDirs: this.acceptsLoss,
+      toleratesOtherDirs: this.config['odradek.auto.recover.enable'],
       optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
       onLoaded: (log) => this.#loaded(log),
       onMissing: () => {
@@ -301,7 +302,7 @@ export class LogManager {
       return
     }
     const haveIds = log.topicId !== ZERO_UUID && other.topicId !== ZERO_UUID
-    const canBeResolved = !log.isFuture && (haveIds || this.acceptsLoss)
+    const canBeResolved = !log.isFuture && (haveIds || this.config['odradek.auto.recover.enable'])
     if (!canBeResolved || this.#duplicates.has(key)) {
       log.abandon()
       throw twoLogs(other, log)
@@ -547,7 +548,8 @@ export class LogManager {
       let advantage = rankOf(duplicate, this.dirOf(duplicate)?.id) - rankOf(log, this.dirOf(log)?.id)
       const areBothPlaced = rankOf(log, undefined) > 0 && rankOf(duplicate, undefined) > 0
       const isOpen = advantage === 0 || log.logEndOffset === 0 || duplicate.logEndOffset === 0
-      if (areBothPlaced && isOpen && this.acceptsLoss) advantage = duplicate.logEndOffset - log.logEndOffset
+      if (areBothPlaced && isOpen && this.config['odradek.auto.recover.enable'])
+        advantage = duplicate.logEndOffset - log.logEndOffset
       else if (areBothPlaced && advantage === 0) throw twoLogs(log, duplicate)
       return advantage > 0 ? { stays: duplicate, goes: log } : { stays: log, goes: duplicate }
     })
@@ -578,7 +580,9 @@ export class LogManager {
     const { ownSegments } = this.environment
     for (const { path: dir } of this.#dirs.online) {
       const logs = [...this.#everyLog()].filter((log) => path.dirname(log.dir) === dir)
-      this.#guardDir(dir, () => (this.acceptsLoss ? ownSegments.list(dir, logs) : ownSegments.forget(dir)))
+      this.#guardDir(dir, () =>
+        this.config['odradek.auto.recover.enable'] ? ownSegments.list(dir, logs) : ownSegments.forget(dir),
+      )
     }
   }
 
@@ -590,46 +594,23 @@ export class LogManager {
   takeBack(topicOf: (stray: Stray) => string | undefined): void {
     // An offline directory may have a newer log.
     if (this.dirs.some(({ isOnline }) => !isOnline)) return
+    const host: StrayHost = {
+      environment: this.environment,
+      checkpoints: this.checkpoints,
+      logs: this.#logs,
+      hasSecondLog: (name) => this.#duplicates.has(name) || this.#futures.has(name),
+      ensureNameFree: (dir) => this.#ensureNameFree(dir, { isRenamed: true }),
+      retire: (log) => (log.logEndOffset > 0 ? this.#markStray([log]) : this.#retire(log, 'delete')),
+      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
+      formerEnds: this.#formerEnds,
+    }
     for (const stray of this.strays.find()) {
       const topic = topicOf(stray)
-      if (topic !== undefined) this.#guardDir(stray.dir, () => this.#takeBack({ ...stray, topic }))
+      if (topic === undefined) continue
+      this.#guardDir(stray.dir, () => {
+        if (takeBack(host, { ...stray, topic })) this.#hasLostRecords = true
+      })
     }
-  }
-
-  /** A kill between the two renames leaves the partition without a log, and the next start goes on from there. */
-  #takeBack({ dir: from, topic, partition, topicId }: Stray): void {
-    const { disk } = this.environment
-    const name = partitionDirName({ topic, partition })
-    const dir = fileIn(path.dirname(from), name)
-    if (!this.#makeWayFor(name, topicId)) return
-    try {
-      this.#ensureNameFree(dir, { isRenamed: true })
-      this.checkpoints.ensureNotListed({ topic, partition, dir })
-      disk.rename(from, dir)
-    } catch (error) {
-      if (isBusy(error) || (error instanceof DiskError && NAME_PROBLEMS.has(error.code))) return
-      throw error
-    }
-    disk.syncDir(path.dirname(dir))
-    const log = Log.open({ ...this.#logOptions(dir), ...this.#startConfig(), topic, partition, topicId, clean: false })
-    this.#logs.set(name, log)
-    this.environment.ownSegments.addLog(log)
-    this.#hasLostRecords = true
-    const end = this.#formerEnds.get(`${name} ${topicId}`) ?? 0
-    if (end > log.logEndOffset) log.damage.losses.expect({ start: 0, end })
-    this.#logger.warn('took back a log that had been renamed to -stray', { dir, from })
-  }
-
-  /** Retires a partition's log if it is empty, or belongs to another topic. Returns whether no log has the name now. */
-  #makeWayFor(name: string, topicId: string): boolean {
-    if (this.#duplicates.has(name) || this.#futures.has(name)) return false
-    const log = this.#logs.get(name)
-    if (log === undefined) return true
-    if (log.logEndOffset > 0 && (log.topicId === topicId || log.topicId === ZERO_UUID)) return false
-    this.#logs.delete(name)
-    if (log.logEndOffset > 0) this.#markStray([log])
-    else this.#retire(log, 'delete')
-    return path.basename(log.dir) !== name
   }
 
   #markStray(logs: readonly Log[]): void {

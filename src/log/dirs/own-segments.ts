@@ -9,6 +9,8 @@ import type { Segment } from '../segment.ts'
 const FILE = 'own-segment-checkpoint'
 const VERSION = '0\n'
 const LINE = /^(\S+) (\d+)(?: (gone)| (\d+) (\d{1,4}) (\d+))?\n/gm
+/** No partition has this name, so the release that lacks this line ignores it. */
+const REGISTERED = '#broker-epoch'
 const MAX_BYTES = 64 * 1024 * 1024
 /** The file is written anew when it has doubled, and grown by this much. */
 const GROWTH_BYTES = 1024 * 1024
@@ -23,6 +25,11 @@ interface Listed {
   readonly samples: Map<number, Sample[]>
 }
 
+interface List {
+  brokerEpoch?: number
+  readonly logs: Map<string, Listed>
+}
+
 interface ListedLog {
   readonly dir: string
   readonly logStartOffset: number
@@ -32,13 +39,16 @@ interface ListedLog {
 /**
  * Lists the segments that a node has written, so that a start in development notices those of another run (ADR 30).
  * What a change adds is listed before it, and what it removes afterwards, so a kill never outdates the file. Its lines
- * are `PARTITION LOG_START`, `PARTITION BASE_OFFSET FROM LENGTH CRC32C` and `PARTITION BASE_OFFSET gone`.
+ * are `PARTITION LOG_START`, `PARTITION BASE_OFFSET FROM LENGTH CRC32C` and `PARTITION BASE_OFFSET gone`, after
+ * `#broker-epoch EPOCH`.
  */
 export class OwnSegments {
+  /** The registration of this run, which `list` notes. */
+  brokerEpoch: number | undefined
   readonly #disk: Disk
   /** The size of the file in each log directory, now and when it was written whole. It is 0 without a file. */
   readonly #sizes = new Map<string, { bytes: number; wholeBytes: number }>()
-  readonly #stored = new Map<string, Map<string, Listed> | undefined>()
+  readonly #stored = new Map<string, List | undefined>()
 
   constructor(disk: Disk) {
     this.#disk = disk
@@ -52,14 +62,19 @@ export class OwnSegments {
     // A preallocated segment has only zeros until its first write.
     const filled = stored ? segments.filter((segment) => segment.peek(0, BATCH_OVERHEAD).some(Boolean)) : []
     if (!stored || filled.length === 0) return false
-    const listed = stored.get(nameOf(dir))
+    const listed = stored.logs.get(nameOf(dir))
     if (listed === undefined) return true
     if (logStartOffset > Math.max(listed.logStartOffset, filled[0]!.baseOffset)) return true
     const fits = (segment: Segment, [from, length, crc]: Sample) => crc32c(segment.peek(from, length)) === crc
     return !filled.every((segment) => listed.samples.get(segment.baseOffset)?.some((sample) => fits(segment, sample)))
   }
 
-  #read(logDir: string): Map<string, Listed> | undefined {
+  /** Returns whether the list is from before this registration, which a program that keeps no list has then made. */
+  precedes(logDir: string, brokerEpoch: number): boolean {
+    return (this.#read(logDir)?.brokerEpoch ?? brokerEpoch) < brokerEpoch
+  }
+
+  #read(logDir: string): List | undefined {
     if (!this.#stored.has(logDir)) {
       const { bytes } = this.#sizeIn(logDir)
       const read = () => (bytes === 0 || bytes > MAX_BYTES ? '' : String(this.#disk.readFile(fileIn(logDir, FILE))))
@@ -72,7 +87,8 @@ export class OwnSegments {
   list(logDir: string, logs: readonly ListedLog[]): void {
     this.#stored.delete(logDir)
     this.#write(logDir, { create: true }, (file) => {
-      const lines = Buffer.from(logs.map((log) => linesOf(log.dir, contentOf(log))).join(''))
+      const head = this.brokerEpoch === undefined ? '' : `${REGISTERED} ${this.brokerEpoch}\n`
+      const lines = Buffer.from(head + logs.map((log) => linesOf(log.dir, contentOf(log))).join(''))
       // A rename would need a sync. The version comes last, so that a list which a kill has cut is none.
       file.truncate(0)
       if (lines.length > 0) file.write(VERSION.length, [lines])
@@ -179,10 +195,15 @@ function endOf(segment: Segment, end = segment.writtenBytes): string[] {
   return [`${segment.baseOffset} ${from} ${bytes.length} ${crc32c(bytes)}`]
 }
 
-function parse(text: string): Map<string, Listed> | undefined {
+function parse(text: string): List | undefined {
   if (!text.startsWith(VERSION)) return undefined
   const logs = new Map<string, Listed>()
+  const list: List = { logs }
   for (const [, name, offset, isGone, from, length, crc] of text.matchAll(LINE)) {
+    if (name === REGISTERED) {
+      list.brokerEpoch = Number(offset)
+      continue
+    }
     const log = logs.get(name!) ?? { logStartOffset: 0, samples: new Map<number, Sample[]>() }
     logs.set(name!, log)
     if (isGone) log.samples.delete(Number(offset))
@@ -193,5 +214,5 @@ function parse(text: string): Map<string, Listed> | undefined {
       samples.push([Number(from), Number(length), Number(crc)])
     }
   }
-  return logs
+  return list
 }

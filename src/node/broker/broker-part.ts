@@ -15,15 +15,10 @@ import type { ConnectedClients } from '../../clients/connected-clients.ts'
 import { type Shortcuts, shortcutsOf } from '../../clients/shortcuts.ts'
 import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
-import type { Stray } from '../../log/dirs/stray-logs.ts'
-import type { AssignedReplica } from '../../log/dirs/topic-ids.ts'
-import type { Log } from '../../log/log.ts'
 import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
-import { DIRECTORY } from '../../metadata/directory-id.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
 import { FetchSessionCache, MAX_CACHED_PARTITIONS } from '../../replica/fetch-session/fetch-session.ts'
@@ -43,6 +38,8 @@ import { HealthReporter } from '../health/health-reporter.ts'
 import { queuedBytesOf } from '../heap-share.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
+import { withHolds } from '../recovery/cleaning-holds.ts'
+import { beforeHosting } from '../recovery/recovery.ts'
 import { noteVersion } from '../sent-versions.ts'
 import { BrokerClient, brokerAddress } from './broker-client.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
@@ -188,26 +185,20 @@ export class BrokerPart {
 
   /** Resolves when the broker has registered, has been unfenced, and has started to serve clients. */
   async start(caughtUp: Promise<void>, beforeServing: () => Promise<void>): Promise<void> {
-    const { quorum, logs, setup } = this.#resources
+    const { quorum, setup } = this.#resources
     const { publisher, lifecycle, server } = this
     const { loader } = quorum
     // Catch up on the metadata before hosting any partition. Stale metadata could show this broker as the leader of
     // partitions that now have another leader.
     await Promise.all([server.open().then(() => this.#maybeOpenTiering()), caughtUp])
-    logs.topicIds.repair((log) => this.#assignedByName(log))
-    logs.takeBack((stray) => this.#topicToRestore(stray))
-    await lifecycle.register(server.listeners)
-    logs.resolveDuplicates((log, dirId) =>
-      this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
-    )
-    logs.retainOnly((log) => this.#placed(log) !== undefined)
-    logs.listOwnSegments()
-    logs.removePrecautions((topic) => !loader.image.topics.byName.has(topic))
-    await logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
-    this.#isHosting = true
-    loader.subscribe((delta, image) => this.#publish(delta, image))
-    await publisher.settled()
-    logs.strays.report((stray) => this.#isMissed(stray))
+    await beforeHosting(this.#resources, {
+      register: () => lifecycle.register(server.listeners).then(() => lifecycle.epoch),
+      host: () => {
+        this.#isHosting = true
+        loader.subscribe((delta, image) => this.#publish(delta, image))
+        return publisher.settled()
+      },
+    })
     await lifecycle.unfence()
     await this.awaitReplicasOf(setup.topics)
     await this.createTopics(setup.topics)
@@ -409,55 +400,6 @@ export class BrokerPart {
     return [...quorum.loader.image.cluster.brokers.values()].every(({ id, fenced }) => id === nodeId || fenced)
   }
 
-  /**
-   * Returns the metadata of the partition to which a log belongs. Returns undefined unless this broker is one of that
-   * partition's replicas.
-   */
-  #placed({ topic, partition, topicId }: Log) {
-    const { quorum, live } = this.#resources
-    const known = quorum.loader.image.topics.byName.get(topic)
-    const image = known?.id === topicId ? known.partitions.get(partition) : undefined
-    return image?.replicas.includes(live.values['node.id']) ? image : undefined
-  }
-
-  #partitionOf({ topicId, partition }: Stray) {
-    return this.#resources.quorum.loader.image.topics.byId.get(topicId)?.partitions.get(partition)
-  }
-
-  /** A tiered store describes its segments itself. An unknown topic counts only if deleted ones can be told from it. */
-  #isMissed(stray: Stray): boolean {
-    if (stray.topic === REMOTE_METADATA_TOPIC) return false
-    if (this.#partitionOf(stray) === undefined) return this.#resources.logs.strays.deletedTopicIds !== undefined
-    return this.#topicToRestore(stray) !== undefined
-  }
-
-  /** In production, a replica that has others copies them: its stray log may be outdated since a reassignment. */
-  #topicToRestore(stray: Stray): string | undefined {
-    const { logs, quorum } = this.#resources
-    const replicas = this.#partitionOf(stray)?.replicas ?? []
-    const isNeeded = replicas.includes(this.nodeId) && (replicas.length === 1 || logs.acceptsLoss)
-    return isNeeded ? quorum.loader.image.topics.byId.get(stray.topicId)!.name : undefined
-  }
-
-  #assignedByName({ topic, partition }: Log): AssignedReplica | undefined {
-    const known = this.#resources.quorum.loader.image.topics.byName.get(topic)
-    const replicas = known?.partitions.get(partition)?.replicas
-    return replicas?.includes(this.nodeId) ? { topicId: known!.id, isOnlyReplica: replicas.length === 1 } : undefined
-  }
-
-  /** Returns whether, according to the cluster metadata, this partition log belongs in the log directory `dirId`. */
-  #isAssignedDirectory(log: Log, dirId: string | undefined): boolean {
-    const { logs, live, setup } = this.#resources
-    const image = this.#placed(log)
-    const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
-    if (home === undefined || dirId === undefined) return false
-    // Metadata written before KIP-858 has the placeholder MIGRATING instead of a replica's directory id. In that case,
-    // assume that the log belongs where it was found. This is safe only when all directories are online, since an
-    // offline one could hold another copy.
-    const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
-    return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
-  }
-
   #replicaManager(): ReplicaManager {
     const { system, live, logger, listeners, logs, quorum, connectors } = this.#resources
     const { values, effective } = live
@@ -471,7 +413,7 @@ export class BrokerPart {
       system: { ...system, clock: { wallMs, monotonicMs: () => clock.monotonicMs() } },
       config: values,
       logs,
-      topicConfig: cacheLast((image, topic) => effective.topicValues(topicConfig, image, topic)),
+      topicConfig: withHolds(cacheLast((image, topic) => effective.topicValues(topicConfig, image, topic))),
       logger: logger.child({}, 'odradek.replica'),
       unsentBytes: () => this.server.unsentBytes,
       directoryReports: () => this.assignments,

@@ -17,7 +17,6 @@ import type { NodeSetup } from '../config/options.ts'
 import { PROFILE_KEY } from '../config/profiles.ts'
 import { topologyOf } from '../config/topology.ts'
 import { allDirsOf, metadataDirOf, storedVoters } from './data-dirs.ts'
-import { RECOVER_KEY } from './production-mark.ts'
 
 const MOVE_DATA = 'move its records with "odradek dump" and "odradek start --load"'
 
@@ -45,10 +44,10 @@ function checkDirs(system: System, setup: NodeSetup): void {
   if (topology === 'alone' && values['controller.quorum.voters'].length === 0)
     refuseStaticVoters(system.disk, metadataDirOf(setup))
   // Production goes on without a log directory that it cannot create, and checks the others again when it has tried.
-  const isStrict = values[PROFILE_KEY] === 'development' || values[RECOVER_KEY]
+  const isStrict = values[PROFILE_KEY] === 'development' || values['odradek.auto.recover.enable']
   const dirs = allDirsOf(setup).filter((dir) => isStrict || dir === metadataDirOf(setup) || system.disk.exists(dir))
   ensureNoneMissing(system.disk, dirs, setup.storageArguments)
-  if (!values[RECOVER_KEY]) refuseLostMetadata(system, setup)
+  if (!values['odradek.auto.recover.enable']) refuseLostMetadata(system, setup)
 }
 
 function refuseLostMetadata(system: System, setup: NodeSetup): void {

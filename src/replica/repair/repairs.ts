@@ -23,7 +23,7 @@ export interface RepairsOptions {
   readonly timers: Timers
   readonly logger: Logger
   /** Whether a leader gives up the records that no replica has. */
-  readonly acceptsLoss: boolean
+  readonly config: { readonly 'odradek.auto.recover.enable': boolean }
   /** Returns whether the metadata includes this broker's registration. Older metadata may name other replicas. */
   isRegistered(): boolean
   /** Asks the controller to elect one of these in-sync replicas. */
@@ -70,7 +70,7 @@ export class Repairs {
     job.pauseMs = 0
     partition.log.damage.obstacle = undefined
     partition.log.damage.hasRepairJob = true
-    if (this.#options.acceptsLoss) partition.log.damage.settle = () => this.#settle(partition)
+    if (this.#options.config['odradek.auto.recover.enable']) partition.log.damage.settle = () => this.#settle(partition)
     if (known === undefined || known.pause !== undefined) this.#schedule(partition, job)
   }
 
@@ -103,7 +103,7 @@ export class Repairs {
 
   /** A node that gives up records by itself keeps the start of the log, so that the files can come back. */
   #lostStartOf(log: Log): DamagedRange | undefined {
-    return this.#options.acceptsLoss ? undefined : lostStartOf(log)
+    return this.#options.config['odradek.auto.recover.enable'] ? undefined : lostStartOf(log)
   }
 
   #acceptGaps({ damage, config, compactedTo, dir, repair }: Log): void {
@@ -217,7 +217,7 @@ export class Repairs {
     if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log)
     if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
     this.#noteUnanswered(partition, answered)
-    if (absent === 0 && this.#options.acceptsLoss) return this.#giveUp(partition)
+    if (absent === 0 && this.#options.config['odradek.auto.recover.enable']) return this.#giveUp(partition)
     const problem =
       absent > 0
         ? `no replica that answers has them; waiting for ${absent} more`

@@ -23,6 +23,8 @@ export const FINDING_KINDS = [
   'records-lost',
   'memory-budget',
   'records-set-aside',
+  'cleaning-held',
+  'configs-overwritten',
   'client-refused',
   'client-throttled',
   'missing-topic',

@@ -9,6 +9,7 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed, offsetRange, sentence } from '../words.ts'
 import { sickNodes } from './sick-nodes.ts'
+import { stoppedCleaning } from './stopped-cleaning.ts'
 
 const MAX_EVIDENCE = 5
 const MANUAL = 'See docs/recovery.md.'
@@ -31,7 +32,7 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
     ...abstainingVoter(node),
     ...waitingPartitions(node, survey),
   ])
-  return [...damage, ...sickNodes(nodes)]
+  return [...damage, ...sickNodes(nodes), ...(nodes[0] ? stoppedCleaning(nodes[0], commands) : [])]
 }
 
 /** Asks each broker, and through one of them the voters that serve no clients. */

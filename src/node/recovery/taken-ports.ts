@@ -6,8 +6,7 @@ import { isWildcard, type ListenerSpec } from '../../net/listener.ts'
 import { NetServer } from '../../net/server.ts'
 import { ANONYMOUS } from '../../security/principal.ts'
 import type { BrokerConfig } from '../config/config.ts'
-import { RECOVER_KEY } from './production-mark.ts'
-import { refuseLockedDirs } from './start-checks.ts'
+import { refuseLockedDirs } from '../storage/start-checks.ts'
 
 const CONNECT_TIMEOUT_MS = 500
 
@@ -16,6 +15,8 @@ type Address = Pick<ListenerSpec, 'name' | 'host' | 'port'>
 interface HttpListener extends HttpAddress {
   readonly key: string
 }
+
+export type WantedAddress = Address | HttpListener
 
 /** Returns the HTTP ports of a node. `at` is its place among the nodes of one process, which count the ports up. */
 export function httpListenersOf(config: BrokerConfig, isBroker: boolean, at = 0): HttpListener[] {
@@ -30,18 +31,15 @@ export function httpListenersOf(config: BrokerConfig, isBroker: boolean, at = 0)
   })
 }
 
-/**
- * Refuses a start that may recover `dirs`, if another program has one of its ports. It must come before the logs load,
- * because their load already repairs them, and removes the signs that the metadata is older.
- */
+/** Refuses a start on existing `dirs` if another program has one of its ports. */
 export async function refuseTakenPorts(
   system: System,
   config: BrokerConfig,
   dirs: readonly string[],
-  addresses: readonly (Address | HttpListener)[],
+  addresses: readonly WantedAddress[],
 ): Promise<void> {
   const fixed = addresses.filter(({ port }) => port !== 0)
-  if (!config[RECOVER_KEY] || fixed.length === 0 || !dirs.some((dir) => system.disk.exists(dir))) return
+  if (fixed.length === 0 || !dirs.some((dir) => system.disk.exists(dir))) return
   // A free port is not bound for a trial, since scripts take an open port for a broker that is ready.
   const answers = await Promise.all(fixed.map((address) => mayBeTaken(system.network, address)))
   const taken = fixed.filter((_, at) => answers[at])

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
@@ -16,6 +17,25 @@ export function partitionOf({ topic, partition, topicId }: Log, image: MetadataI
 const byId = ({ topicId, partition }: Log | Stray, image: MetadataImage | undefined) =>
   image?.topics.byId.get(topicId)?.partitions.get(partition)
 
+interface StoredNode {
+  readonly id: number
+  readonly dir: string
+  readonly logs: LogManager
+}
+
+/** Apache Kafka and earlier releases list no segments, but they register, and write under the configs of `image`. */
+function changedLogs({ id, logs }: StoredNode, image: MetadataImage | undefined): Log[] {
+  const epoch = image?.cluster.brokers.get(id)?.epoch ?? -1
+  const isExplained = (log: Log) => logs.environment.ownSegments.precedes(dirname(log.dir), epoch)
+  return [...logs.all()].filter((log) => log.hadForeignFiles && log.sizeBytes > 0 && !isExplained(log))
+}
+
+export interface Doubt {
+  readonly reason: string
+  /** The logs whose records may have been written under other configs. Without it, that goes for all partitions. */
+  readonly only?: readonly Log[]
+}
+
 /** Compares the metadata with the logs of all nodes, and with the `-stray` directories that they could take back. */
 export class StoredPartitions {
   readonly #logs: readonly Log[]
@@ -25,9 +45,9 @@ export class StoredPartitions {
   readonly #isUsed: (topicId: string) => boolean
 
   /** @param image the metadata, if it is intact. The metadata logs are read again only if it lacks a partition. */
-  constructor(disk: Disk, nodes: readonly { dir: string; logs: LogManager }[], image: MetadataImage | undefined) {
+  constructor(disk: Disk, nodes: readonly StoredNode[], image: MetadataImage | undefined) {
     this.#logs = nodes.flatMap(({ logs }) => [...logs.all()])
-    this.#changed = this.#logs.filter((log) => log.hadForeignFiles && log.sizeBytes > 0)
+    this.#changed = nodes.flatMap((node) => changedLogs(node, image))
     this.#strays = nodes.flatMap(({ logs: { strays } }) => strays.find().map((stray) => [stray, strays] as const))
     const used = [...this.#logs.filter((log) => log.logEndOffset > 0), ...this.#strays.map(([stray]) => stray)]
     const usedIds = new Set(used.map(({ topicId }) => topicId))
@@ -58,14 +78,13 @@ export class StoredPartitions {
   }
 
   /** Returns why intact metadata must be rebuilt, if it must. */
-  whyOutdated(image: MetadataImage): string | undefined {
-    if (this.epochsAhead(image) > 0) return 'the metadata is older than the partitions'
+  whyOutdated(image: MetadataImage): Doubt | undefined {
+    if (this.epochsAhead(image) > 0) return { reason: 'the metadata is older than the partitions' }
     if (image.features.metadataVersion === 0 && this.#logs.length > 0)
-      return 'the metadata log has lost all its records'
-    // They may have been written under configs that this metadata has never had.
-    const changed = this.#changed.find((log) => partitionOf(log, image))
-    if (changed) return `${changed.dir} has files that its last run did not write`
-    return this.#history.hasReturned(image, this.#isUsed) ? 'files with lost topics have come back' : undefined
+      return { reason: 'the metadata log has lost all its records' }
+    if (this.#history.hasReturned(image, this.#isUsed)) return { reason: 'files with lost topics have come back' }
+    const only = this.#changed.filter((log) => partitionOf(log, image))
+    return only[0] && { reason: `${only[0].dir} has files that its last run did not write`, only }
   }
 
   /** Returns by how many leader epochs the logs are newer than the metadata. No leader could append to such a log. */

@@ -9,7 +9,7 @@ import type { Running } from '../../../src/entry/library/common.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
-import { refuseTakenPorts } from '../../../src/node/storage/taken-ports.ts'
+import { refuseTakenPorts } from '../../../src/node/recovery/taken-ports.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { contentOf, filesIn } from './mishaps.ts'
 

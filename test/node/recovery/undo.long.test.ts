@@ -184,7 +184,8 @@ for (const bases of [[0], [0, 2], [2], [4]]) {
     }
     for (const [at, file] of files.entries()) writeFileSync(file, contents[at]!)
     await using broker = await start({ dataDir })
-    t.strictSame([await served(broker, 'orders'), await broker.findings()], [valuesOf('orders', 0, 6), []])
+    const kinds = (await broker.findings()).map(({ kind }) => kind)
+    t.strictSame([await served(broker, 'orders'), kinds], [valuesOf('orders', 0, 6), ['cleaning-held']])
   })
 }
 

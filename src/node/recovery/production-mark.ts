@@ -7,27 +7,36 @@ import { RESERVE_FILE } from '../../log/space/reserve-file.ts'
 import { type ResolvedConfig, resolveConfig } from '../config/config.ts'
 import type { NodeSetup, StartOptions } from '../config/options.ts'
 import { PROFILE_KEY } from '../config/profiles.ts'
+import { allDirsOf } from '../storage/data-dirs.ts'
 
-export const RECOVER_KEY = 'odradek.auto.recover.enable'
 const MARK_FILE = 'ran-in-production'
 const MARK_TEXT = 'While this file exists, a start recovers this directory by itself only with --profile development.\n'
 
 /** Returns true if only a default would let a start recover these directories, and one of them has run in production. */
-export function withholdsRecovery(disk: Disk, config: ResolvedConfig, dirs: readonly string[]): boolean {
+function withholdsRecovery(disk: Disk, config: ResolvedConfig, dirs: readonly string[]): boolean {
   const { values, given, isProfileImplied } = config
-  if (!values[RECOVER_KEY] || given.has(RECOVER_KEY) || (given.has(PROFILE_KEY) && !isProfileImplied)) return false
+  if (
+    !values['odradek.auto.recover.enable'] ||
+    given.has('odradek.auto.recover.enable') ||
+    (given.has(PROFILE_KEY) && !isProfileImplied)
+  )
+    return false
   return dirs.some((dir) => ranInProduction(disk, dir, values['odradek.disk.reserve.file.enable']))
 }
 
 /** For the nodes of a cluster in one process, so that an empty one is as careful as its siblings. */
 export function withRecoveryDefault<T extends StartOptions>(disk: Disk, options: T, dirs: readonly string[]): T {
   const isWithheld = withholdsRecovery(disk, resolveConfig(options), dirs)
-  return isWithheld ? { ...options, file: { ...options.file, [RECOVER_KEY]: 'false' } } : options
+  return isWithheld ? { ...options, file: { ...options.file, 'odradek.auto.recover.enable': 'false' } } : options
 }
 
-export function withoutRecovery(setup: NodeSetup): NodeSetup {
+export function maybeWithoutRecovery(disk: Disk, setup: NodeSetup): NodeSetup {
+  if (!withholdsRecovery(disk, setup.config, allDirsOf(setup))) return setup
   const { values, given } = setup.config
-  const changed = { values: { ...values, [RECOVER_KEY]: false }, given: new Map(given).set(RECOVER_KEY, 'false') }
+  const changed = {
+    values: { ...values, 'odradek.auto.recover.enable': false },
+    given: new Map(given).set('odradek.auto.recover.enable', 'false'),
+  }
   return { ...setup, config: { ...setup.config, ...changed } }
 }
 

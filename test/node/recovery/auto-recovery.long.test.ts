@@ -92,10 +92,12 @@ async function served(broker: Running): Promise<Set<string>> {
   return new Set(messages.flat().map(({ value }) => value!))
 }
 
-/** Returns the topics whose configs, as clients see them, ask the broker to remove what is written now. */
+/** Returns the topics without a hold whose configs, as clients see them, ask the broker to remove what is written now. */
 async function expiringTopics(broker: Running): Promise<string[]> {
   const expiring: string[] = []
+  const held = (await broker.findings()).find(({ kind }) => kind === 'cleaning-held')?.summary ?? ''
   for (const topic of Object.keys(FORGETFUL)) {
+    if (held.includes(`${topic}-0`) || held.endsWith('more.')) continue
     const { stdout } = await runCommand(['topics', 'describe', topic, '-b', broker.bootstrapServers])
     if (/min\.cleanable|retention\.ms/.test(stdout) && !/retention\.ms\W+-1/.test(stdout)) expiring.push(topic)
   }
@@ -235,6 +237,9 @@ for (const since of ['its creation', 'a lost change']) {
     await broker.clock.advance('8d')
     t.ok(stored().length > before, 'uploads go on')
     t.equal((await broker.messages('orders')).length, 3)
-    t.strictSame(await broker.findings(), [])
+    t.strictSame(
+      (await broker.findings()).map(({ kind }) => kind),
+      ['cleaning-held'],
+    )
   })
 }

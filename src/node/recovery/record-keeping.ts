@@ -1,32 +1,25 @@
+import { groupBy } from '../../base/group-by.ts'
 import type { Log } from '../../log/log.ts'
 import { writerOf } from '../../log/space/volume.ts'
 import { MetadataDelta } from '../../metadata/delta.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { record } from '../../metadata/record.ts'
-import { RECOVERED_NOTE } from '../../metadata/tiered-topics.ts'
+import { holdNoteOf, RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
+import { holdText } from './cleaning-holds.ts'
 
-const FOREVER = String(2n ** 63n - 1n)
-
-/** Compaction is put off instead of turned off, since Kafka Streams and Connect check `cleanup.policy`. */
-const KEEP_ALL = {
-  'retention.ms': '-1',
-  'retention.bytes': '-1',
-  'min.compaction.lag.ms': FOREVER,
-  'max.compaction.lag.ms': FOREVER,
-}
 const TIERED = { 'remote.storage.enable': 'true', 'cleanup.policy': 'delete' }
-
-export const KEPT_RECORDS = `retention and compaction are off until you reset ${Object.keys(KEEP_ALL).join(', ')} of each topic`
 
 interface Survivors {
   readonly logs: readonly Log[]
+  /** The logs whose cleaning is put on hold. The default is all partitions. */
+  readonly doubted: readonly Log[] | undefined
   readonly hasStore: boolean
   readonly nowMs: number
 }
 
 /** Returns a rebuilt image under which no record is deleted or hidden, whichever changes of configs it has lost. */
-export function keepingRecords(image: MetadataImage, { logs, hasStore, nowMs }: Survivors): MetadataImage {
+export function keepingRecords(image: MetadataImage, { logs, doubted, hasStore, nowMs }: Survivors): MetadataImage {
   const delta = new MetadataDelta(image)
   const set = (resourceType: number, resourceName: string, configs: Readonly<Record<string, string>>) => {
     for (const [name, value] of Object.entries(configs))
@@ -35,9 +28,13 @@ export function keepingRecords(image: MetadataImage, { logs, hasStore, nowMs }: 
   const offloaded = new Set(
     logs.filter((log) => log.logStartOffset < log.localLogStartOffset).map((log) => log.topicId),
   )
-  for (const { id, name } of image.topics.byId.values()) {
+  for (const { id } of tieredTopics(image)) offloaded.delete(id)
+  const doubtedByTopic = doubted && groupBy(doubted, ({ topic }) => topic)
+  for (const { id, name, partitions } of image.topics.byId.values()) {
     if (writerOf(name) === 'internal' || name === REMOTE_METADATA_TOPIC) continue
-    set(RESOURCE.TOPIC, name, { ...KEEP_ALL, ...(hasStore && offloaded.has(id) && TIERED) })
+    if (hasStore && offloaded.has(id)) set(RESOURCE.TOPIC, name, TIERED)
+    const held = doubtedByTopic ? doubtedByTopic.get(name)?.map((log) => log.partition) : partitions.keys()
+    if (held !== undefined) set(RESOURCE.BROKER, '', { [holdNoteOf(id)]: holdText(image, id, held) })
   }
   if (hasStore) set(RESOURCE.BROKER, '', { [RECOVERED_NOTE]: String(nowMs) })
   return delta.apply(image.offset, image.epoch)

@@ -1,0 +1,107 @@
+import { dirname, join } from 'node:path'
+import { clusterCommands } from '../../base/advice.ts'
+import { type Logger, silentLogger } from '../../base/logger.ts'
+import type { System } from '../../base/ports.ts'
+import type { LogManager } from '../../log/dirs/log-manager.ts'
+import { createLogEnvironment } from '../../log/environment.ts'
+import type { Log } from '../../log/log.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { withoutForks } from '../../quorum/damage/forks.ts'
+import { LocalQuorum, type LocalRecovery, type LocalVoter } from '../../quorum/damage/local-quorum.ts'
+import { EPOCH_JUMP, type RecoveryPlan } from '../../quorum/damage/recover.ts'
+import { QuorumError } from '../../quorum/quorum-error.ts'
+import { addressesOf } from '../../quorum/setup.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import { firstFeatures } from '../storage/format-storage.ts'
+import { heldTopics } from './cleaning-holds.ts'
+import { keepingRecords } from './record-keeping.ts'
+import { type Doubt, partitionOf, StoredPartitions } from './stored-partitions.ts'
+
+const MAX_NAMED = 10
+
+/** A node that has locked its directories and loaded its partition logs, but not yet its metadata log. */
+export interface LoadedNode extends Omit<LocalVoter, 'hasPartitions'> {
+  readonly logs: LogManager
+}
+
+/**
+ * Makes sure that these nodes, which include all voters of their quorum, can start. Unless a majority has all committed
+ * metadata, it does what `odradek storage recover` does, or begins a new cluster if no metadata is left.
+ */
+export function maybeRebuildMetadata(
+  system: System,
+  nodes: readonly LoadedNode[],
+  config: BrokerConfig,
+  logger: Logger,
+): void {
+  const environment = createLogEnvironment(system, silentLogger)
+  const voters = nodes.map((node) => ({ ...node, hasPartitions: !node.logs.all().next().done }))
+  const quorum = new LocalQuorum(environment, voters)
+  if (quorum.hasOtherVoters) return
+  const logs = nodes.flatMap((node) => [...node.logs.all()])
+  const verdict = quorum.judge()
+  const stored = new StoredPartitions(system.disk, nodes, verdict.problem === undefined ? verdict.image : undefined)
+  for (const node of nodes) node.logs.strays.deletedTopicIds = stored.deletedTopicIds
+  stored.keepHidden(environment.setAside)
+  const doubt =
+    verdict.problem === undefined ? verdict.image && stored.whyOutdated(verdict.image) : { reason: verdict.problem }
+  if (doubt === undefined) return
+  const { reason, only }: Doubt = doubt
+
+  const recovery: LocalRecovery = {
+    staticVoters: addressesOf(config).staticVoters,
+    freshRecords: () => firstFeatures(config),
+    select: (copies) => withoutForks(system.disk, copies),
+    complete: (image) => stored.restoreTopics(image),
+  }
+  const found = planIfPossible(quorum, recovery)
+  const brokers = [...(found?.image.cluster.brokers.keys() ?? [])]
+  // The directory of a node from a larger cluster is not this broker's to rebuild.
+  if (nodes.length === 1 && brokers.some((id) => id !== nodes[0]!.id)) return
+  if (found === undefined || brokers.length + found.image.topics.byId.size === 0) {
+    for (const node of nodes) node.logs.retainOnly(() => false)
+    const fields = { reason, ...goneTopics(logs, undefined), formerMetadata: quorum.clear().join() || 'none' }
+    logger.warn('no metadata is left, so the broker starts empty', fields)
+  } else {
+    const plan = quorum.plan({ ...recovery, epochJump: EPOCH_JUMP + stored.epochsAhead(found.image) })
+    const hasStore = config['remote.log.storage.system.enable']
+    const image = keepingRecords(plan.image, { logs, doubted: only, hasStore, nowMs: system.clock.wallMs() })
+    const formerMetadata = quorum.rebuild(recovery, { ...plan, image }).join()
+    const fields = { reason, ...goneTopics(logs, plan.image), ...lostOffsets(plan), formerMetadata }
+    logger.warn(`rebuilt the metadata from what is intact${heldText(image)}`, fields)
+  }
+  for (const { logs, dir } of nodes) logs.environment.setAside.reload(dir)
+}
+
+function heldText(image: MetadataImage): string {
+  const topics = heldTopics(image).map(({ topic }) => topic)
+  if (topics.length === 0) return ''
+  return `; retention and compaction are on hold in ${firstNames(topics)} until you run "${clusterCommands().resumeCleaning()}"`
+}
+
+const firstNames = (names: readonly string[]): string =>
+  [...names.slice(0, MAX_NAMED), ...(names.length > MAX_NAMED ? ['...'] : [])].join()
+
+function planIfPossible(quorum: LocalQuorum, recovery: LocalRecovery): RecoveryPlan | undefined {
+  try {
+    return quorum.plan(recovery)
+  } catch (error) {
+    if (!(error instanceof QuorumError)) throw error
+    return undefined
+  }
+}
+
+const lostOffsets = ({ missing }: RecoveryPlan) =>
+  missing.length > 0 && { lostOffsets: missing.map(({ start, end }) => `${start}-${end - 1}`).join() }
+
+function goneTopics(logs: readonly Log[], image: MetadataImage | undefined) {
+  const gone = logs.filter((log) => partitionOf(log, image) === undefined)
+  const topics = [...new Set(gone.map(({ topic }) => topic))].sort(
+    (one, other) => Number(one[0] === '_') - Number(other[0] === '_'),
+  )
+  if (topics.length === 0) return { lostTopics: 'none' }
+  return {
+    lostTopics: firstNames(topics),
+    theirFiles: [...new Set(gone.map(({ dir }) => join(dirname(dir), '*-stray')))].join(),
+  }
+}
