@@ -6,7 +6,8 @@
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
  * - A broker that sends replica id -2 with its epoch may read any replica to its end, or get a digest (ADR 23, 31).
  * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
- * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
+ * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227), and the broker reads
+ *   only those that may have something new (ADR 33).
  *
  * Version notes:
  * - v0-1 receive records converted to magic 0, v2-3 to magic 1. Apache Kafka 4 serves v4 and later.
@@ -21,8 +22,9 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { toBigInt64 } from '../../protocol/records/integers.ts'
 import { giveBack } from '../base/slabs.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
+import type { FetchSet } from '../replica/serve/fetch-set.ts'
 import type { FetchPartitionResult, PartitionName } from '../replica/types.ts'
-import { EVERYTHING, mayOnCluster, type Right, rightTo, split } from './authorize.ts'
+import { mayOnCluster, rightTo } from './authorize.ts'
 import { fetchDigest, wantsDigest } from './fetch-digests.ts'
 import { sessionRequest } from './fetch-session-request.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
@@ -48,9 +50,8 @@ export const fetch = (services: Services) =>
       const byTopicId = context.apiVersion >= TOPIC_IDS_SINCE
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
-      const [partitions, refused] = split(session.partitions, rightToRead(services, isBroker, context), ({ topic }) =>
-        topic === '' && !isBroker ? undefined : topic,
-      )
+      const { partitions } = session
+      const refused = authorize(services, partitions, isBroker, context)
       const { usage } = context
       if (isBroker && refused.length === 0) usage?.exempt()
       const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
@@ -109,9 +110,16 @@ function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): b
   return false
 }
 
-function rightToRead(services: Services, isBroker: boolean, context: RequestContext): Right {
-  if (!isBroker) return rightTo(services, context, 'READ', 'TOPIC')
-  return mayOnCluster(services, context, 'CLUSTER_ACTION') ? EVERYTHING : () => false
+/** Returns the partitions that the client may not read. An unknown topic id gets its own error instead. */
+function authorize(services: Services, set: FetchSet, isBroker: boolean, context: RequestContext): PartitionName[] {
+  if (isBroker) {
+    const isAllowed = mayOnCluster(services, context, 'CLUSTER_ACTION')
+    return set.authorize(() => isAllowed, [isAllowed])
+  }
+  const mayRead = rightTo(services, context, 'READ', 'TOPIC')
+  const { principal, remote } = context.connection
+  const { acls } = services.image().security
+  return set.authorize((topic) => topic === '' || mayRead(topic), [acls, principal, remote.host])
 }
 
 const forbidden = ({ topic, topicId, partition }: PartitionName): FetchPartitionResult => ({

@@ -22,6 +22,7 @@ export class LeaderEpochs {
   #entries: EpochEntry[] = []
   /** True if leader-epoch-checkpoint may differ from the entries in memory. */
   #changed = false
+  onChange: (() => void) | undefined
 
   constructor(home: LogHome) {
     this.#file = new SideFile(home, SIDE_FILES.epochs)
@@ -41,6 +42,12 @@ export class LeaderEpochs {
     return this.#entries
   }
 
+  #replace(entries: EpochEntry[]): void {
+    this.#entries = entries
+    this.#changed = true
+    this.onChange?.()
+  }
+
   get latest(): number {
     return this.#entries.at(-1)?.epoch ?? NO_EPOCH
   }
@@ -53,9 +60,8 @@ export class LeaderEpochs {
     assert(epoch >= 0 && startOffset >= 0, () => `epoch ${epoch} cannot begin at ${startOffset}`)
     const last = this.#entries.at(-1)
     if (last !== undefined && last.epoch === epoch && startOffset >= last.startOffset) return
-    this.#entries = this.#entries.filter((entry) => entry.epoch < epoch && entry.startOffset < startOffset)
-    this.#entries.push({ epoch, startOffset })
-    this.#changed = true
+    const earlier = this.#entries.filter((entry) => entry.epoch < epoch && entry.startOffset < startOffset)
+    this.#replace(earlier.concat({ epoch, startOffset }))
   }
 
   /** Returns false if the cache gives another epoch than that of the stored batch at `offset`. */
@@ -75,15 +81,13 @@ export class LeaderEpochs {
     ]
     const after = rest.filter((entry) => entry.epoch > epoch)
     const own = before.at(-1)?.epoch === epoch ? [] : [{ epoch, startOffset: from }]
-    this.#entries = [...before, ...own, ...after]
-    this.#changed = true
+    this.#replace([...before, ...own, ...after])
   }
 
   /** Removes the epochs that begin at or above `endOffset`. */
   truncateEnd(endOffset: number): void {
     if ((this.#entries.at(-1)?.startOffset ?? -1) < endOffset) return
-    this.#entries = this.#entries.filter((entry) => entry.startOffset < endOffset)
-    this.#changed = true
+    this.#replace(this.#entries.filter((entry) => entry.startOffset < endOffset))
   }
 
   /**
@@ -95,14 +99,12 @@ export class LeaderEpochs {
     const inForce = (behind < 0 ? this.#entries.length : behind) - 1
     const first = this.#entries[inForce]
     if (first === undefined || (inForce === 0 && first.startOffset === startOffset)) return
-    this.#entries = [{ epoch: first.epoch, startOffset }, ...this.#entries.slice(inForce + 1)]
-    this.#changed = true
+    this.#replace([{ epoch: first.epoch, startOffset }, ...this.#entries.slice(inForce + 1)])
   }
 
   clear(): void {
     if (this.#entries.length === 0) return
-    this.#entries = []
-    this.#changed = true
+    this.#replace([])
   }
 
   /**

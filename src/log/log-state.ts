@@ -55,13 +55,10 @@ export class LogState {
   readonly queue = new WriteQueue()
   readonly home: LogHome
   config: TopicConfig
-  logStartOffset: number
   isTiered = false
   /** What `remote-range-checkpoint` holds, if the log may have records in tiered storage. */
   remoteRange: RemoteRange | undefined
   readonly remoteRangeFile: RemoteRangeFile
-  /** The offset that the next appended record will get. */
-  logEndOffset: number
   /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
   writtenEndOffset: number
   /**
@@ -75,6 +72,9 @@ export class LogState {
   compactedTo: number | undefined
   /** Compaction may have removed tombstones and transaction markers below the offset `purge.to`. */
   purge: Purge
+  onChange: (() => void) | undefined
+  #logStartOffset: number
+  #logEndOffset: number
   #highWatermark: number
   #failure: DiskError | undefined
   readonly #onFailure: (error: DiskError) => void
@@ -97,8 +97,8 @@ export class LogState {
     this.producers = loaded.producers
     this.topicIdFile = new TopicIdFile(loaded.home)
     this.tail = new Tail(environment.tails)
-    this.logStartOffset = loaded.logStartOffset
-    this.logEndOffset = loaded.endOffset
+    this.#logStartOffset = loaded.logStartOffset
+    this.#logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
     this.gaps = loaded.gaps
     this.txnChecksums = loaded.txnChecksums
@@ -119,6 +119,25 @@ export class LogState {
     return this.home.dir
   }
 
+  get logStartOffset(): number {
+    return this.#logStartOffset
+  }
+
+  set logStartOffset(offset: number) {
+    this.#logStartOffset = offset
+    this.onChange?.()
+  }
+
+  /** The offset that the next appended record will get. */
+  get logEndOffset(): number {
+    return this.#logEndOffset
+  }
+
+  set logEndOffset(offset: number) {
+    this.#logEndOffset = offset
+    this.onChange?.()
+  }
+
   get localLogStartOffset(): number {
     if (this.remoteRange === undefined) return this.logStartOffset
     return Math.max(this.logStartOffset, this.segments.all[0]?.baseOffset ?? 0)
@@ -135,6 +154,7 @@ export class LogState {
   /** Sets the high watermark, clamped to the range of the log. */
   set highWatermark(offset: number) {
     this.#highWatermark = this.#clamp(offset)
+    this.onChange?.()
     this.producers.onHighWatermark(this.#highWatermark)
   }
 

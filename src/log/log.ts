@@ -225,6 +225,11 @@ export class Log {
     return this.#hasTopicConfig
   }
 
+  /** The listener is called in the middle of each change of the log start, log end, high watermark or leader epochs. */
+  set onChange(listener: () => void) {
+    this.#state.onChange = this.#state.epochs.onChange = listener
+  }
+
   get damage(): LogDamage {
     return this.#state.damage
   }

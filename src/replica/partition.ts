@@ -61,6 +61,19 @@ export interface FutureCopy {
   wake(): void
 }
 
+/**
+ * A Fetch's interest in a partition. The watchers form a linked list, since a Fetch without a session joins and leaves
+ * all its partitions each time.
+ */
+export interface PartitionWatcher {
+  previousWatcher: PartitionWatcher | undefined
+  nextWatcher: PartitionWatcher | undefined
+  /** Called in the middle of a change, so it must not read the partition. It may remove this watcher. */
+  makeDue(): void
+  /** Called when a change is complete. */
+  tryComplete(): void
+}
+
 /** Receives the outcome of a write to the log. Either `written` or `failed` is called, exactly once. */
 export interface WriteWaiter {
   written(partition: Partition): void
@@ -116,6 +129,7 @@ export class Partition {
    */
   #writtenEnd: Offset
   #writeWaiters: WriteWaiter[] = []
+  #firstWatcher: PartitionWatcher | undefined
   #truncations = 0
   readonly #context: PartitionContext
 
@@ -130,11 +144,40 @@ export class Partition {
     this.loadedEnd = log.logEndOffset
     this.awaitsRepair = log.repair.holeOffset !== undefined
     this.#context = context
-    this.#guardPurges()
+    this.#attachLog()
   }
 
-  #guardPurges(): void {
+  #attachLog(): void {
     this.#log.compaction.mayPurge = (end) => this.#leaderState?.mayPurge(end) ?? true
+    this.#log.onChange = () => this.#changed()
+  }
+
+  /** The one place where fetches learn that a read of this partition may have a new result (ADR 33). */
+  #changed(): void {
+    for (let watcher = this.#firstWatcher; watcher !== undefined; ) {
+      const { nextWatcher } = watcher
+      watcher.makeDue()
+      watcher = nextWatcher
+    }
+  }
+
+  /** Answers the waiting fetches that now have enough. They remove their watchers only after this call. */
+  completeFetches(): void {
+    for (let watcher = this.#firstWatcher; watcher !== undefined; watcher = watcher.nextWatcher) watcher.tryComplete()
+  }
+
+  addWatcher(watcher: PartitionWatcher): void {
+    watcher.nextWatcher = this.#firstWatcher
+    if (this.#firstWatcher !== undefined) this.#firstWatcher.previousWatcher = watcher
+    this.#firstWatcher = watcher
+  }
+
+  removeWatcher(watcher: PartitionWatcher): void {
+    const { previousWatcher, nextWatcher } = watcher
+    if (previousWatcher === undefined) this.#firstWatcher = nextWatcher
+    else previousWatcher.nextWatcher = nextWatcher
+    if (nextWatcher !== undefined) nextWatcher.previousWatcher = previousWatcher
+    watcher.previousWatcher = watcher.nextWatcher = undefined
   }
 
   /**
@@ -157,7 +200,8 @@ export class Partition {
     log.config = this.config
     log.damage.onFound = this.#log.damage.onFound
     this.#log = log
-    this.#guardPurges()
+    this.#attachLog()
+    this.#changed()
   }
 
   get directory(): string | undefined {
@@ -281,6 +325,7 @@ export class Partition {
       const isDoubtful = !wasInSync || this.mayExceedLeader || this.awaitsStore || this.log.sizeBytes === 0
       this.awaitsStore = isDoubtful && this.log.tiering.compareEnd()
     }
+    this.#changed()
     return newEpoch
   }
 
@@ -410,6 +455,7 @@ export class Partition {
     this.#leaderState.dropProposal()
     this.#isr = decision.isr
     this.#partitionEpoch = decision.partitionEpoch
+    this.#changed()
     return true
   }
 
@@ -440,6 +486,7 @@ export class Partition {
   #end(state: 'offline' | 'deleted'): void {
     if (this.#state === 'deleted') return
     this.#state = state
+    this.#changed()
     this.#leaderState = undefined
     for (const waiter of this.takeWriteWaiters()) waiter.failed(this)
   }

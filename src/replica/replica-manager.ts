@@ -36,6 +36,7 @@ import { serveDigest } from './serve/digest.ts'
 import { offsetForLeaderEpoch } from './serve/epoch-end.ts'
 import { fetch } from './serve/fetch.ts'
 import { FetchMemory } from './serve/fetch-memory.ts'
+import type { FetchSet } from './serve/fetch-set.ts'
 import { LargeAppends } from './serve/large-appends.ts'
 import { listOffsets } from './serve/list-offsets.ts'
 import { ProducerBudget } from './serve/producer-budget.ts'
@@ -51,7 +52,6 @@ import type {
   DivergenceListener,
   EpochEndEntry,
   EpochEndResult,
-  FetchPartition,
   FetchPartitionResult,
   FetchRequest,
   ListOffsetsEntry,
@@ -111,7 +111,7 @@ export class ReplicaManager {
   readonly writer: LogWriter
   /** The Produce requests with acks=-1 that are waiting for the high watermark to pass their records. */
   readonly produces: Purgatory<Partition>
-  /** The Fetch requests that are waiting for records. */
+  /** The Fetch and ShareFetch requests that are waiting for records. */
   readonly fetches: Purgatory<Partition>
   /** DeleteRecords requests that wait for followers. */
   readonly deletions: Purgatory<Partition>
@@ -322,7 +322,7 @@ export class ReplicaManager {
   }
 
   /** Reads records; see serve/fetch.ts. */
-  fetch(request: FetchRequest, partitions: readonly FetchPartition[]): Promise<FetchPartitionResult[]> {
+  fetch(request: FetchRequest, partitions: FetchSet): Promise<FetchPartitionResult[]> {
     return fetch(this, request, partitions)
   }
 
@@ -437,6 +437,7 @@ export class ReplicaManager {
     this.fetchers?.changed(partition)
     this.moves.changed(partition)
     this.produces.check(partition)
+    partition.completeFetches()
     this.fetches.check(partition)
     this.deletions.check(partition)
   }
@@ -445,6 +446,7 @@ export class ReplicaManager {
     partition.future?.wake()
     if (highWatermarkMoved) this.produces.check(partition)
     // Check the waiting fetches even if the high watermark has not moved, because followers can read past it.
+    partition.completeFetches()
     this.fetches.check(partition)
   }
 

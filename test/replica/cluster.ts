@@ -26,6 +26,7 @@ import { FetchSessionCache } from '../../src/replica/fetch-session/fetch-session
 import type { Partition } from '../../src/replica/partition.ts'
 import type { LeaderLink } from '../../src/replica/ports.ts'
 import { ReplicaManager } from '../../src/replica/replica-manager.ts'
+import { FetchSet } from '../../src/replica/serve/fetch-set.ts'
 import type {
   FetchRequest as Fetch,
   FetchPartition,
@@ -446,7 +447,7 @@ export class Cluster {
         apiVersion: FETCH_VERSION,
         rackId,
       },
-      [
+      FetchSet.of([
         {
           topic: 't',
           topicId: ZERO_UUID,
@@ -458,7 +459,7 @@ export class Cluster {
           partitionMaxBytes: 1024 * 1024,
           ...partition,
         },
-      ],
+      ]),
     )
     return results[0]!
   }

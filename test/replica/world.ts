@@ -17,6 +17,7 @@ import type { LocalChanges } from '../../src/metadata/topics-delta.ts'
 import { replicaConfig } from '../../src/replica/config.ts'
 import type { Partition } from '../../src/replica/partition.ts'
 import { ReplicaManager, type TransactionPartitions } from '../../src/replica/replica-manager.ts'
+import { FetchSet } from '../../src/replica/serve/fetch-set.ts'
 import type {
   AppendRequest,
   FetchPartition,
@@ -234,17 +235,19 @@ export class World {
         apiVersion: FETCH_VERSION,
         ...more,
       },
-      partitions.map((partition) => ({
-        topic: 't',
-        topicId: ZERO_UUID,
-        partition: 0,
-        fetchOffset: 0,
-        currentLeaderEpoch: -1,
-        lastFetchedEpoch: -1,
-        logStartOffset: -1,
-        partitionMaxBytes: 1024 * 1024,
-        ...partition,
-      })),
+      FetchSet.of(
+        partitions.map((partition) => ({
+          topic: 't',
+          topicId: ZERO_UUID,
+          partition: 0,
+          fetchOffset: 0,
+          currentLeaderEpoch: -1,
+          lastFetchedEpoch: -1,
+          logStartOffset: -1,
+          partitionMaxBytes: 1024 * 1024,
+          ...partition,
+        })),
+      ),
     ) as Promise<FetchedInMemory[]>
   }
 

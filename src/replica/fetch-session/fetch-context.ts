@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { giveBack } from '../../base/slabs.ts'
+import { FetchSet } from '../serve/fetch-set.ts'
 import {
   type FetchContext,
   hasRecords,
@@ -8,7 +9,6 @@ import {
   note,
   type Session,
   type SessionAnswer,
-  type SessionPartition,
   type SessionRequest,
   type SessionResult,
 } from './session.ts'
@@ -33,7 +33,7 @@ function answer<Result extends SessionResult>(
 /** Answers a Fetch request with an error, because its fetch session does not exist or does not match the request. */
 export class ErrorContext implements FetchContext {
   readonly errorCode: number
-  readonly partitions: readonly SessionPartition[] = []
+  readonly partitions = FetchSet.of([])
 
   constructor(errorCode: number) {
     this.errorCode = errorCode
@@ -51,10 +51,10 @@ export class ErrorContext implements FetchContext {
 /** Handles a full Fetch request that uses no fetch session. */
 export class SessionlessContext implements FetchContext {
   readonly errorCode = ErrorCode.NONE
-  readonly partitions: readonly SessionPartition[]
+  readonly partitions: FetchSet
 
   constructor(request: SessionRequest) {
-    this.partitions = request.partitions
+    this.partitions = FetchSet.of(request.partitions)
   }
 
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result> {
@@ -91,16 +91,14 @@ export class FullContext extends SessionlessContext {
 /** Handles a Fetch request in an existing session, where request and response name only the partitions that changed. */
 export class IncrementalContext implements FetchContext {
   readonly errorCode = ErrorCode.NONE
-  readonly partitions: readonly SessionPartition[]
+  readonly partitions: FetchSet
   readonly #session: Session
   readonly #epoch: number
 
   constructor(session: Session) {
     this.#session = session
     this.#epoch = session.epoch
-    // The list is copied, since a later request of the session may add, remove and reorder partitions while this
-    // request waits.
-    this.partitions = [...session.partitions.values()]
+    this.partitions = session.set
   }
 
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result> {
@@ -111,16 +109,13 @@ export class IncrementalContext implements FetchContext {
     }
     const changed: Result[] = []
     for (const result of results) {
-      const key = keyOf(result)
-      const partition = session.partitions.get(key)
+      const partition = session.partitions.get(keyOf(result))
       if (partition === undefined || !note(partition, result)) {
         giveBack(result.records)
         continue
       }
       changed.push(result)
-      if (!hasRecords(result)) continue
-      session.partitions.delete(key)
-      session.partitions.set(key, partition)
+      if (hasRecords(result)) session.set.moveToEnd(partition)
     }
     return answer(ErrorCode.NONE, session.id, changed)
   }

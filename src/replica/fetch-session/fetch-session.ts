@@ -76,7 +76,7 @@ export class FetchSessionCache {
   begin(request: SessionRequest): FetchContext {
     const { sessionId, sessionEpoch } = request
     if (sessionEpoch === INITIAL_EPOCH || sessionEpoch === FINAL_EPOCH) {
-      if (sessionId !== NO_SESSION) this.#shardOf(sessionId)?.sessions.delete(sessionId)
+      if (sessionId !== NO_SESSION) this.#shardOf(sessionId)?.close(sessionId)
       return sessionEpoch === FINAL_EPOCH ? new SessionlessContext(request) : new FullContext(request, this.#open)
     }
     const shard = this.#shardOf(sessionId)
@@ -85,19 +85,20 @@ export class FetchSessionCache {
     if (session.epoch !== sessionEpoch) return new ErrorContext(ErrorCode.INVALID_FETCH_SESSION_EPOCH)
     if (session.byTopicId !== request.byTopicId) return new ErrorContext(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR)
 
+    // This comes first: a Fetch that still waits must never answer with partitions that it has not authorized.
+    session.epoch = nextSessionEpoch(session.epoch)
     const oldWeight = session.size + session.nameWeight
     update(session, request)
     if (session.partitions.size === 0) {
-      shard.sessions.delete(sessionId)
+      shard.close(sessionId)
       return new SessionlessContext(request)
     }
     session.usedMs = this.#clock.monotonicMs()
     session.size = session.partitions.size
     if (session.size + session.nameWeight > oldWeight && !this.#hasRoom(0)) {
-      shard.sessions.delete(sessionId)
+      shard.close(sessionId)
       return new ErrorContext(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
     }
-    session.epoch = nextSessionEpoch(session.epoch)
     return new IncrementalContext(session)
   }
 

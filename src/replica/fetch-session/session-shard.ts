@@ -1,16 +1,16 @@
 import type { Random } from '../../base/random.ts'
+import type { FetchEntry } from '../serve/fetch-entry.ts'
+import { FetchSet } from '../serve/fetch-set.ts'
 import {
-  type CachedPartition,
-  cached,
   INITIAL_EPOCH,
   keyOf,
   NO_SESSION,
   nameWeightOfAll,
   nextSessionEpoch,
+  note,
   type Session,
   type SessionRequest,
   type SessionResult,
-  sentHighWatermark,
 } from './session.ts'
 
 /** A session that has been unused for longer than this may be evicted to make room for any new session. */
@@ -36,12 +36,15 @@ export class SessionShard {
     const size = results.length
     if (this.sessions.size >= this.#slots && !this.#evict(request.fromFollower, size, nowMs)) return NO_SESSION
     const asked = new Map(request.partitions.map((partition) => [keyOf(partition), partition]))
-    const partitions = new Map<string, CachedPartition>()
+    const partitions = new Map<string, FetchEntry>()
+    const set = new FetchSet(partitions, true)
     for (const result of results) {
       const key = keyOf(result)
       const partition = asked.get(key)
-      if (partition !== undefined)
-        partitions.set(key, cached(partition, sentHighWatermark(result), result.logStartOffset))
+      if (partition === undefined || partitions.has(key)) continue
+      const entry = set.add(partition)
+      note(entry, result)
+      partitions.set(key, entry)
     }
     const id = this.#newId()
     this.sessions.set(id, {
@@ -54,8 +57,14 @@ export class SessionShard {
       nameWeight: nameWeightOfAll(partitions.values()),
       epoch: nextSessionEpoch(INITIAL_EPOCH),
       partitions,
+      set,
     })
     return id
+  }
+
+  close(id: number): void {
+    this.sessions.get(id)?.set.close()
+    this.sessions.delete(id)
   }
 
   /**
@@ -75,12 +84,12 @@ export class SessionShard {
       if (cheapest === undefined || compareWorth(session, cheapest) < 0) cheapest = session
     }
     if (idlest !== undefined && nowMs - idlest.usedMs > SESSION_IDLE_MS) {
-      this.sessions.delete(idlest.id)
+      this.close(idlest.id)
       this.evictions += 1
       return true
     }
     if (cheapest === undefined || compareWorth({ privileged, size, id: 0 }, cheapest) < 0) return false
-    this.sessions.delete(cheapest.id)
+    this.close(cheapest.id)
     this.evictions += 1
     return true
   }
@@ -88,7 +97,7 @@ export class SessionShard {
   dropIdle(nowMs: number): void {
     for (const session of this.sessions.values()) {
       if (nowMs - session.usedMs <= SESSION_IDLE_MS) continue
-      this.sessions.delete(session.id)
+      this.close(session.id)
       this.evictions += 1
     }
   }

@@ -1,6 +1,8 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Chunk } from '../../base/chunks.ts'
+import type { FetchEntry } from '../serve/fetch-entry.ts'
+import type { FetchSet } from '../serve/fetch-set.ts'
 
 /** One partition of a Fetch request. `topic` is '' if the request gave an id that this broker does not know. */
 export interface SessionPartition {
@@ -64,12 +66,10 @@ export interface FetchContext {
    * response.
    */
   readonly errorCode: number
-  /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
-  readonly partitions: readonly SessionPartition[]
+  readonly partitions: FetchSet
   /**
    * Builds the response, and frees any fetched records that are not sent.
-   * @param results one result for each of `this.partitions`: first the authorized partitions in their original order,
-   *   then the unauthorized ones
+   * @param results those of the authorized partitions in their order, then those of the unauthorized ones
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /**
@@ -91,15 +91,6 @@ export function nextSessionEpoch(epoch: number): number {
 }
 
 /**
- * A partition in a fetch session. It holds the fetch parameters that the client last sent, and the offsets that the
- * broker last sent to the client.
- */
-export interface CachedPartition extends SessionPartition {
-  sentHighWatermark: number
-  sentLogStartOffset: number
-}
-
-/**
  * The state of an incremental fetch session. The client and the broker both keep this state, so that requests and
  * responses need to carry only changes.
  */
@@ -118,7 +109,8 @@ export interface Session {
   nameWeight: number
   /** Epoch expected in the next request. */
   epoch: number
-  readonly partitions: Map<string, CachedPartition>
+  readonly partitions: Map<string, FetchEntry>
+  readonly set: FetchSet
 }
 
 /** Returns the key of a partition within a session. */
@@ -140,43 +132,27 @@ export function nameWeightOfAll(partitions: Iterable<{ topic: string; topicId: s
   return sum
 }
 
-export function cached(partition: SessionPartition, highWatermark: number, logStartOffset: number): CachedPartition {
-  return {
-    topic: partition.topic,
-    topicId: partition.topicId,
-    partition: partition.partition,
-    fetchOffset: partition.fetchOffset,
-    currentLeaderEpoch: partition.currentLeaderEpoch,
-    lastFetchedEpoch: partition.lastFetchedEpoch,
-    logStartOffset: partition.logStartOffset,
-    partitionMaxBytes: partition.partitionMaxBytes,
-    sentHighWatermark: highWatermark,
-    sentLogStartOffset: logStartOffset,
-  }
-}
-
 /** Applies an incremental Fetch request to the session. The request can add, change and remove partitions. */
 export function update(session: Session, request: SessionRequest): void {
   for (const asked of request.partitions) {
     const key = keyOf(asked)
     const known = session.partitions.get(key)
     if (known === undefined) {
-      session.partitions.set(key, cached(asked, -1, -1))
+      session.partitions.set(key, session.set.add(asked))
       session.nameWeight += nameWeightOf(asked)
-      continue
-    }
-    known.fetchOffset = asked.fetchOffset
-    known.currentLeaderEpoch = asked.currentLeaderEpoch
-    known.lastFetchedEpoch = asked.lastFetchedEpoch
-    known.logStartOffset = asked.logStartOffset
-    known.partitionMaxBytes = asked.partitionMaxBytes
+    } else known.update(asked)
   }
   for (const forgotten of request.forgotten) {
-    if (session.partitions.delete(keyOf(forgotten))) session.nameWeight -= nameWeightOf(forgotten)
+    const key = keyOf(forgotten)
+    const known = session.partitions.get(key)
+    if (known === undefined) continue
+    session.partitions.delete(key)
+    session.set.remove(known)
+    session.nameWeight -= nameWeightOf(forgotten)
   }
   const { nameOf } = request
   if (!session.byTopicId || nameOf === undefined) return
-  for (const partition of session.partitions.values()) {
+  for (const partition of session.set.unsettled()) {
     if (partition.topic === '') partition.topic = nameOf(partition.topicId)
   }
 }
@@ -186,7 +162,7 @@ export function update(session: Session, request: SessionRequest): void {
  * fetches report only changes. The -1 ensures that the partition looks changed, and is reported, as soon as it
  * recovers.
  */
-export function sentHighWatermark(result: SessionResult): number {
+function sentHighWatermark(result: SessionResult): number {
   return result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined ? -1 : result.highWatermark
 }
 
@@ -198,7 +174,7 @@ export function hasRecords(result: SessionResult): boolean {
  * Returns whether a partition's result has anything new for the client. If not, the response can omit the partition.
  * Also remembers the high watermark and log start offset, to compare with the next result.
  */
-export function note(partition: CachedPartition, result: SessionResult): boolean {
+export function note(partition: FetchEntry, result: SessionResult): boolean {
   const news =
     hasRecords(result) ||
     result.errorCode !== ErrorCode.NONE ||

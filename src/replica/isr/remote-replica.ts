@@ -20,6 +20,13 @@ export interface FollowerProgress {
   leaderEndOffset: Offset
 }
 
+/** A partition of a fetch session, in which the follower is at the log end. The session's fetches pass over it. */
+export interface QuietFetch {
+  readonly lastFetchMs: number
+  /** Makes the next Fetch report the follower's progress again, and calls `endQuiet`. */
+  makeDue(): void
+}
+
 /** A leader's view of one follower. The offsets in it change only when that follower fetches. */
 export class RemoteReplica {
   readonly brokerId: number
@@ -27,8 +34,6 @@ export class RemoteReplica {
   logEndOffset: Offset = UNKNOWN_OFFSET
   logStartOffset: Offset = UNKNOWN_OFFSET
   brokerEpoch: BrokerEpoch = -1
-  /** The most recent time at which the follower was fully caught up with the leader. */
-  lastCaughtUpMs: number
   /**
    * Set when this follower begins copying into an empty log. Holds the offset up to which the leader had removed
    * tombstones at that time. The follower does not need those tombstones, because it never had the deleted records.
@@ -36,20 +41,49 @@ export class RemoteReplica {
   copyBeganAt: Purge | undefined
   /** The state of the leader's check of its own log, before it makes this follower copy the log anew. */
   copyCheck: 'running' | 'passed' | undefined
+  #quiet: QuietFetch | undefined
+  #lastCaughtUpMs: number
   #lastFetchMs = Number.NEGATIVE_INFINITY
   #leaderEndAtLastFetch: Offset = 0
 
   constructor(brokerId: number, lastCaughtUpMs: number) {
     this.brokerId = brokerId
-    this.lastCaughtUpMs = lastCaughtUpMs
+    this.#lastCaughtUpMs = lastCaughtUpMs
+  }
+
+  /** The most recent time at which the follower was fully caught up with the leader. */
+  get lastCaughtUpMs(): number {
+    return Math.max(this.#lastCaughtUpMs, this.#lastQuietFetchMs)
+  }
+
+  set lastCaughtUpMs(ms: number) {
+    this.#quiet?.makeDue()
+    this.#lastCaughtUpMs = ms
+  }
+
+  get #lastQuietFetchMs(): number {
+    return this.#quiet?.lastFetchMs ?? Number.NEGATIVE_INFINITY
+  }
+
+  /** Counts each Fetch of a session as one from the log end, until `endQuiet`. */
+  beginQuiet(quiet: QuietFetch): void {
+    this.#quiet = quiet
+  }
+
+  endQuiet(): void {
+    this.#lastCaughtUpMs = this.lastCaughtUpMs
+    this.#lastFetchMs = Math.max(this.#lastFetchMs, this.#lastQuietFetchMs)
+    this.#quiet = undefined
   }
 
   /** Applies a Fetch request. Returns whether the follower's log end offset changed. */
   update(progress: FollowerProgress): boolean {
     const { fetchOffset, leaderEndOffset, nowMs } = progress
-    if (fetchOffset >= leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs)
+    // This may be a late request from a former connection, whose offsets the session then has to correct.
+    this.#quiet?.makeDue()
+    if (fetchOffset >= leaderEndOffset) this.#lastCaughtUpMs = Math.max(this.#lastCaughtUpMs, nowMs)
     else if (fetchOffset >= this.#leaderEndAtLastFetch)
-      this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#lastFetchMs)
+      this.#lastCaughtUpMs = Math.max(this.#lastCaughtUpMs, this.#lastFetchMs)
     const moved = fetchOffset !== this.logEndOffset
     this.logEndOffset = fetchOffset
     this.logStartOffset = progress.logStartOffset
@@ -70,7 +104,7 @@ export class RemoteReplica {
   }
 
   hasFetchedSince(sinceMs: number): boolean {
-    return this.#lastFetchMs >= sinceMs
+    return Math.max(this.#lastFetchMs, this.#lastQuietFetchMs) >= sinceMs
   }
 
   isCaughtUp(leaderEndOffset: Offset, nowMs: number, maxLagMs: number): boolean {

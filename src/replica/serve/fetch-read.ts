@@ -2,7 +2,6 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import type { ConversionBudget } from '../../../protocol/records/convert.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { assert } from '../../base/assert.ts'
 import type { Offset } from '../../base/brand.ts'
 import { buffersOf, bytesOf, type FileRange, isFileRange } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
@@ -48,11 +47,6 @@ type Slice = FetchSlice<Buffer | FileRange>
 /** The result of one attempt to read all the partitions in a Fetch request. */
 export interface ReadOutcome {
   results: FetchPartitionResult[]
-  /**
-   * This broker's replica for each partition of the request, in request order. An element is undefined if the partition
-   * is not on this broker.
-   */
-  partitions: (Partition | undefined)[]
   /** Total size of the records. */
   bytes: number
   /**
@@ -80,6 +74,16 @@ export const isFollower = (request: FetchRequest): boolean => request.replicaId 
  */
 export const leaderOnly = (request: FetchRequest): boolean =>
   isFollower(request) || request.apiVersion < SINCE.anyReplica
+
+/** Returns the rack in which to look for a replica that the consumer should read from (KIP-392), or ''. */
+export function consumerRack({ config }: ReplicaManager, request: FetchRequest): string {
+  const isOn = config['replica.selector.class'] === REPLICA_SELECTOR.RACK_AWARE
+  return isOn && !leaderOnly(request) ? (request.rackId ?? '') : ''
+}
+
+/** Returns whether the fetch session has already sent the partition's current offsets. */
+export const isKnown = (asked: FetchPartition, partition: Partition): boolean =>
+  asked.sentHighWatermark === partition.highWatermark && asked.sentLogStartOffset === partition.log.logStartOffset
 
 /**
  * Returns the offset up to which the client may read. A follower may read all records that have been written to the
@@ -119,26 +123,29 @@ function checkedDivergence(partition: Partition, asked: FetchPartition): EpochEn
   return found === 'out of range' ? ErrorCode.OFFSET_OUT_OF_RANGE : found
 }
 
+/** Called as soon as the read of `asked[place]` has begun, unless the partition or its fetch offset is refused. */
+type OnAccepted = (place: number, partition: Partition) => void
+
 /**
  * Reads all partitions in order, within the size limits of the request. Returns a promise only if a log has to read
- * from disk. Pass `noteFollower` as true for the first read of a request, so that the leader records the follower's
- * progress.
+ * from disk.
  */
 export function readAll(
   manager: ReplicaManager,
   request: FetchRequest,
   asked: readonly FetchPartition[],
-  noteFollower: boolean,
+  onAccepted?: OnAccepted,
 ): ReadOutcome | Promise<ReadOutcome> {
-  return new ReadPass(manager, request, asked, noteFollower).run()
+  return new ReadPass(manager, request, asked, onAccepted).run()
 }
 
 class ReadPass {
   readonly #manager: ReplicaManager
   readonly #request: FetchRequest
   readonly #asked: readonly FetchPartition[]
-  readonly #noteFollower: boolean
-  readonly #outcome: ReadOutcome = { results: [], partitions: [], bytes: 0, isUrgent: false, fromDisk: undefined }
+  readonly #onAccepted: OnAccepted | undefined
+  readonly #rackId: string
+  readonly #outcome: ReadOutcome = { results: [], bytes: 0, isUrgent: false, fromDisk: undefined }
   #remaining: number
   /** Cut-off batches use up room although they are not sent. Later partitions would read the disk for it in vain. */
   #leftOutBytes = 0
@@ -154,11 +161,17 @@ class ReadPass {
   #takenBytes = 0
   #remoteDeadlineMs: number | undefined
 
-  constructor(manager: ReplicaManager, request: FetchRequest, asked: readonly FetchPartition[], noteFollower: boolean) {
+  constructor(
+    manager: ReplicaManager,
+    request: FetchRequest,
+    asked: readonly FetchPartition[],
+    onAccepted?: OnAccepted,
+  ) {
     this.#manager = manager
     this.#request = request
     this.#asked = asked
-    this.#noteFollower = noteFollower
+    this.#onAccepted = onAccepted
+    this.#rackId = consumerRack(manager, request)
     this.#remaining = Math.max(0, request.maxBytes)
     this.#minOneBatch = request.apiVersion >= SINCE.wholeBatch
   }
@@ -178,7 +191,7 @@ class ReadPass {
 
   #from(first: number): ReadOutcome | Promise<ReadOutcome> {
     for (let place = first; place < this.#asked.length; place++) {
-      const read = this.#read(this.#asked[place]!)
+      const read = this.#read(place)
       if (read instanceof Promise) {
         return read.then((result) => {
           this.#take(result)
@@ -210,14 +223,11 @@ class ReadPass {
   }
 
   /** Reads one partition. Returns undefined if the fetch session has nothing new to send for the partition. */
-  #read(asked: FetchPartition): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
+  #read(place: number): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
     const request = this.#request
+    const asked = this.#asked[place]!
     const partition = this.#manager.find(asked)
-    if (typeof partition === 'number') {
-      this.#outcome.partitions.push(undefined)
-      return this.#refuse(asked, partition)
-    }
-    this.#outcome.partitions.push(partition)
+    if (typeof partition === 'number') return this.#refuse(asked, partition)
     if (asked.topicId !== ZERO_UUID && asked.topicId !== partition.topicId) {
       return this.#refuse(asked, ErrorCode.INCONSISTENT_TOPIC_ID)
     }
@@ -226,8 +236,8 @@ class ReadPass {
     if (request.apiVersion < SINCE.storedBytes && partition.config['compression.type'] === 'zstd') {
       return this.#refuse(asked, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
     }
-    const preferredReadReplica = this.#preferred(partition, asked)
-    if (preferredReadReplica !== NO_PREFERENCE) return { ...emptyResult(asked, partition), preferredReadReplica }
+    const preferred = preferredReadReplica(partition, this.#rackId, asked.fetchOffset, this.#manager.image)
+    if (preferred !== NO_PREFERENCE) return { ...emptyResult(asked, partition), preferredReadReplica: preferred }
     const { logStartOffset, logEndOffset } = partition.log
     const diverging = checkedDivergence(partition, asked)
     if (typeof diverging === 'number') return this.#refuse(asked, diverging)
@@ -242,7 +252,7 @@ class ReadPass {
     if (isFollower(request) && asked.fetchOffset < partition.log.localLogStartOffset)
       return this.#refuse(asked, ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE)
     const read = this.#readInRange(partition, asked)
-    this.#updateFollower(partition, asked, logEndOffset)
+    this.#onAccepted?.(place, partition)
     return read
   }
 
@@ -253,9 +263,7 @@ class ReadPass {
     const request = this.#request
     const upTo = readBound(partition, request)
     const hasBytes = asked.fetchOffset < upTo && !isThrottled(this.#manager, partition, request)
-    const isKnown =
-      asked.sentHighWatermark === partition.highWatermark && asked.sentLogStartOffset === partition.log.logStartOffset
-    if (isKnown && !hasBytes) return undefined
+    if (!hasBytes && isKnown(asked, partition)) return undefined
     const result = emptyResult(asked, partition)
     const committed = request.isolationLevel === READ_COMMITTED && !isFollower(request)
     if (committed) result.abortedTransactions = []
@@ -274,15 +282,6 @@ class ReadPass {
     return this.#isFormerIncarnation() ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
   }
 
-  /** Returns the replica in the consumer's own rack that the consumer should read from (KIP-392), or NO_PREFERENCE. */
-  #preferred(partition: Partition, { fetchOffset }: FetchPartition): number {
-    const { config, image } = this.#manager
-    const { apiVersion, rackId = '' } = this.#request
-    const isOn = config['replica.selector.class'] === REPLICA_SELECTOR.RACK_AWARE
-    if (!isOn || apiVersion < SINCE.anyReplica || isFollower(this.#request)) return NO_PREFERENCE
-    return preferredReadReplica(partition, { rackId, fetchOffset }, image)
-  }
-
   /**
    * Returns whether the request was sent before the follower's latest restart. The fetch offset of such a request must
    * be ignored, since the follower may have lost records in the restart (KIP-903).
@@ -291,25 +290,6 @@ class ReadPass {
     const { replicaId, replicaEpoch = -1 } = this.#request
     const broker = this.#manager.image.cluster.brokers.get(replicaId)
     return replicaEpoch >= 0 && broker !== undefined && !broker.fenced && replicaEpoch < broker.epoch
-  }
-
-  #updateFollower(partition: Partition, asked: FetchPartition, leaderEndOffset: Offset): void {
-    if (!this.#noteFollower || !isFollower(this.#request)) return
-    const { replicaId, replicaEpoch = -1 } = this.#request
-    const { leaderState } = partition
-    assert(leaderState !== undefined, 'a follower can only fetch from the leader')
-    const moved = leaderState.updateFollower(replicaId, {
-      fetchOffset: asked.fetchOffset,
-      logStartOffset: asked.logStartOffset,
-      brokerEpoch: replicaEpoch,
-      nowMs: this.#manager.clock.monotonicMs(),
-      leaderEndOffset,
-    })
-    // The ISR expansion is proposed before the high watermark is advanced, because the high watermark must wait for a
-    // follower that is being added to the ISR.
-    this.#manager.isr?.maybeExpand(partition, replicaId)
-    if (moved && leaderState.advanceHighWatermark()) this.#manager.changed(partition)
-    else this.#manager.deletions.check(partition)
   }
 
   #readLog(

@@ -1,5 +1,6 @@
 import type { Offset } from '../../base/brand.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import type { RemoteReplica } from '../isr/remote-replica.ts'
 import type { Partition } from '../partition.ts'
 
 /** The value of preferred_read_replica that tells a consumer to keep reading from this broker. */
@@ -21,26 +22,33 @@ export const REPLICA_SELECTOR = {
  */
 export function preferredReadReplica(
   partition: Partition,
-  asked: { rackId: string; fetchOffset: Offset },
+  rackId: string,
+  fetchOffset: Offset,
   image: MetadataImage,
 ): number {
-  const { rackId, fetchOffset } = asked
-  const { brokers } = image.cluster
-  const { leaderState } = partition
-  if (rackId === '' || leaderState === undefined || brokers.get(partition.leader)?.rack === rackId) return NO_PREFERENCE
-  let best: { brokerId: number; logEndOffset: Offset; lastCaughtUpMs: number } | undefined
-  for (const remote of leaderState.remotes()) {
-    const broker = brokers.get(remote.brokerId)
-    if (broker === undefined || broker.fenced || broker.rack !== rackId) continue
-    if (!partition.isr.includes(remote.brokerId)) continue
+  if (rackId === '') return NO_PREFERENCE
+  let best: RemoteReplica | undefined
+  for (const remote of followersInRack(partition, rackId, image)) {
     if (fetchOffset < remote.logStartOffset || fetchOffset > remote.logEndOffset) continue
     if (best === undefined || isBetter(remote, best)) best = remote
   }
   return best?.brokerId ?? NO_PREFERENCE
 }
 
-type Progress = { logEndOffset: Offset; lastCaughtUpMs: number }
+/** Returns the live followers of the ISR that are in the rack, or none if the leader is there too. */
+export function followersInRack(
+  { leaderState, leader, isr }: Partition,
+  rackId: string,
+  image: MetadataImage,
+): RemoteReplica[] {
+  const { brokers } = image.cluster
+  if (leaderState === undefined || brokers.get(leader)?.rack === rackId) return []
+  return [...leaderState.remotes()].filter(({ brokerId }) => {
+    const broker = brokers.get(brokerId)
+    return broker?.rack === rackId && !broker.fenced && isr.includes(brokerId)
+  })
+}
 
-const isBetter = (one: Progress, other: Progress): boolean =>
+const isBetter = (one: RemoteReplica, other: RemoteReplica): boolean =>
   one.logEndOffset > other.logEndOffset ||
   (one.logEndOffset === other.logEndOffset && one.lastCaughtUpMs > other.lastCaughtUpMs)

@@ -69,6 +69,15 @@ export class Purgatory<Key> {
    */
   park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): () => void {
     assert(keys.length > 0, 'a parked operation needs at least one key')
+    return this.#park(operation, keys, timeoutMs)
+  }
+
+  /** Like `park`, for an operation that watches for changes by itself and then ends its wait. */
+  hold(expire: () => void, timeoutMs: number): () => void {
+    return this.#park({ tryComplete: () => false, expire }, [], timeoutMs)
+  }
+
+  #park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): () => void {
     if (this.#parked.size >= this.#maxParked) {
       operation.expire()
       return () => {}

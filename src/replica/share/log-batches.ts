@@ -50,8 +50,7 @@ export class LogBatches {
     }
     const unchecked = { currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1 }
     const asked = { topic, topicId, partition, fetchOffset: this.nextOffset, partitionMaxBytes: maxBytes, ...unchecked }
-    const { errorCode, records, abortedTransactions } = (await readAll(this.#replicas, request, [asked], false))
-      .results[0]!
+    const { errorCode, records, abortedTransactions } = (await readAll(this.#replicas, request, [asked])).results[0]!
     // The batches before damage are delivered. The fetch that begins at the damage gets the error.
     if (errorCode === ErrorCode.CORRUPT_MESSAGE && this.batches.length > 0) return false
     if (errorCode !== ErrorCode.NONE) throw new ProtocolError(errorCode)

@@ -63,7 +63,7 @@ t.test('session id 0 with epoch 0 fetches all partitions and opens a session', a
   const { cache } = cacheOf()
   const partitions = [partition('a', 0), partition('a', 1), partition('b', 0)]
   const context = cache.begin(request(0, 0, { partitions }))
-  t.same(context.partitions, partitions)
+  t.has(context.partitions.due(), partitions)
   const answer = context.build(partitions.map((of) => result(of)))
   t.ok(answer.sessionId > 0)
   t.same(named(answer.responses), ['a-0', 'a-1', 'b-0'])
@@ -106,7 +106,7 @@ t.test('an unknown session id fails with FETCH_SESSION_ID_NOT_FOUND, and a new s
   const { cache } = cacheOf()
   for (const id of [4711, -5, MAX_INT32]) {
     const context = cache.begin(request(id, 1))
-    t.same(context.partitions, [])
+    t.same(context.partitions.due(), [])
     t.same(context.build([]), { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] })
   }
   t.ok(open(cache, [partition('a', 0)]) > 0)
@@ -143,7 +143,7 @@ t.test('incremental requests add, change and remove partitions', async (t) => {
     }),
   )
   t.same(
-    context.partitions.map(({ topic, partition, fetchOffset }) => [topic, partition, fetchOffset]),
+    context.partitions.due().map(({ topic, partition, fetchOffset }) => [topic, partition, fetchOffset]),
     [
       ['a', 1, 7],
       ['c', 0, 0],
@@ -193,9 +193,12 @@ t.test('partitions that returned records move to the end of the session’s part
   const parts = [0, 1, 2].map((index) => partition('a', index))
   const id = open(cache, parts)
   const first = cache.begin(request(id, 1))
-  first.build(first.partitions.map((of) => result(of, of.partition === 0 ? { records: [Buffer.from('x')] } : {})))
+  first.build(first.partitions.due().map((of) => result(of, of.partition === 0 ? { records: [Buffer.from('x')] } : {})))
   t.same(
-    cache.begin(request(id, 2)).partitions.map(({ partition }) => partition),
+    cache
+      .begin(request(id, 2))
+      .partitions.due()
+      .map(({ partition }) => partition),
     [1, 2, 0],
   )
 })
@@ -292,7 +295,7 @@ t.test(
     const of = partition('', 0, { topicId })
     const id = open(cache, [of], { byTopicId: true })
     const asked = (epoch: number, name: string) =>
-      cache.begin(request(id, epoch, { byTopicId: true, nameOf: () => name })).partitions[0]!.topic
+      cache.begin(request(id, epoch, { byTopicId: true, nameOf: () => name })).partitions.due()[0]!.topic
     t.equal(asked(1, ''), '')
     t.equal(asked(2, 'a'), 'a')
     t.equal(asked(3, 'not asked'), 'a')
@@ -360,7 +363,10 @@ t.test('a partition that has only a new high watermark keeps its place in the se
   const id = open(cache, partitions)
   cache.begin(request(id, 1)).build([result(partitions[0]!, { highWatermark: 11 }), result(partitions[1]!)])
   t.strictSame(
-    cache.begin(request(id, 2)).partitions.map((each) => each.partition),
+    cache
+      .begin(request(id, 2))
+      .partitions.due()
+      .map((each) => each.partition),
     [0, 1],
   )
 })

@@ -119,12 +119,14 @@ t.test('leader and follower agree on the partitions of a session after any seque
         })
         // The leader's session must hold exactly the partitions and fetch offsets that the follower wants.
         const known = new Map(
-          context.partitions.map(({ topicId, partition, fetchOffset }) => [`${topicId}:${partition}`, fetchOffset]),
+          context.partitions
+            .due()
+            .map(({ topicId, partition, fetchOffset }) => [`${topicId}:${partition}`, fetchOffset]),
         )
         const mine = new Map([...now].map(([key, { fetchOffset }]) => [key, fetchOffset]))
         if (known.size !== mine.size || [...mine].some(([key, offset]) => known.get(key) !== offset)) return false
         const answer = context.build(
-          context.partitions.map(({ topic, topicId, partition }) => ({
+          context.partitions.due().map(({ topic, topicId, partition }) => ({
             topic,
             topicId,
             partition,

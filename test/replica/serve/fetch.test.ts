@@ -228,6 +228,25 @@ t.test(
   },
 )
 
+t.test('only NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH name the current leader (KIP-951)', async (t) => {
+  const w = await world({ leaderEpoch: 5 })
+  const results = [
+    await w.fetchOne({}, { replicaId: 9 }),
+    await w.fetchOne({ currentLeaderEpoch: 4 }),
+    await w.fetchOne({ currentLeaderEpoch: 6 }),
+    await w.fetchOne({ fetchOffset: 7 }),
+  ]
+  t.strictSame(
+    results.map(({ errorCode, currentLeader }) => [errorCode, currentLeader?.leaderId]),
+    [
+      [ErrorCode.NOT_LEADER_OR_FOLLOWER, 1],
+      [ErrorCode.FENCED_LEADER_EPOCH, 1],
+      [ErrorCode.UNKNOWN_LEADER_EPOCH, undefined],
+      [ErrorCode.OFFSET_OUT_OF_RANGE, undefined],
+    ],
+  )
+})
+
 t.test(
   "a fetch whose last fetched epoch and offset diverge from the leader's log gets the last common epoch and that epoch's end offset",
   async (t) => {
@@ -594,26 +613,6 @@ t.test(
     )
   },
 )
-
-t.test('an incremental fetch returns a partition only if it has records, changed offsets or an error', async (t) => {
-  const w = await world({ partitions: 4 })
-  for (const partition of [1, 2]) await w.produce(batchOf(1000), { partition })
-  const sent = { sentHighWatermark: 0, sentLogStartOffset: 0 }
-  const results = await w.fetch([
-    { ...sent, partition: 0 },
-    { ...sent, partition: 1, sentHighWatermark: 1 },
-    { ...sent, partition: 2, fetchOffset: 1 },
-    { ...sent, partition: 3, fetchOffset: 7 },
-  ])
-  t.same(
-    results.map(({ partition, errorCode, records }) => [partition, errorCode, size(records)]),
-    [
-      [1, ErrorCode.NONE, 1000],
-      [2, ErrorCode.NONE, 0],
-      [3, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
-    ],
-  )
-})
 
 t.test('old records end with a whole batch, unless min_bytes needs a part of the next one', async (t) => {
   for (const isRange of [false, true]) {
