@@ -1,5 +1,6 @@
 import type { Profile } from '../../src/node/config/profiles.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { FetchChecker } from './checkers/fetch-checker.ts'
 import { ImageChecker } from './checkers/image-checker.ts'
 import { PartitionChecker } from './checkers/partition-checker.ts'
 import { PlacementChecker } from './checkers/placement-checker.ts'
@@ -15,6 +16,7 @@ import type { History } from './history.ts'
 import { Nemesis } from './nemesis.ts'
 import { finished, until } from './phases.ts'
 import { findUnhealthy } from './progress.ts'
+import { hasQuietTopic, QUIET } from './quiet-partitions.ts'
 import { runTiered } from './tiered/run.ts'
 import { findOpenTransactions } from './transactions/open-transactions.ts'
 import type { TransactionWorkload } from './transactions/transaction-workload.ts'
@@ -102,7 +104,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
 }
 
 function run(world: World, options: SimulationOptions): Promise<History> {
-  world.checkers.push(new RecoveryChecker(world))
+  world.checkers.push(new RecoveryChecker(world), new FetchChecker(world))
   if (options.tiered) return runTiered(world, options.minutes)
   const profile = options.seed % DEVELOPMENT_EVERY === 0 ? 'development' : 'production'
   world.count(`profile: ${profile}`)
@@ -129,7 +131,10 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
     new ImageChecker(),
     new PlacementChecker(world),
   )
-  const workload = new Workload(world, planTopics(random, plan), { ...plan, isLight })
+  const topics = planTopics(random, plan)
+  if (hasQuietTopic(seed) && !isLight && !diskCrashes)
+    topics.push({ ...topics[0]!, name: QUIET.name, partitions: QUIET.partitions })
+  const workload = new Workload(world, topics, { ...plan, isLight })
   await runPhases(world, workload, plan, options)
   return workload.history
 }

@@ -11,6 +11,7 @@ import { GroupWorkload } from './groups/group-workload.ts'
 import { GROUP_TOPICS } from './groups/plan.ts'
 import { History, type PartitionHistory } from './history.ts'
 import { Producer, type ProducerOptions } from './producer.ts'
+import { QUIET, readInSessions } from './quiet-partitions.ts'
 import { TransactionWorkload } from './transactions/transaction-workload.ts'
 import { must } from './violation.ts'
 import { Voters } from './voters.ts'
@@ -74,9 +75,11 @@ export class Workload {
     this.transactions = new TransactionWorkload(world, {
       history: this.history,
       isBrief: hasDiskCrashes,
-      partitions: topics.flatMap(({ name: topic, partitions }) =>
-        Array.from({ length: partitions }, (_, partition) => ({ topic, partition })),
-      ),
+      partitions: topics
+        .filter(({ name }) => name !== QUIET.name)
+        .flatMap(({ name: topic, partitions }) =>
+          Array.from({ length: partitions }, (_, partition) => ({ topic, partition })),
+        ),
       newClient: (name) => this.client(name),
     })
   }
@@ -94,7 +97,8 @@ export class Workload {
     const admin = this.client('admin')
     for (const topic of this.#topics) await this.createTopic(admin, topic)
     for (const { name, partitions } of this.#topics) {
-      for (let index = 0; index < partitions; index++) this.#startClients(name, index)
+      if (name === QUIET.name) this.#startQuietClients()
+      else for (let index = 0; index < partitions; index++) this.#startClients(name, index)
     }
     await this.transactions?.start(admin)
     await this.groups?.start(admin)
@@ -254,6 +258,19 @@ export class Workload {
       this.consumers.push(consumer)
       this.#guard(consumer.run())
     }
+  }
+
+  #startQuietClients(): void {
+    this.#world.count('runs with many quiet partitions')
+    const { name: topic, written, pauseMs } = QUIET
+    for (let partition = 0; partition < written; partition++) {
+      const options = { topic, partition, pauseMs, acks: -1, idempotent: true, window: 1 } as const
+      const producer = new Producer(this.#world, this.client(`p-${topic}-${partition}`), this.history, options)
+      this.producers.push(producer)
+      this.#guard(producer.run())
+    }
+    for (const broker of this.#bootstrap)
+      this.#guard(readInSessions(this.client(`sessions-${broker.host}`), broker, this.#plan.racks))
   }
 
   #guard(run: Promise<void>): void {
