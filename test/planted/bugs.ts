@@ -1,3 +1,5 @@
+import { MISSING_NOTICES } from './fetch-notices.ts'
+
 /** A bug that is inserted on purpose, to check that a test or the simulator fails. */
 export interface KnownBug {
   readonly name: string
@@ -12,6 +14,7 @@ export interface KnownBug {
 }
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
+  ...MISSING_NOTICES,
   {
     name: 'shortcuts-for-all-clients',
     breaks: 'a shortcut of development is granted to a client library',

@@ -55,9 +55,9 @@ class FetchOperation {
   }
 
   #checkPremises(): void {
-    const { replicaId, replicaEpoch, isRepair, apiVersion } = this.#request
+    const { replicaId, replicaEpoch, apiVersion } = this.#request
     const { brokers } = this.#manager.image.cluster
-    this.#set.assume([replicaId, replicaEpoch, isRepair, apiVersion, this.#rackId, brokers])
+    this.#set.assume([replicaId, replicaEpoch, apiVersion, this.#rackId, brokers])
   }
 
   /** Whether a later Fetch of the session has arrived. This one is then answered with an error. */
@@ -144,6 +144,10 @@ class FetchOperation {
     const { traffic, clientTraffic } = this.#manager
     for (const result of results) {
       if (result.errorCode !== ErrorCode.NONE) clientTraffic.failedFetchRequests += 1
+      else if (result.records.length === 0 && clientTraffic.topics.has(result.topic)) {
+        clientTraffic.answered(result.topic, ErrorCode.NONE)
+        continue
+      }
       const partition = this.#manager.find(result)
       if (typeof partition === 'number') continue
       clientTraffic.answered(partition.topic, result.errorCode)
