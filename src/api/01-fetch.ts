@@ -22,9 +22,8 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { toBigInt64 } from '../../protocol/records/integers.ts'
 import { giveBack } from '../base/slabs.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
-import type { FetchSet } from '../replica/serve/fetch-set.ts'
-import type { FetchPartitionResult, PartitionName } from '../replica/types.ts'
-import { mayOnCluster, rightTo } from './authorize.ts'
+import type { FetchPartitionResult } from '../replica/types.ts'
+import { authorizeFetch, forbidden } from './fetch-authorization.ts'
 import { fetchDigest, wantsDigest } from './fetch-digests.ts'
 import { sessionRequest } from './fetch-session-request.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
@@ -51,7 +50,7 @@ export const fetch = (services: Services) =>
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
       const { partitions } = session
-      const refused = authorize(services, partitions, isBroker, context)
+      const refused = authorizeFetch(services, partitions, isBroker, context)
       const { usage } = context
       if (isBroker && refused.length === 0) usage?.exempt()
       const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
@@ -109,29 +108,6 @@ function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): b
   giveBack(records)
   return false
 }
-
-/** Returns the partitions that the client may not read. An unknown topic id gets its own error instead. */
-function authorize(services: Services, set: FetchSet, isBroker: boolean, context: RequestContext): PartitionName[] {
-  if (isBroker) {
-    const isAllowed = mayOnCluster(services, context, 'CLUSTER_ACTION')
-    return set.authorize(() => isAllowed, [isAllowed])
-  }
-  const mayRead = rightTo(services, context, 'READ', 'TOPIC')
-  const { principal, remote } = context.connection
-  const { acls } = services.image().security
-  return set.authorize((topic) => topic === '' || mayRead(topic), [acls, principal, remote.host])
-}
-
-const forbidden = ({ topic, topicId, partition }: PartitionName): FetchPartitionResult => ({
-  ...{ topic, topicId, partition },
-  errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-  highWatermark: -1,
-  lastStableOffset: -1,
-  logStartOffset: -1,
-  abortedTransactions: null,
-  preferredReadReplica: -1,
-  records: [],
-})
 
 function response(
   services: Services,

@@ -2,7 +2,7 @@ const LOG = 'src/log/log-state.ts'
 const PARTITION = 'src/replica/partition.ts'
 const REMOTE = 'src/replica/isr/remote-replica.ts'
 const FETCH = 'src/replica/serve/fetch.ts'
-const HANDLER = 'src/api/01-fetch.ts'
+const ACCESS = 'src/api/fetch-authorization.ts'
 
 /** The name, the file, and a text of that file in which the part to remove stands between « and ». */
 const NOTICES = [
@@ -23,10 +23,10 @@ const NOTICES = [
   ['version', FETCH, '«apiVersion, »this.#rackId'],
   ['rack', FETCH, '«this.#rackId, »brokers]'],
   ['brokers', FETCH, '«, brokers»]'],
-  ['cluster-acl', HANDLER, '[«isAllowed»]'],
-  ['topic-acl', HANDLER, '[«acls, »'],
-  ['principal', HANDLER, '[acls, «principal, »'],
-  ['address', HANDLER, '«, remote.host»]'],
+  ['cluster-acl', ACCESS, '[«isAllowed»]'],
+  ['topic-acl', ACCESS, '[«acls, »'],
+  ['principal', ACCESS, '[acls, «principal, »'],
+  ['address', ACCESS, '«, remote.host»]'],
 ] as const
 
 /** Each bug removes one way in which a fetch session learns of a change (ADR 33). */
