@@ -9,7 +9,7 @@ import { uuidFromBytes } from './uuid.ts'
 export const MAX_EMPTY_ELEMENTS = 1024
 
 /** The maximum length of a string in Apache Kafka. The limit also applies to compact strings. */
-const MAX_STRING_BYTES = 0x7fff
+export const MAX_STRING_BYTES = 0x7fff
 
 const TWO_POW_32 = 4294967296
 /** A reused buffer for building a bigint from two 32-bit halves. It avoids bigint arithmetic, which allocates. */

@@ -3,6 +3,7 @@
  *
  * Behavior:
  * - Responds when all members have joined the rebalance, or when the rebalance timeout expires.
+ * - Returns INVALID_REQUEST if the client id or instance id is too long to begin a member id.
  *
  * Version notes:
  * - v1 adds the rebalance timeout. From v4 on, a new member first gets its id and must join again with it (KIP-394).

@@ -1,6 +1,8 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Peer } from '../../src/net/peer.ts'
 import { coordinator, JOIN, joined } from './group-harness.ts'
 import { rawRequest, TestBroker, versionsOf } from './harness.ts'
 
@@ -24,32 +26,29 @@ t.test('JoinGroup', async (t) => {
     }
   })
 
-  t.test(
-    'if a group id or instance id is too long to be stored, the broker closes only the connection that sent it',
-    async (t) => {
-      const written = t.capture(process.stderr, 'write', () => true)
-      const tooLong = await broker.connect()
-      // The request has a group id of 32768 bytes. It is built by hand, because Writer refuses to write such a long
-      // string.
-      tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
-      await tooLong.closed
-      // The broker builds a member id by appending a UUID to the instance id. With this instance id, the member id is
-      // too long for a string field, both in the group's metadata record and in a response.
-      const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
-      for (const metadata of ['one', 'other']) {
-        const wire = await broker.connect()
-        const protocols = [{ name: 'range', metadata: Buffer.from(metadata) }]
-        await t.rejects(wire.send(API_KEY.JOIN_GROUP, 9, { ...body, protocols }), { message: /closed the connection/ })
-      }
-      t.ok(await broker.isResponding())
-      t.match(
-        written()
-          .map(({ args }) => args[0])
-          .join(''),
-        /connection closed: a request failed .*is not a valid string length/,
-      )
-    },
-  )
+  t.test('a group id, instance id or client id that is too long to be stored is refused', async (t) => {
+    const written = t.capture(process.stderr, 'write', () => true)
+    const tooLong = await broker.connect()
+    // The request has a group id of 32768 bytes. It is built by hand, because Writer refuses to write such a long
+    // string.
+    tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
+    await tooLong.closed
+    // The broker builds a member id by appending a UUID to the instance id. With this instance id, the member id is
+    // too long for a string field, both in the group's metadata record and in a response.
+    const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
+    const refusal = { errorCode: ErrorCode.INVALID_REQUEST }
+    t.match(await broker.send(API_KEY.JOIN_GROUP, 9, body), refusal)
+    const address = { host: '127.0.0.1', port: broker.port }
+    const peer = await Peer.connect({ system: createSystem(), address, clientId: 'é'.repeat(16_380) })
+    t.teardown(() => peer.close())
+    t.match(await peer.send(API_KEY.JOIN_GROUP, { ...JOIN, groupId: 'long' }), refusal)
+    t.notMatch(
+      written()
+        .map(({ args }) => args[0])
+        .join(''),
+      /is not a valid string length/,
+    )
+  })
 
   t.test('a request with an invalid group id, session timeout, member id or protocol is refused', async (t) => {
     const code = async (body: Partial<typeof JOIN> & { groupId?: string; groupInstanceId?: string }, version = 5) =>

@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { MAX_STRING_BYTES } from '../../../../protocol/wire/reader.ts'
 import type { Library } from '../../../base/request.ts'
 import { type Decision, type GroupEnvironment, NOTHING, withReason } from '../environment.ts'
 import { bytesOfClassicMember, bytesOfProtocols } from '../memory/estimates.ts'
@@ -65,6 +66,7 @@ export function joinClassicGroup(
   if (memberId !== '') return joinKnown(env, group, command, reply)
 
   const newMemberId = `${command.groupInstanceId ?? command.clientId}-${env.uuid()}`
+  if (Buffer.byteLength(newMemberId) > MAX_STRING_BYTES) return refuse(ErrorCode.INVALID_REQUEST)
   if (command.groupInstanceId !== null && group.memberIdOf(command.groupInstanceId) !== undefined) {
     return joinStatic(env, group, command, newMemberId, reply)
   }
