@@ -230,3 +230,6 @@ export class DecodeError extends Error {
 export class EncodeError extends Error {
   override readonly name = 'EncodeError'
 }
+
+/** Thrown when a value is valid, but needs a field that the version lacks. */
+export class NotInVersionError extends EncodeError {}

@@ -55,3 +55,6 @@ export function toBigInt64(value: Int64): bigint {
   const exact = BigInt(value)
   return exact > MAX_INT64 ? MAX_INT64 : exact
 }
+
+/** Advances a counter that is encoded as int32. After 2^31 - 1 it wraps to -2^31, as Apache Kafka's do. */
+export const nextInt32 = (counter: number): number => (counter + 1) | 0

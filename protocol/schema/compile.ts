@@ -1,4 +1,4 @@
-import { EncodeError } from '../errors.ts'
+import { EncodeError, NotInVersionError } from '../errors.ts'
 import { Writer } from '../wire/writer.ts'
 import { DecoderSource } from './decoder-source.ts'
 import { EncodedArray } from './encoded-array.ts'
@@ -60,7 +60,7 @@ function evaluate(source: string, scope: Record<string, unknown>): unknown {
 }
 
 function notInVersion(field: string, version: number): never {
-  throw new EncodeError(`version ${version} has no field ${field}`)
+  throw new NotInVersionError(`version ${version} has no field ${field}`)
 }
 
 function lengthOf(value: unknown): number {

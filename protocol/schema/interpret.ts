@@ -1,4 +1,4 @@
-import { DecodeError, EncodeError } from '../errors.ts'
+import { DecodeError, EncodeError, NotInVersionError } from '../errors.ts'
 import type { Reader } from '../wire/reader.ts'
 import { Writer } from '../wire/writer.ts'
 import { EncodedArray } from './encoded-array.ts'
@@ -34,9 +34,14 @@ export const interpretEncoder = ({ name, struct, version, flexible }: Layout): E
       write(writer, value)
     } catch (error) {
       if (!(error instanceof EncodeError)) throw error
-      throw new EncodeError(`${name} v${version}: ${error.message}`, { cause: error })
+      throw located(`${name} v${version}`, error)
     }
   }
+}
+
+function located(place: string, cause: EncodeError): EncodeError {
+  const Kind = cause instanceof NotInVersionError ? NotInVersionError : EncodeError
+  return new Kind(`${place}: ${cause.message}`, { cause })
 }
 
 /** Returns a read function for each field that the struct has in this version. */
@@ -132,7 +137,7 @@ function structWriter(struct: StructType, version: number, flexible: boolean): W
     if (typeof value !== 'object' || value === null) throw new EncodeError(`${value} is not an object`)
     const given = value as Struct
     for (const [name, spec] of dropped) {
-      if (!isDefault(spec, given[name])) throw new EncodeError(`version ${version} has no field ${name}`)
+      if (!isDefault(spec, given[name])) throw new NotInVersionError(`version ${version} has no field ${name}`)
     }
     for (const [name, spec, write] of ordered) write(writer, valueOrDefault(spec, given[name]))
     if (!flexible) return
@@ -157,7 +162,7 @@ const within =
       write(writer, value)
     } catch (error) {
       if (!(error instanceof EncodeError)) throw error
-      throw new EncodeError(`${name}: ${error.message}`, { cause: error })
+      throw located(name, error)
     }
   }
 

@@ -16,4 +16,6 @@ export interface System {
   network: Network
   /** Only a broker with tiered storage needs this. */
   openObjectStore?: OpenObjectStore | undefined
+  /** The id of the first request on each connection; 0 by default. The simulator begins just before the wrap. */
+  firstCorrelationId?: number | undefined
 }

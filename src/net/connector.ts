@@ -10,6 +10,8 @@ export type ConnectOptions = Omit<PeerOptions, 'system' | 'address' | keyof Clie
 /** Opens connections from a node to other nodes, each of which checks which node it has reached. */
 export interface NodeConnector {
   connect(address: NodeAddress, options: ConnectOptions): Promise<Peer>
+  /** Logs a failure that the sender of a request would only retry. */
+  warn?(reason: string): void
 }
 
 /**

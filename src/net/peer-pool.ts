@@ -1,5 +1,5 @@
-import type { ApiKey, ApiOf } from '../../protocol/api/index.ts'
-import { EncodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { type ApiKey, type ApiOf, apiByKey } from '../../protocol/api/index.ts'
+import { EncodeError, ErrorCode, NotInVersionError, ProtocolError } from '../../protocol/errors.ts'
 import type { ConnectOptions, NodeConnector } from './connector.ts'
 import { formatHostPort } from './listener.ts'
 import { type Peer, PeerError } from './peer.ts'
@@ -23,8 +23,8 @@ export class PeerPool {
 
   /**
    * Sends a request in the newest API version that both sides support. Rejects if the connection fails or no response
-   * arrives within `timeoutMs`. Rejects with a ProtocolError (UNSUPPORTED_VERSION) if the request cannot be encoded in
-   * a version that both sides support.
+   * arrives within `timeoutMs`. Rejects with a ProtocolError (UNSUPPORTED_VERSION) only if the other node is too old
+   * for the request.
    */
   async send<Key extends ApiKey>(
     address: NodeAddress,
@@ -36,10 +36,12 @@ export class PeerPool {
     try {
       return await peer.send(apiKey, body, { timeoutMs })
     } catch (error) {
-      // If the request cannot be encoded, or the two sides have no version of its API in common, other requests are not
-      // affected. The connection therefore stays open.
-      if (error instanceof EncodeError || (error instanceof PeerError && error.code === 'EVERSION')) {
+      // Nothing was sent in these two cases, so the connection stays open for other requests.
+      if (isTooOld(peer, apiKey, error))
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
+      if (error instanceof EncodeError) {
+        this.#connector.warn?.(`cannot encode a request to ${formatHostPort(address)}: ${error.message}`)
+        throw error
       }
       // Close the connection. After a timeout, the connection may be broken even though the socket still appears to be
       // open.
@@ -83,6 +85,12 @@ export class PeerPool {
     connecting.then((peer) => peer.onClose(forget), forget)
     return connecting
   }
+}
+
+/** Returns whether `error` shows that the peer lacks the API, or the version that the request needs. */
+function isTooOld(peer: Peer, apiKey: ApiKey, error: unknown): error is Error {
+  if (error instanceof NotInVersionError) return peer.versionFor(apiKey) < apiByKey(apiKey).request.newest
+  return error instanceof PeerError && error.code === 'EVERSION'
 }
 
 function closeOnceOpen(connection: Promise<Peer>): void {

@@ -2,6 +2,7 @@ import { ApiVersionsRequest, type ApiVersionsResponse } from '../../protocol/api
 import { type Api, type ApiKey, type ApiOf, apiByKey } from '../../protocol/api/index.ts'
 import { DecodeError, ErrorCode, errorName } from '../../protocol/errors.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../protocol/header.ts'
+import { nextInt32 } from '../../protocol/records/integers.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import { type HostPort, NetworkError, type Socket, type TlsClient } from '../base/network.ts'
@@ -44,7 +45,7 @@ export interface PeerCheck {
 }
 
 export interface PeerOptions {
-  system: Pick<System, 'network' | 'timers'>
+  system: Pick<System, 'network' | 'timers' | 'firstCorrelationId'>
   address: HostPort
   clientId: string
   /**
@@ -116,7 +117,7 @@ export class Peer {
   readonly #pending: Pending[] = []
   readonly #waiting: { send: () => void; reject: (error: unknown) => void }[] = []
   readonly #closeHooks: (() => void)[] = []
-  #nextCorrelationId = 0
+  #nextCorrelationId: number
   #flushScheduled = false
   #closed: PeerError | undefined
   /** Whether a SASL exchange is in progress. Other requests are held back until it ends. */
@@ -150,6 +151,7 @@ export class Peer {
     this.#options = options
     this.address = options.address
     this.#socket = socket
+    this.#nextCorrelationId = options.system.firstCorrelationId ?? 0
     this.#frames = new FrameReader(MAX_RESPONSE_BYTES, options.slabs)
     this.#outbox = new Outbox(socket)
     socket.handle({
@@ -226,7 +228,7 @@ export class Peer {
     const version = options.version ?? this.versionFor(key)
     await new Promise<void>((resolve, reject) => {
       this.#whenRoom(() => {
-        this.#write(apiByKey(key), version, this.#nextCorrelationId++, body)
+        this.#write(apiByKey(key), version, body)
         resolve()
       }, reject)
     })
@@ -334,8 +336,7 @@ export class Peer {
       })
       const send = () => {
         if (expired) return
-        const correlationId = this.#nextCorrelationId++
-        this.#write(api, version, correlationId, body)
+        const correlationId = this.#write(api, version, body)
         // The request stays in the list of pending requests even after a timeout. Otherwise its late response would be
         // mistaken for the response to the next request.
         this.#pending.push({
@@ -385,7 +386,10 @@ export class Peer {
     }
   }
 
-  #write(api: Api, version: number, correlationId: number, body: unknown): void {
+  /** Queues a request for the socket, and returns its correlation id. */
+  #write(api: Api, version: number, body: unknown): number {
+    const correlationId = this.#nextCorrelationId
+    this.#nextCorrelationId = nextInt32(correlationId)
     const writer = new Writer()
     RequestHeader.encode(writer, requestHeaderVersion(api.key, version)!, {
       requestApiKey: api.key,
@@ -401,7 +405,12 @@ export class Peer {
       traffic.requests += 1
       traffic.bytesOut += this.#outbox.pendingBytes - pendingBytes
     }
-    // All requests from one turn of the event loop are sent in one write.
+    this.#flushSoon()
+    return correlationId
+  }
+
+  /** All requests from one turn of the event loop are sent in one write. */
+  #flushSoon(): void {
     if (this.#flushScheduled) return
     this.#flushScheduled = true
     this.#options.system.timers.soon(() => {

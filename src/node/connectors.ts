@@ -39,7 +39,10 @@ export function nodeConnectors(
       tls: tls?.client(listener),
       onRefused: warnOccasionally(system, logger),
     })
-    return { connect: (address, options) => unchecked.connect(address, { ...options, check: checks.of(address) }) }
+    return {
+      connect: (address, options) => unchecked.connect(address, { ...options, check: checks.of(address) }),
+      warn: warnOccasionally(system, logger),
+    }
   }
   return { toBrokers: connector(interBroker, sasl.toBrokers), toControllers: connector(controller, sasl.toControllers) }
 }

@@ -66,6 +66,16 @@ t.test(
   },
 )
 
+t.test('correlation ids wrap after 2^31 - 1', async (t) => {
+  const { open, settle, system } = await world((request) =>
+    metadataReply(request, String(request.header.correlationId)),
+  )
+  const peer = await open({ system: { ...system, firstCorrelationId: 2 ** 31 - 5 } })
+  const sending = Promise.all(Array.from({ length: 8 }, () => peer.send(API_KEY.METADATA, { topics: [] })))
+  const [responses] = await Promise.all([sending, settle()])
+  t.match(responses.map(({ clusterId }) => clusterId).join(), '2147483647,-2147483648,-2147483647')
+})
+
 t.test('parallel requests get their own responses', async (t) => {
   const { open, settle, server } = await world((request) =>
     metadataReply(request, String(request.header.correlationId)),

@@ -18,6 +18,7 @@ export interface NodeSystemOptions {
   host: string
   random: SeededRandom
   calls: PausableCalls
+  firstCorrelationId: number
   /** Speed of the machine's clock, relative to simulated time. */
   clockRate: number
   /** The amount by which the machine's wall clock initially differs from simulated time. */
@@ -47,6 +48,7 @@ export class NodeSystem implements System {
   readonly disk: Disk
   readonly network: Network
   readonly openObjectStore: System['openObjectStore']
+  readonly firstCorrelationId: number
 
   constructor(options: NodeSystemOptions) {
     const { time, network, random, calls, clockRate, wallOffsetMs, diskMs, delivered } = options
@@ -60,6 +62,7 @@ export class NodeSystem implements System {
       soon: (task) => time.soon(() => calls.run(task)),
     }
     this.random = random
+    this.firstCorrelationId = options.firstCorrelationId
     this.openObjectStore = async () => options.bucket.open(this.timers, options.host)
     this.network = pausableNetwork(network, calls, delivered)
     this.disk = slowDisk(options, () => new Promise((done) => this.timers.after(diskMs(), done)))

@@ -467,6 +467,7 @@ export class SimNode {
       random: random.fork(),
       calls: this.#calls,
       bucket: this.#world.bucket,
+      firstCorrelationId: this.#world.firstCorrelationId,
       clockRate: this.#clockRate,
       wallOffsetMs: this.#wallOffsetMs,
       diskMs: () => this.diskDelayMs + (diskRandom.below(50) === 0 ? 100 : 0.2 + diskRandom.below(30) / 10),

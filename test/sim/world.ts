@@ -46,6 +46,8 @@ export interface Checker {
 export class World {
   readonly time = new ManualTime()
   readonly random: SeededRandom
+  /** In a third of the seeds, the ids of each connection wrap within its first 20 requests. */
+  readonly firstCorrelationId: number
   readonly network: MemoryNetwork
   readonly bucket = new MemoryBucket()
   readonly trace: Trace
@@ -90,6 +92,7 @@ export class World {
 
   constructor(seed: number, { keepAll = false } = {}) {
     this.random = new SeededRandom(seed)
+    this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })
     this.network = new MemoryNetwork({

@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { nextInt32 } from '../../../protocol/records/integers.ts'
 import type { ShareRecord } from '../../../protocol/share/index.ts'
 import { STATE_RANGES, STATE_TOO_LARGE } from '../../../protocol/share/limits.ts'
 import {
@@ -44,7 +45,7 @@ export const OPERATIONS: Operations = {
     if (problem) return refused(problem)
     const nowMs = shard.env.nowMs()
     const record = snapshotRecord(key, {
-      snapshotEpoch: old ? old.value.snapshotEpoch + 1 : 0,
+      snapshotEpoch: old ? nextInt32(old.value.snapshotEpoch) : 0,
       stateEpoch,
       leaderEpoch: 0,
       startOffset,
@@ -146,7 +147,7 @@ function updateRecord({ env }: ShareShard, old: StoredState, change: Progress, l
   const nowMs = env.nowMs()
   return snapshotRecord(key, {
     ...fields,
-    snapshotEpoch: value.snapshotEpoch + 1,
+    snapshotEpoch: nextInt32(value.snapshotEpoch),
     stateEpoch: value.stateEpoch,
     createTimestamp: nowMs,
     writeTimestamp: nowMs,

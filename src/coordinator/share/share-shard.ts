@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { nextInt32 } from '../../../protocol/records/integers.ts'
 import type { ShareRecord } from '../../../protocol/share/index.ts'
 import type { ShareSnapshotValue } from '../../../protocol/share/share-snapshot.ts'
 import { coordinatorKey, NO_START_OFFSET, type ShareKey } from '../../../protocol/share/state.ts'
@@ -139,7 +140,7 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
     const offset = this.env.committedEnd(partition)
     const writeTimestamp = this.env.nowMs()
     const records = this.all().map(({ key, value }) =>
-      snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp }),
+      snapshotRecord(key, { ...value, snapshotEpoch: nextInt32(value.snapshotEpoch), writeTimestamp }),
     )
     this.#records = 0
     const settled = (code: ErrorCode) => {

@@ -94,10 +94,11 @@ export class TransactionCoordinators implements TransactionPartitions {
       for (const { request, resolve } of batch) resolve(codesFor(request, response))
     } catch (error) {
       // A coordinator running Apache Kafka older than 3.5 does not accept AddPartitionsToTxn from brokers. Such a
-      // coordinator cannot verify the transaction, so let the write through unverified.
+      // coordinator cannot verify the transaction, so let the write through unverified. That is safe only if the
+      // client has added the partition itself: otherwise no marker would end the transaction there.
       const isOld = error instanceof ProtocolError && error.code === ErrorCode.UNSUPPORTED_VERSION
-      for (const { request, resolve, reject } of batch) {
-        if (isOld) resolve(sameFor(request, ErrorCode.NONE))
+      for (const { request, verifyOnly, resolve, reject } of batch) {
+        if (isOld && verifyOnly) resolve(sameFor(request, ErrorCode.NONE))
         else reject(error)
       }
     }

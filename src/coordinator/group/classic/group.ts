@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { nextInt32 } from '../../../../protocol/records/integers.ts'
 import { assert } from '../../../base/assert.ts'
 import { type Group, isAnonymous } from '../group.ts'
 import { bytesOfClassicMember, bytesOfProtocols } from '../memory/estimates.ts'
@@ -284,7 +285,7 @@ export class ClassicGroup implements Group {
 
   /** Starts the next generation with the current members. */
   startGeneration(nowMs: number): void {
-    this.generationId++
+    this.generationId = nextInt32(this.generationId)
     this.protocolName = this.members.size > 0 ? this.selectProtocol() : null
     this.refreshSubscriptions()
     this.transitionTo(this.members.size > 0 ? 'CompletingRebalance' : 'Empty', nowMs)

@@ -3,6 +3,7 @@ import type {
   StreamsGroupHeartbeatResponse,
 } from '../../../../protocol/api/88-streams-group-heartbeat.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { nextInt32 } from '../../../../protocol/records/integers.ts'
 import type { Outcome } from '../../runtime/ports.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
@@ -92,7 +93,7 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
   const hasNewTasks = !sameTasks(before.current.assigned, member.current.assigned)
   if (!sameEndpoint(before.metadata, member.metadata) || (hasNewTasks && member.metadata.userEndpoint)) {
-    group.endpointEpoch++
+    group.endpointEpoch = nextInt32(group.endpointEpoch)
   }
   const knowsEndpoints = command.endpointInformationEpoch === group.endpointEpoch
   const status = [staleness(topology, member), delay, layout.status, shutdown(group), missingTags(env, command, member)]
