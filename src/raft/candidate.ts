@@ -27,7 +27,7 @@ export class Candidate implements RoleState {
     this.votedKey = quorum.local
     this.attempts = attempts
     this.election = new Election(quorum.electorate, quorum.local)
-    this.electionAtMs = quorum.drawElectionAtMs()
+    this.electionAtMs = quorum.drawRoundEndMs()
   }
 
   grantsVote(): boolean {

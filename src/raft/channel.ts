@@ -26,6 +26,10 @@ export class Channel {
     this.#backoffMs = backoffMs
   }
 
+  get inFlightIds(): Iterable<number> {
+    return this.#inFlight.keys()
+  }
+
   get isIdle(): boolean {
     return this.#inFlight.size === 0
   }

@@ -87,6 +87,7 @@ export class Follower implements RoleState {
     this.attempts = 0
     this.fetchAtMs = quorum.nowMs + quorum.config.fetchTimeoutMs
     quorum.startWait.end()
+    quorum.backoff.reset()
     quorum.heard = { epoch: this.epoch, untilMs: this.fetchAtMs }
   }
 

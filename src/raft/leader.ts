@@ -221,6 +221,7 @@ export class Leader implements RoleState {
     if (highWatermark <= this.highWatermark || highWatermark <= this.epochStartOffset) return
     this.highWatermark = highWatermark
     quorum.effects.highWatermark = highWatermark
+    quorum.backoff.reset()
     // The waiting fetches are answered now, so that the followers learn the new high watermark without delay.
     completeFetches(quorum, quorum.parked.takeAll())
   }

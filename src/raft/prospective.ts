@@ -45,7 +45,7 @@ export class Prospective implements RoleState {
     this.election = new Election(quorum.electorate, quorum.local)
     this.unheard = new Map(quorum.standing.kind === 'new' ? knownPeers(quorum).map((peer) => [peer.id, peer]) : [])
     this.awaitsSilentUntilMs = quorum.nowMs + SILENCE_MS
-    this.electionAtMs = quorum.drawElectionAtMs()
+    this.electionAtMs = quorum.drawRoundEndMs()
   }
 
   grantsVote(candidate: ReplicaKey, isUpToDate: boolean): boolean {

@@ -3,6 +3,7 @@ import { attemptSpreadMs } from './arithmetic.ts'
 import { Candidate } from './candidate.ts'
 import { Channel } from './channel.ts'
 import { Effects } from './effects.ts'
+import { ElectionBackoff } from './election-backoff.ts'
 import { Follower } from './follower.ts'
 import { HistoryCheck } from './history-check.ts'
 import { Leader } from './leader.ts'
@@ -56,6 +57,7 @@ export class QuorumState {
   readonly channel: Channel
   readonly parked: ParkedFetches
   readonly history = new HistoryCheck(this)
+  readonly backoff = new ElectionBackoff()
   readonly startWait: StartWait
   role: Role
   /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
@@ -183,9 +185,14 @@ export class QuorumState {
     return { role: name, epoch, leaderId, endpoints: leaderEndpoints, epochStartOffset }
   }
 
-  drawElectionAtMs(): number {
+  drawElectionAtMs(factor = 1): number {
     const { electionTimeoutMs } = this.config
-    return this.nowMs + electionTimeoutMs + this.options.random.below(electionTimeoutMs)
+    return this.nowMs + factor * electionTimeoutMs + factor * this.options.random.below(electionTimeoutMs)
+  }
+
+  /** Picks the time until which this node waits for the result of a round of votes. */
+  drawRoundEndMs(): number {
+    return this.drawElectionAtMs(this.backoff.factor)
   }
 
   /**
@@ -228,6 +235,7 @@ export class QuorumState {
    */
   endProspective(before: Prospective): void {
     const { epoch, leaderId, leaderEndpoints, votedKey, highWatermark } = before
+    if (!before.election.isLost) this.backoff.preVoteTimedOut(this.channel.inFlightIds)
     if (leaderId !== NO_NODE && leaderId !== this.local.id && leaderEndpoints.length > 0) {
       const follower = new Follower({ epoch, leaderId, leaderEndpoints, votedKey, highWatermark }, this)
       follower.attempts = before.attempts
@@ -242,6 +250,7 @@ export class QuorumState {
   becomeCandidate(): void {
     const { role } = this
     assert(role.name === 'prospective', `${role.name} cannot become candidate`)
+    this.backoff.voting()
     this.#enter(new Candidate(role.epoch + 1, role.highWatermark, this, role.attempts))
     this.#persist()
   }
@@ -280,7 +289,8 @@ export class QuorumState {
     if (voter.votedKey !== undefined) return
     voter.votedKey = candidate
     if (this.#standing.kind === 'new') this.setStanding(WHOLE)
-    if (this.mayStartElection) voter.electionAtMs = this.drawElectionAtMs()
+    this.backoff.voting()
+    if (this.mayStartElection) voter.electionAtMs = this.drawRoundEndMs()
     this.#persist()
   }
 

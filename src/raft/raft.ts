@@ -62,6 +62,7 @@ export class Raft {
   /** Handles the outcome of a request that this node has sent, which is either a response or a failure. */
   handleResult(answer: RequestResult): void {
     const quorum = this.#quorum
+    quorum.backoff.settled(answer.requestId, answer.error === undefined)
     const request = quorum.channel.settle(answer.requestId)
     if (request !== undefined) {
       const { apiKey, to } = request

@@ -1,4 +1,5 @@
-import { type ApiKey, apiByKey } from '../../protocol/api/index.ts'
+import type { VoteRequest } from '../../protocol/api/52-vote.ts'
+import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import type { AnyMessage } from '../../protocol/schema/message.ts'
@@ -26,7 +27,6 @@ import { CLUSTER_ID, directoryOf } from '../controller/harness.ts'
 
 export const DIR = '/disk/data'
 export const LOG_DIR = `${DIR}/__cluster_metadata-0`
-const LATENCY_MS = 2
 const FIRST_PORT = 9090
 
 export const endpointsOf = (id: number) => [{ name: 'CONTROLLER', host: `c${id}`, port: FIRST_PORT + id }]
@@ -57,6 +57,9 @@ export class QuorumCluster {
   readonly config: QuorumConfig
   /** Ids of nodes whose messages are lost. */
   readonly isolated = new Set<number>()
+  latencyMs = 2
+  /** How long a Vote request waits for the sync of each side. A pre-vote needs none. */
+  voteSyncMs = 0
 
   constructor(options: ClusterOptions = {}) {
     const { seed = 1, voters = [1, 2, 3], joiners = [], observers = [], dynamic = false, config = {} } = options
@@ -115,15 +118,17 @@ export class QuorumCluster {
     const to = this.nodes.find(({ id }) => FIRST_PORT + id === port)
     if (to === undefined) throw new ProtocolError(ErrorCode.BROKER_NOT_AVAILABLE)
     const isCut = () => this.isolated.has(from) || this.isolated.has(to.id)
+    const isVote = apiKey === API_KEY.VOTE && !(body as VoteRequest).topics[0]!.partitions[0]!.preVote
+    const syncMs = isVote ? this.voteSyncMs : 0
     const answer = (async () => {
-      await this.#travel(isCut)
+      await this.#travel(isCut, syncMs)
       if (!to.isUp) throw new NetworkError('ECONNREFUSED', `node ${to.id} is down`)
       const { quorum, gone } = to
       const asked = recoded(request as AnyMessage, request.newest, body)
       const answered =
         apiKey === 18 ? VERSIONS : quorum.handle(apiKey, request.newest, asked, { listener: 'CONTROLLER' })
       const said = await Promise.race([answered, gone])
-      await this.#travel(isCut)
+      await this.#travel(isCut, syncMs)
       if (said === undefined) throw new NetworkError('ECONNRESET', `node ${to.id} was killed`)
       return recoded(response as AnyMessage, request.newest, said)
     })()
@@ -133,9 +138,9 @@ export class QuorumCluster {
     return Promise.race([answer, timeout])
   }
 
-  #travel(isLost: () => boolean): Promise<void> {
+  #travel(isLost: () => boolean, syncMs: number): Promise<void> {
     return new Promise((resolve) => {
-      this.time.after(LATENCY_MS, () => isLost() || resolve())
+      this.time.after(this.latencyMs + syncMs, () => isLost() || resolve())
     })
   }
 }
