@@ -753,7 +753,7 @@ export class Log {
     const { active } = segments
     // A stop saves syncs on a tiny log. If a power failure takes its time index, its snapshot or its first epochs, the next
     // start notices that and reads the batches.
-    const isTiny = segments.isTiny && active.txnIndex.entries().length === 0 && !this.#state.remoteRange
+    const isTiny = segments.isTiny && active.txnIndex.count === 0 && !this.#state.remoteRange
     // If the active segment is empty, its indexes have no entries to lose, so they need no flush.
     if (active.close() && active.sizeBytes > 0 && !isTiny) this.#flusher.ended(active)
     if (isTiny && active.sizeBytes > 0) epochs.saveIfFirst(this.#state.writtenEndOffset)

@@ -5,7 +5,7 @@ import type { Segment } from './segment.ts'
 /** With the default index interval, a log of this size has no entry in its offset index. */
 const TINY_LOG_BYTES = 4096
 
-const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().length > 0
+const hasAborts = (segment: Segment): boolean => segment.txnIndex.count > 0
 
 /**
  * Holds the segments of a log in offset order. An open log always has at least one segment. The last segment is the

@@ -15,7 +15,7 @@ t.test('a read_committed read looks for aborted transactions only in segments th
     w.log.roll()
   }
   await readCommitted(w, 0)
-  const visits = w.log.segments.slice(0, -1).map(({ txnIndex }) => t.capture(txnIndex, 'entries', () => []))
+  const visits = w.log.segments.slice(0, -1).map(({ txnIndex }) => t.capture(txnIndex, 'from', () => []))
   await readCommitted(w, 0)
   t.equal(visits.filter(({ calls }) => calls.length > 0).length, 0)
 })
@@ -24,20 +24,12 @@ t.test('a read_committed read does not scan all the aborted transactions below t
   const w = new LogWorld()
   w.append(batch({ count: 1000 }))
   w.append(batch())
-  let visits = 0
-  for (let offset = 0; offset < 1000; offset++) {
-    w.log.segments[0]!.txnIndex.append({
-      producerId: 1,
-      firstOffset: offset,
-      lastStableOffset: offset + 1,
-      get lastOffset() {
-        visits++
-        return offset
-      },
-    })
-  }
-  t.same((await readCommitted(w, 1000)).abortedTransactions, [])
-  t.ok(visits < 20, `${visits} visits`)
+  const { txnIndex } = w.log.segments[0]!
+  for (let offset = 0; offset <= 1000; offset++)
+    txnIndex.append({ producerId: 1, firstOffset: offset, lastOffset: offset, lastStableOffset: offset + 1 })
+  const { calls } = t.capture(txnIndex, 'at', txnIndex.at)
+  t.same((await readCommitted(w, 1000)).abortedTransactions, [{ producerId: 1, firstOffset: 1000 }])
+  t.ok(calls.length < 20, `${calls.length} visits`)
 })
 
 /**

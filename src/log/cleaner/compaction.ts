@@ -284,8 +284,8 @@ export class Compaction {
   #aborted(from: number, to: number): AbortedTxn[] {
     const found: AbortedTxn[] = []
     for (const segment of this.#log.segments.from(from)) {
-      for (const transaction of segment.txnIndex.entries()) {
-        if (transaction.lastOffset >= from && transaction.firstOffset < to) found.push(transaction)
+      for (const transaction of segment.txnIndex.from(from)) {
+        if (transaction.firstOffset < to) found.push(transaction)
         if (transaction.lastStableOffset >= to) return found
       }
     }

@@ -48,7 +48,7 @@ export class IndexChecks {
     const { offsetIndex, timeIndex, txnIndex } = indexes
     this.#indexes = indexes
     this.#options = options
-    this.#counts = { offsets: offsetIndex.count, times: timeIndex.count, aborts: txnIndex.entries().length }
+    this.#counts = { offsets: offsetIndex.count, times: timeIndex.count, aborts: txnIndex.count }
   }
 
   compare(batch: BatchView, position: number): void {
@@ -89,7 +89,7 @@ export class IndexChecks {
 
   #compareAbort(batch: BatchView): void {
     const { aborts, hasAllAborts, report } = this.#options
-    const next = batch.isControl ? this.#indexes.txnIndex.entries()[this.#abortEntry] : undefined
+    const next = batch.isControl ? this.#indexes.txnIndex.at(this.#abortEntry) : undefined
     const entry = next !== undefined && next.lastOffset <= batch.lastOffset ? next : undefined
     if (entry !== undefined) this.#abortEntry++
     const problem = aborts.check(batch, entry)

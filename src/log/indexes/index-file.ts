@@ -1,13 +1,7 @@
 import type { Disk } from '../../base/disk.ts'
-import { fitToMemory } from '../../base/system/memory.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
-import { IndexMemory, type Releasable } from './index-memory.ts'
+import { indexMemory, type Releasable } from './index-memory.ts'
 
-/**
- * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
- * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
- */
-const memory = new IndexMemory(fitToMemory(128 * 1024 * 1024))
 /** Number of entries that are read from a file at once. */
 const BLOCK_ENTRIES = 4096
 
@@ -92,12 +86,12 @@ export abstract class IndexFile implements Releasable {
   #changed(): void {
     if (!this.#isStored) return
     this.#isStored = false
-    memory.remove(this)
+    indexMemory.remove(this)
   }
 
   #stored(): void {
     this.#isStored = true
-    memory.add(this, this.sizeBytes)
+    indexMemory.add(this, this.sizeBytes)
   }
 
   /** Frees the memory of a closed segment's index. The entries are read from the file again when they are needed. */

@@ -1,3 +1,4 @@
+import { fitToMemory } from '../../base/system/memory.ts'
 /** An index that can be dropped from memory, and read from its file again when needed. */
 export interface Releasable {
   release(): void
@@ -38,3 +39,9 @@ export class IndexMemory {
     this.#loaded.delete(index)
   }
 }
+
+/**
+ * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
+ * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
+ */
+export const indexMemory = new IndexMemory(fitToMemory(128 * 1024 * 1024))

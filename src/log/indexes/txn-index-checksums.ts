@@ -4,7 +4,7 @@ import { type LogHome, SideFile } from '../side-file.ts'
 
 /**
  * Keeps a checksum of each transaction index of a log, since Apache Kafka's format has none. A wrong entry would make
- * consumers and compaction drop committed records. Only a start reads these indexes, so only a start compares them.
+ * consumers and compaction drop committed records. A start compares them; `TxnIndex` verifies later reads.
  */
 export class TxnIndexChecksums {
   readonly #file: SideFile<ReadonlyMap<number, number>>

@@ -6,7 +6,6 @@ import { lend } from '../../base/slabs.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { isValidAt } from '../damage/scan-segment.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
-import { countWhile } from '../indexes/index-file.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
@@ -272,11 +271,8 @@ export function abortedTransactions(
   const upperBound = indexed?.offset ?? next?.baseOffset ?? logEndOffset
   const found: AbortedTransaction[] = []
   for (const { txnIndex } of segments.withAbortsFrom(segment)) {
-    const entries = txnIndex.entries()
-    const ended = countWhile(entries.length, (i) => entries[i]!.lastOffset < fetchOffset)
-    for (let i = ended; i < entries.length; i++) {
-      const { producerId, firstOffset, lastOffset, lastStableOffset } = entries[i]!
-      if (lastOffset >= fetchOffset && firstOffset < upperBound) found.push({ producerId, firstOffset })
+    for (const { producerId, firstOffset, lastStableOffset } of txnIndex.from(fetchOffset)) {
+      if (firstOffset < upperBound) found.push({ producerId, firstOffset })
       if (lastStableOffset >= upperBound) return found
     }
   }

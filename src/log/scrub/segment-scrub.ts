@@ -140,6 +140,7 @@ export class SegmentScrub {
     } finally {
       stored?.offsetIndex.release()
       stored?.timeIndex.release()
+      stored?.txnIndex.release()
     }
   }
 

@@ -1,6 +1,5 @@
 import { unreadable } from '../../log/damage/log-damage.ts'
-import { countWhile } from '../../log/indexes/index-file.ts'
-import { type AbortedTxn, decodeTxnIndex } from '../../log/indexes/txn-index.ts'
+import { type AbortedTxn, abortsFrom } from '../../log/indexes/txn-index.ts'
 import type { Log } from '../../log/log.ts'
 import type { AbortedTransaction } from '../../log/read/log-read.ts'
 import { pieceAt } from '../metadata/lineage.ts'
@@ -8,7 +7,6 @@ import type { MetadataTopic } from '../metadata/metadata-topic.ts'
 import type { CachedStore } from './cached-store.ts'
 import { findPiece } from './find-piece.ts'
 
-const decoded = new WeakMap<Buffer, AbortedTxn[]>()
 /** Offsets of a log without abort markers, which its next read need not walk again. A truncation replaces the key. */
 const withoutAborts = new WeakMap<Log['epochs']['entries'], { from: number; to: number }>()
 
@@ -21,9 +19,8 @@ export async function abortedIn(
   const found: AbortedTransaction[] = []
   let offset = from
   /** Takes the markers in [offset, end), and returns true if no later one can matter. */
-  const collect = (entries: readonly AbortedTxn[], end: number): boolean => {
-    for (let i = countWhile(entries.length, (at) => entries[at]!.lastOffset < offset); i < entries.length; i++) {
-      const { producerId, firstOffset, lastOffset, lastStableOffset } = entries[i]!
+  const collect = (entries: Iterable<AbortedTxn>, end: number): boolean => {
+    for (const { producerId, firstOffset, lastOffset, lastStableOffset } of entries) {
       if (lastOffset >= end) break
       if (firstOffset < to) found.push({ producerId, firstOffset })
       if (lastStableOffset >= to) return true
@@ -40,15 +37,14 @@ export async function abortedIn(
     const end = Math.min(piece.end, log.localLogStartOffset)
     if (!piece.segment.txnIndexEmpty) {
       const index = await store.txnIndex(piece.segment)
-      if (!decoded.has(index)) decoded.set(index, decodeTxnIndex(index))
-      if (collect(decoded.get(index)!, end)) return found
+      if (collect(abortsFrom(index, offset), end)) return found
     } else if (clean.to === offset) clean.to = end
     offset = end
   }
   for (const { txnIndex, isRecovered, damage } of log.segments) {
     // An index that was rebuilt around damage may lack an abort.
     if (isRecovered && damage.hasOffsets && log.repair.holeOffset !== undefined) throw unreadable(log.damage.ranges[0]!)
-    if (collect(txnIndex.entries(), log.logEndOffset)) break
+    if (collect(txnIndex.from(offset), log.logEndOffset)) break
   }
   return found
 }
