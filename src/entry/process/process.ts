@@ -12,6 +12,7 @@ import type { ClusterLayout } from '../../node/config/cluster-layout.ts'
 import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
 import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
+import { PauseWatch } from '../../node/metrics/pauses.ts'
 import { Node } from '../../node/node.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole } from '../../tools/console/open.ts'
@@ -125,6 +126,7 @@ export async function runNode(
   await starting.catch((error: DiskError) => {
     throw isDiskFull(error) ? new DiskError(error.code, `${error.message}; ${NO_ROOM}`, error) : error
   })
+  maybeLogPauses(setup.config.values, logger)
   for (const { advertised } of broker.listeners) {
     if (!isLoopback(advertised.host)) warnIfUnresolvable(advertised.host, logger)
   }
@@ -138,6 +140,11 @@ export async function runNode(
     }
   }
   return { node: broker, openConsole }
+}
+
+/** Logs pauses until the process exits, unless its clock leaves them out, as in development (ADR 32). */
+function maybeLogPauses(config: BrokerConfig, logger: Logger): void {
+  if (!config['odradek.clock.skip.standstill.enable']) new PauseWatch(logger)
 }
 
 /**
@@ -169,6 +176,7 @@ export async function startClusterProcess(options: ProcessOptions & ClusterLayou
     () => cluster.flushedLogs,
   )
   const nodes = await starting
+  maybeLogPauses(config, logger)
   attend({ nodes: running, addresses: nodes, hasOthers: false, config, options, logger, end })
   const first = cluster.nodes[0]!.broker!
   if (options.owned) reportReady(first.clusterId, nodes, options)

@@ -1,3 +1,4 @@
+import { silentLogger } from '../../base/logger.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
@@ -7,6 +8,7 @@ import { EventLoopIdle } from './event-loop.ts'
 import { exporterMetrics } from './exporter/exporter.ts'
 import { linuxIoMetrics } from './linux-io.ts'
 import { nodeMetrics } from './node-metrics.ts'
+import { PauseWatch } from './pauses.ts'
 import type { Probes } from './probes.ts'
 import { type RenderedMetrics, renderMetrics } from './render.ts'
 
@@ -15,6 +17,7 @@ export class Scraper {
   readonly #options: AdminOptions
   readonly #probes: Probes
   readonly #loop = new EventLoopIdle(systemTimers)
+  readonly #pauses = new PauseWatch(silentLogger)
   readonly #scrapes = new OrderedTasks<'scrape'>()
   #next: Promise<RenderedMetrics> | undefined
 
@@ -35,6 +38,7 @@ export class Scraper {
 
   close(): void {
     this.#loop.close()
+    this.#pauses.close()
   }
 
   async #collect(): Promise<Metric[]> {
@@ -55,6 +59,7 @@ export class Scraper {
       started,
       ...nodeMetrics(open, { nodeId: config['node.id'], partitions, nowMs: () => clock.monotonicMs() }),
       ...this.#loop.metrics(),
+      ...this.#pauses.metrics(),
       ...linuxIoMetrics(),
       ...(await exporterMetrics(open, config['odradek.metrics.max.series'], { clock, timers: systemTimers })),
     ]
