@@ -28,7 +28,7 @@ export const quorumConfig = configTable({
   'controller.quorum.election.timeout.ms': int({
     default: 1000,
     min: 1,
-    doc: 'Milliseconds that a voter without a leader waits before it starts an election; at random up to twice as long.',
+    doc: 'Milliseconds that a voter without a leader waits before it starts an election; at random up to twice as long. The time for the votes doubles with each election that ends without a leader, up to 16 times this value.',
   }),
   'controller.quorum.fetch.max.bytes': int({
     default: 1048576,
@@ -81,7 +81,7 @@ export const quorumConfig = configTable({
   'metadata.log.segment.bytes': int({
     default: 1073741824,
     min: MIN_SEGMENT_BYTES,
-    doc: 'Bytes after which the metadata log starts a new segment.',
+    doc: 'Bytes after which the metadata log starts a new segment. It also starts one for a snapshot, from 512 KiB on.',
   }),
   'metadata.log.segment.ms': long({
     default: WEEK_MS,

@@ -16,8 +16,15 @@ import { METADATA_TOPIC_ID } from '../raft/partition.ts'
 import type { CommittedBatch, EpochEnd, LogRead, LogView, SnapshotId } from '../raft/types.ts'
 import { decodeBatches, decodeControls, encodeControls, encodeRecords, isNoOp, type MetadataBatch } from './batches.ts'
 import type { QuorumConfig } from './config.ts'
+import { WORTH_SKIPPING_BYTES } from './damage/covered-segments.ts'
 import { contradiction } from './damage/foreign-snapshot.ts'
-import { DamagedMetadataError, DamageReport, isDamage, mayFollow } from './damage/metadata-damage.ts'
+import {
+  DamagedMetadataError,
+  DamageReport,
+  isDamage,
+  type MetadataDamage,
+  mayFollow,
+} from './damage/metadata-damage.ts'
 import { ProgressStore } from './damage/progress-store.ts'
 import { type RepairOptions, repairAtStart } from './damage/start-repair.ts'
 import { LostHistoryError } from './quorum-error.ts'
@@ -75,8 +82,8 @@ export class MetadataLog implements LogView {
     environment.setAside.lacksMetadata = () => this.progress.abstention !== undefined
     this.damage = new DamageReport(environment.logger)
     this.recoverCommand = recoverCommandOf(dir, options.storageArguments)
-    repairAtStart(metadataLogDir(dir), { ...options, recoverCommand: this.recoverCommand }, this)
-    this.log = openLog(environment, metadataLogDir(dir), config)
+    const recoveryPoint = repairAtStart(metadataLogDir(dir), { ...options, recoverCommand: this.recoverCommand }, this)
+    this.log = openLog(environment, metadataLogDir(dir), config, recoveryPoint)
     this.#activeEnd = this.endOffset
     try {
       this.snapshots = new SnapshotStore(environment, this.log.dir)
@@ -372,6 +379,27 @@ export class MetadataLog implements LogView {
     this.log.removeOldest(below.length)
   }
 
+  /** Closes the active segment if it is worth skipping at a start, once a snapshot covers it. Returns whether it did. */
+  maybeRoll(): boolean {
+    if (this.log.segments.at(-1)!.sizeBytes < WORTH_SKIPPING_BYTES) return false
+    this.log.roll()
+    return true
+  }
+
+  /** Whether the latest snapshot ends far into a segment, so that each start reads much that it does not need. */
+  get isSnapshotMidSegment(): boolean {
+    const offset = this.latestSnapshot?.offset ?? 0
+    const segment = this.log.segments.findLast(({ baseOffset }) => baseOffset <= offset)
+    return (segment?.offsetIndex.lookup(offset).position ?? 0) >= WORTH_SKIPPING_BYTES
+  }
+
+  /** Returns the latest snapshot if it is intact, and has all records of the damaged segment. */
+  snapshotCovering({ file }: MetadataDamage): SnapshotId | undefined {
+    const { latestSnapshot: id, log } = this
+    const next = log.segments.find((_, at) => log.segments[at - 1]?.path === file)
+    return id && next && next.baseOffset <= id.offset && this.snapshots.damageOf(id) === undefined ? id : undefined
+  }
+
   get #wallMs(): number {
     return this.#environment.clock.wallMs()
   }
@@ -389,7 +417,12 @@ export class MetadataLog implements LogView {
   }
 }
 
-function openLog(environment: LogEnvironment, dir: string, config: MetadataLogOptions['config']): Log {
+function openLog(
+  environment: LogEnvironment,
+  dir: string,
+  config: MetadataLogOptions['config'],
+  recoveryPoint: Offset,
+): Log {
   return Log.open({
     environment,
     dir,
@@ -397,6 +430,7 @@ function openLog(environment: LogEnvironment, dir: string, config: MetadataLogOp
     partition: 0,
     topicId: METADATA_TOPIC_ID,
     isMetadataLog: true,
+    recoveryPoint,
     config: {
       ...defaultsOf(topicConfig),
       'segment.bytes': config['metadata.log.segment.bytes'],

@@ -487,8 +487,14 @@ export class MetadataQuorum {
   #replaceDamaged(damage: MetadataDamage): void {
     const { log } = this.#log
     const isInImage = (damage.start ?? 0) < this.#committed.nextOffset
-    const snapshot = isInImage && log.failure === undefined ? this.#generator.generateNow() : undefined
-    if (snapshot === undefined) throw new DamagedMetadataError(damage)
+    // A new leader has no image yet when a follower asks for records that the start has not verified.
+    const replacement = () => (isInImage && this.#generator.generateNow()) || this.#log.snapshotCovering(damage)
+    const snapshot = log.failure === undefined ? replacement() : undefined
+    if (snapshot === undefined) {
+      // Without this index, the next start verifies every batch.
+      if (log.segments.length > 1) log.segments[0]!.offsetIndex.discard()
+      throw new DamagedMetadataError(damage)
+    }
     this.#log.damage.add(damage, `replaced by a snapshot at offset ${snapshot.offset}`)
     if (log.segments.at(-1)!.sizeBytes > 0) log.roll()
     this.#log.startAt(snapshot.offset)

@@ -26,11 +26,15 @@ export class SnapshotGenerator {
   readonly #options: GeneratorOptions
   #bytesBefore = 0
   #lastMs: number
+  /** True until the first snapshot, if the log was written without rolls at snapshots, as by Apache Kafka. */
+  #isOverdue: boolean
+  #hasRolled = false
   #running = false
   #closed = false
 
   constructor(options: GeneratorOptions) {
     this.#options = options
+    this.#isOverdue = options.log.isSnapshotMidSegment
     this.#lastMs = options.environment.clock.monotonicMs()
   }
 
@@ -39,6 +43,8 @@ export class SnapshotGenerator {
    * node starts to write a snapshot, and after a snapshot from the leader was installed.
    */
   restart(): void {
+    this.#isOverdue = false
+    this.#hasRolled = false
     this.#bytesBefore = this.#options.committed.bytes
     this.#lastMs = this.#options.environment.clock.monotonicMs()
   }
@@ -53,7 +59,11 @@ export class SnapshotGenerator {
     if (loader.transactionOpen) return
     const { offset, epoch } = loader.image
     const id = { offset: offset + 1, epoch }
-    if (id.offset <= (this.#options.log.latestSnapshot?.offset ?? 0)) return
+    const { log } = this.#options
+    if (id.offset <= (log.latestSnapshot?.offset ?? 0)) return
+    // A start skips only whole segments, so the snapshot waits until it covers the one that is closed for it.
+    this.#hasRolled ||= log.maybeRoll()
+    if (this.#hasRolled && id.offset < log.log.segments.at(-1)!.baseOffset) return
     this.restart()
     this.#generate(id)
   }
@@ -66,6 +76,7 @@ export class SnapshotGenerator {
     const { committed, config, environment } = this.#options
     const intervalMs = config['metadata.log.max.snapshot.interval.ms']
     return (
+      this.#isOverdue ||
       committed.bytes - this.#bytesBefore >= config['metadata.log.max.record.bytes.between.snapshots'] ||
       (intervalMs > 0 && environment.clock.monotonicMs() - this.#lastMs >= intervalMs)
     )

@@ -34,6 +34,50 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [{ file: 'src/api/03-metadata.ts', find: 'isWithheld ? undefined : ', replace: '' }],
   },
   {
+    name: 'correlation-id-overflows',
+    breaks: 'a counter on the wire wraps',
+    tests: ['test/net/peer.test.ts'],
+    patches: [{ file: 'src/net/peer.ts', find: 'nextInt32(correlationId)', replace: 'correlationId + 1' }],
+  },
+  {
+    name: 'encode-error-means-old-peer',
+    breaks: 'an error of the encoder is no sign of an old peer',
+    tests: ['test/node/broker/transaction-coordinators.test.ts'],
+    patches: [
+      { file: 'src/net/peer-pool.ts', find: 'if (isTooOld(', replace: 'if (error instanceof EncodeError || isTooOld(' },
+    ],
+  },
+  {
+    name: 'failed-add-passes',
+    breaks: 'a write needs its partition added to the transaction',
+    tests: ['test/node/broker/transaction-coordinators.test.ts'],
+    patches: [{ file: 'src/node/broker/transaction-coordinators.ts', find: 'isOld && verifyOnly', replace: 'isOld' }],
+  },
+  {
+    name: 'fixed-election-timeout',
+    breaks: 'slow voters still elect a leader',
+    tests: ['test/raft/election-backoff.test.ts'],
+    patches: [{ file: 'src/raft/quorum-state.ts', find: 'this.backoff.factor', replace: '1' }],
+  },
+  {
+    name: 'start-reads-covered-metadata',
+    breaks: 'a start does not read what a snapshot covers',
+    tests: ['test/quorum/damage/covered-segments.long.test.ts'],
+    patches: [{ file: 'src/quorum/damage/survey.ts', find: 'skipsCovered &&', replace: 'false &&' }],
+  },
+  {
+    name: 'aborts-stay-in-memory',
+    breaks: 'the transaction indexes of closed segments have a memory limit',
+    tests: ['test/log/indexes/txn-index.test.ts'],
+    patches: [
+      {
+        file: 'src/log/indexes/txn-index-block.ts',
+        find: 'this.#memory.add(this, bytes.buffer.byteLength)',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'local-call-without-defaults',
     breaks: "the first change of the ISR ends RECOVERING, also if the leader is on the active controller's node",
     patches: [
@@ -563,8 +607,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/log/read/log-read.ts',
-        find: 'if (lastOffset >= fetchOffset &&',
-        replace: 'if (firstOffset >= fetchOffset &&',
+        find: 'if (firstOffset < upperBound)',
+        replace: 'if (firstOffset >= fetchOffset && firstOffset < upperBound)',
       },
     ],
   },

@@ -6,7 +6,8 @@ const config = { 'controller.quorum.election.timeout.ms': 300, 'controller.quoru
 
 for (const [what, slowness] of Object.entries({ disks: { voteSyncMs: 600 }, links: { latencyMs: 350 } })) {
   t.test(`voters whose ${what} are slower than the election timeout elect a leader, and its successor`, async (t) => {
-    const cluster = Object.assign(new QuorumCluster({ config }), slowness)
+    const cluster = new QuorumCluster({ config })
+    Object.assign(cluster, slowness)
     cluster.startAll()
     const first = await cluster.elected()
     first.kill()

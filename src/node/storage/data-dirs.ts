@@ -102,7 +102,7 @@ export function refuseTooManyEmpty(
 /** Returns the ids of the voters that the metadata log in a data directory names, or none if it cannot be read. */
 export function storedVoters(disk: Disk, dir: string): number[] {
   try {
-    return surveyLog(disk, metadataLogDir(dir), LOG_START).voters?.map(({ id }) => id) ?? []
+    return surveyLog(disk, metadataLogDir(dir), LOG_START, { skipsCovered: true }).voters?.map(({ id }) => id) ?? []
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
     return []

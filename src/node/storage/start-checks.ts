@@ -66,7 +66,7 @@ function refuseLostMetadata(system: System, setup: NodeSetup): void {
   const logDir = metadataLogDir(dir)
   unlessFailed(undefined, () => {
     const progress = new ProgressStore(options.environment, logDir)
-    ensureNothingLost(logDir, examine(logDir, options, progress), progress, options)
+    ensureNothingLost(logDir, examine(logDir, options, progress, { skipsCovered: true }), progress, options)
   })
 }
 

@@ -1,20 +1,16 @@
 import path from 'node:path'
-import { encodePartitionMetadata } from '../../../protocol/checkpoint/partition-metadata.ts'
+import type { Offset } from '../../base/brand.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../../log/environment.ts'
-import { LOG_SUFFIX, PARTITION_METADATA_FILE, segmentFile } from '../../log/file-names.ts'
+import { LOG_SUFFIX, segmentFile } from '../../log/file-names.ts'
 import type { CutFile } from '../../log/set-aside.ts'
-import { METADATA_TOPIC_ID } from '../../raft/partition.ts'
 import { WHOLE } from '../../raft/standing.ts'
 import { QuorumError } from '../quorum-error.ts'
+import { renewDerived } from './derived-files.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
-import { type DamageReport, damageText, type MetadataDamage, textIfPossible } from './metadata-damage.ts'
+import { type DamageReport, damageText, type MetadataDamage } from './metadata-damage.ts'
 import type { ProgressStore } from './progress-store.ts'
 import { readPart, type SegmentFile, type Survey, surveyLog } from './survey.ts'
-
-/** Matches the files that the log rebuilds from its batches: indexes, producer snapshots, lists of epochs and gaps. */
-const DERIVED = /(index|\.snapshot|-checkpoint)$/
 
 export interface RepairOptions {
   readonly environment: LogEnvironment
@@ -40,16 +36,27 @@ export const hasMetadata = ({ runs, snapshot }: Survey): boolean => runs.length 
 /** Finds out what the metadata log in `dir` has and has lost. Changes nothing. */
 export function examine(
   dir: string,
-  { environment, isController, hasPartitions }: Pick<RepairOptions, 'environment' | 'isController' | 'hasPartitions'>,
+  options: Pick<RepairOptions, 'environment' | 'isController' | 'hasPartitions'>,
   progress: ProgressStore,
+  { skipsCovered = false } = {},
 ): Examined {
+  const { environment, isController, hasPartitions } = options
   const { standing, synced } = progress.current
   const isKnown = progress.found === 'intact' && standing.kind !== 'new'
-  const survey = surveyLog(environment.disk, dir, synced)
+  const survey = surveyLog(environment.disk, dir, synced, { skipsCovered })
   const diagnosis = diagnose(dir, survey, isKnown ? synced : undefined)
+  if (survey.verifiedFrom > 0 && !isSampleEnough(survey, diagnosis)) return examine(dir, options, progress)
   const isBlank = isController && diagnosis.end.endOffset === 0 && !isKnown && standing.kind !== 'forgetful'
   const emptied = { file: dir, reason: 'it is empty, although the node has partitions', start: 0 }
   return { survey, diagnosis, isBlank, loss: diagnosis.loss ?? (isBlank && hasPartitions ? emptied : undefined) }
+}
+
+/** A sample is enough if nothing but a torn write is amiss, and the log will not end in a sampled segment. */
+function isSampleEnough({ runs, segments, verifiedFrom }: Survey, { kept, loss, covered }: Diagnosis): boolean {
+  if (loss !== undefined || covered !== undefined || kept[0] !== runs[0]) return false
+  const { endOffset } = kept.at(-1)!
+  const isEmptyEnd = ({ baseOffset, sizeBytes }: SegmentFile) => baseOffset === endOffset && sizeBytes === 0
+  return endOffset > verifiedFrom || segments.some(isEmptyEnd)
 }
 
 interface Records {
@@ -61,13 +68,14 @@ interface Records {
  * Leaves an intact snapshot and a log without gaps in `dir`, and sets the rest aside. A controller that loses synced
  * records by this is marked as forgetful before any file changes (ADR 24).
  *
+ * @returns the offset from which the log must rebuild its indexes
  * @throws QuorumError if records are lost that no other node can have. Nothing has changed then.
  * @throws QuorumError if a forgetful controller has no space to set records aside
  */
-export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): void {
+export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): Offset {
   const { environment, isController, hasPartitions } = options
   const { standing } = progress.current
-  const examined = examine(dir, options, progress)
+  const examined = examine(dir, options, progress, { skipsCovered: true })
   const { survey, diagnosis, isBlank, loss } = examined
   ensureNothingLost(dir, examined, progress, options)
 
@@ -87,7 +95,8 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
   // The standing decides, because at the next start the same damage looks like a torn write.
   const mustKeep = isController && progress.current.standing.kind === 'forgetful'
   cut(environment, dir, survey, { ...diagnosis, mustKeep })
-  removeDerived(environment.disk, dir)
+  renewDerived(environment.disk, dir, survey)
+  return survey.verifiedFrom
 }
 
 function report(damage: DamageReport, { damagedSnapshots }: Survey, { covered, loss }: Diagnosis): void {
@@ -177,15 +186,5 @@ function shorten(disk: Disk, name: string, size: number): void {
     file.sync()
   } finally {
     file.close()
-  }
-}
-
-/** Removes the files that could contradict the verified batches. Opening the log reads all batches anyway. */
-function removeDerived(disk: Disk, dir: string): void {
-  for (const { name } of disk.exists(dir) ? disk.list(dir) : []) {
-    const file = fileIn(dir, name)
-    const isWrongId =
-      name === PARTITION_METADATA_FILE && textIfPossible(disk, file) !== encodePartitionMetadata(METADATA_TOPIC_ID)
-    if (isWrongId || DERIVED.test(name)) disk.remove(file)
   }
 }

@@ -4,11 +4,12 @@ import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { SalvagingFile } from '../../log/damage/bad-blocks.ts'
 import { scanSegment } from '../../log/damage/scan-segment.ts'
-import { LOG_SUFFIX, offsetOfFile } from '../../log/file-names.ts'
+import { LOG_SUFFIX, offsetOfFile, SIDE_FILES } from '../../log/file-names.ts'
 import type { CommittedBatch, EpochEnd, VoterSet } from '../../raft/types.ts'
 import { votersIn } from '../../raft/voters.ts'
 import { decodeControls } from '../batches.ts'
 import { snapshotIdOf } from '../snapshot.ts'
+import { coveredRuns } from './covered-segments.ts'
 import { isDamage, type MetadataDamage, mayFollow, snapshotDamage } from './metadata-damage.ts'
 
 export interface SegmentFile {
@@ -38,14 +39,19 @@ export interface Survey {
   readonly damagedSnapshots: readonly MetadataDamage[]
   readonly segments: readonly SegmentFile[]
   readonly runs: readonly Run[]
+  /** The base offset of the first segment that was read whole, or 0 if all were. */
+  readonly verifiedFrom: Offset
   /** True if an index is left of a segment after the last one. */
   readonly lacksNewestSegment: boolean
   /** The last voter set in the snapshot and the runs. */
   readonly voters: VoterSet | undefined
 }
 
-/** Verifies the snapshots and every batch in `dir`. Changes nothing. */
-export function surveyLog(disk: Disk, dir: string, synced: EpochEnd): Survey {
+/**
+ * Verifies the snapshots and every batch in `dir`. Changes nothing. With `skipsCovered`, it may only sample the closed
+ * segments below the snapshot.
+ */
+export function surveyLog(disk: Disk, dir: string, synced: EpochEnd, { skipsCovered = false } = {}): Survey {
   const names = (disk.exists(dir) ? disk.list(dir) : []).map(({ name }) => name).sort()
   const { snapshot, damagedSnapshots } = surveySnapshots(disk, dir, names)
   const segments = names.flatMap((name) => {
@@ -53,9 +59,12 @@ export function surveyLog(disk: Disk, dir: string, synced: EpochEnd): Survey {
     if (baseOffset === undefined || !name.endsWith(LOG_SUFFIX)) return []
     return { file, baseOffset, sizeBytes: disk.stat(file)!.size, isReadable: true }
   })
-  const runs: Run[] = []
+  const runs =
+    skipsCovered && !names.includes(SIDE_FILES.damage.name) ? coveredRuns(disk, segments, snapshot.endOffset) : []
+  const verifiedFrom = runs.at(-1)?.endOffset ?? 0
   let voters = snapshot.file === undefined ? undefined : votersOf(disk.readFile(snapshot.file))
   for (const [index, segment] of segments.entries()) {
+    if (segment.baseOffset < verifiedFrom) continue
     const scan = scanSegment({ ...segment, endOffset: segments[index + 1]?.baseOffset }, (batch, position) => {
       addBatch(runs, { segment, batch, position }, snapshot.endOffset)
       if (batch.isControl && batch.nextOffset > snapshot.endOffset) voters = votersOf(batch.bytes) ?? voters
@@ -71,7 +80,7 @@ export function surveyLog(disk: Disk, dir: string, synced: EpochEnd): Survey {
     last.isSuspect ||= last.epoch !== synced.epoch
   const lastBase = segments.at(-1)?.baseOffset ?? 0
   const lacksNewestSegment = names.some((name) => name.endsWith('index') && (offsetOfFile(name) ?? 0) > lastBase)
-  return { snapshot, damagedSnapshots, segments, runs, lacksNewestSegment, voters }
+  return { snapshot, damagedSnapshots, segments, runs, verifiedFrom, lacksNewestSegment, voters }
 }
 
 function surveySnapshots(
