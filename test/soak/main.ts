@@ -11,6 +11,7 @@
 // `damage [CASE...]` also has the layout `dynamic`. With `--short` it runs a few cases in one layout.
 // With `--apache-kafka` it measures the cases of its table on Apache Kafka.
 // `upgrade COMMIT` builds that commit, and upgrades a cluster from it.
+// `full [COMMIT]` has `--megabytes` and `--segments`, and `slow-syncs` has `--sync-ms`.
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
@@ -22,6 +23,7 @@ import { equalSoak } from './equal.ts'
 import { failoverSoak } from './failover.ts'
 import { fetchesSoak } from './fetches.ts'
 import { fourthSoak } from './fourth.ts'
+import { fullSoak } from './full/full.ts'
 import { isolatedSoak } from './isolated.ts'
 import { killSoak } from './kill.ts'
 import { minoritySoak } from './minority.ts'
@@ -29,9 +31,11 @@ import { mixedSoak } from './mixed.ts'
 import { monthsSoak } from './months.ts'
 import { namesSoak } from './names.ts'
 import { LAYOUTS } from './nodes.ts'
+import { oldMetadataSoak } from './old-metadata.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
+import { slowSyncsSoak } from './slow-syncs.ts'
 import { stalledSoak } from './stalled.ts'
 import { takeoverSoak } from './takeover.ts'
 import { tightDiskSoak } from './tight-disk.ts'
@@ -45,6 +49,9 @@ const { values, positionals } = parseArgs({
     minutes: { type: 'string' },
     seed: { type: 'string' },
     layout: { type: 'string' },
+    megabytes: { type: 'string', default: '500' },
+    segments: { type: 'string', default: '10000' },
+    'sync-ms': { type: 'string', default: '200' },
     keep: { type: 'boolean', default: false },
     'apache-kafka': { type: 'boolean', default: false },
     short: { type: 'boolean', default: false },
@@ -55,6 +62,7 @@ const [name = '', ...rest] = positionals
 const layouts = [...Object.keys(LAYOUTS), ...(name === 'damage' ? ['dynamic'] : [])]
 const seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed)
 const count = Number(values.count ?? 20)
+const [megabytes, segments, syncMs] = [Number(values.megabytes), Number(values.segments), Number(values['sync-ms'])]
 const run = (minutes: number): SoakRun => ({
   seed,
   random: new SeededRandom(seed),
@@ -73,12 +81,15 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   failover: () => failoverSoak(run(1), count),
   fetches: () => fetchesSoak(run(5)),
   fourth: () => fourthSoak(run(1)),
+  full: () => fullSoak(run(1), { megabytes, segments, count: Number(values.count ?? 10) }, rest[0]),
   isolated: () => isolatedSoak(run(1)),
   minority: () => minoritySoak(run(1)),
   mixed: () => mixedSoak(run(1)),
   months: () => monthsSoak(run(1)),
   names: () => namesSoak(run(1)),
+  'old-metadata': () => oldMetadataSoak(run(1)),
   registry: () => registrySoak(run(1), count),
+  'slow-syncs': () => slowSyncsSoak(count, syncMs),
   stalled: () => stalledSoak(run(1)),
   'tight-disk': () => tightDiskSoak(run(1)),
   takeover: () => takeoverSoak(run(1), rest[0]),
@@ -87,7 +98,8 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
 }
 const soak = soaks[name]
 const isLayout = values.layout === undefined || layouts.includes(values.layout)
-if (!soak || !isLayout || !Number.isInteger(count) || count < 1 || !(Number(values.minutes ?? 1) > 0)) {
+const areCounts = [count, megabytes, segments, syncMs].every((value) => Number.isInteger(value) && value > 0)
+if (!soak || !isLayout || !areCounts || !(Number(values.minutes ?? 1) > 0)) {
   const names = Object.keys(soaks).join('|')
   process.stderr.write(
     `usage: npm run soak -- ${names} [--count N | --minutes M] [--layout ${layouts.join('|')}] [--seed S] [--keep]\n`,
