@@ -1,6 +1,7 @@
 import { SeededRandom } from '../src/testing/seeded-random.ts'
+import { Program } from '../test/node/broker-process.ts'
 import { programsOf } from '../test/soak/apache-kafka.ts'
-import { freePorts, Nodes, type NodesOptions, ODRADEK } from '../test/soak/nodes.ts'
+import { freePorts, type NodeProgram, Nodes, type NodesOptions, ODRADEK } from '../test/soak/nodes.ts'
 
 /** The JVM flags of Apache Kafka's start script. */
 const JVM_FLAGS = [
@@ -29,7 +30,14 @@ export interface BothOptions {
   /** If true, the node gets an additional listener named SSL. This option works only if there is a single node. */
   readonly hasTls?: boolean
   readonly configOf?: NodesOptions['configOf']
+  /** The bin/odradek.js of another build, which takes Apache Kafka's place. */
+  readonly other?: string | undefined
 }
+
+const buildAt = (binary: string): NodeProgram => ({
+  ...ODRADEK,
+  start: (file) => new Program({ command: [process.execPath, binary], args: ['start', '--config', file] }),
+})
 
 type BenchNodes = Nodes & { readonly tlsBootstrap: string | undefined }
 
@@ -53,12 +61,16 @@ export async function startBoth({
   config = {},
   hasTls = false,
   configOf,
+  other,
 }: BothOptions): Promise<Started<BenchNodes>> {
   const roles = Array.from({ length: count }, () => ['broker', 'controller'] as const)
-  const apacheKafka = programsOf(
-    roles.map((_, index) => index + 1),
-    JVM_FLAGS,
-  )
+  const theirs =
+    other !== undefined
+      ? () => buildAt(other)
+      : programsOf(
+          roles.map((_, index) => index + 1),
+          JVM_FLAGS,
+        )
   const started: BenchNodes[] = []
   const stop = async () => {
     for (const nodes of started) {
@@ -67,7 +79,7 @@ export async function startBoth({
     }
   }
   try {
-    for (const program of [() => ODRADEK, apacheKafka]) {
+    for (const program of [() => ODRADEK, theirs]) {
       const random = new SeededRandom(Date.now() + started.length)
       const tlsBootstrap = hasTls ? `127.0.0.1:${(await freePorts(random, 1))[0]}` : undefined
       const listener = tlsBootstrap && `SSL://${tlsBootstrap}`

@@ -41,6 +41,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
                     without names, writes a new table in bench/results.md, row by row
+       npm run bench -- compare PART OF A NAME ... --against COMMIT [options]
+                    puts another commit in Apache Kafka's place, and writes no table
        npm run bench -- compare apart [PART OF A NAME ...] [options]
                     compares with Apache Kafka on three brokers that are 20 ms apart (default: 3 rounds of 3 seconds);
                     exits with 1 if a row is below 0.9 of Apache Kafka's, or a request fails
@@ -73,7 +75,7 @@ export interface Settings {
   heapMb: number
   bootstrap: string | null
   pid: number | null
-  /** The commit to compare this build with. The benches `guard`, `start` and `console` use it. */
+  /** The commit to compare this build with. The benches `guard`, `start`, `console` and `compare` use it. */
   commit: string | null
   /**
    * The names of the workloads to run in the benchmarks `guard`, `compare`, `growth`, `cost` and `waits`. An empty list

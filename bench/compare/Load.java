@@ -6,8 +6,11 @@
 //            PER_SECOND 0: no limit. FILE has values of BYTES, one after the other.
 //   consume  BOOTSTRAP TOPIC CONSUMERS RECORDS [KEY=VALUE ...]    RECORDS: of each consumer
 //   share    BOOTSTRAP TOPIC CONSUMERS RECORDS                    RECORDS: of all together
+//   relay    BOOTSTRAP TOPIC PARTITIONS CLIENTS RECORDS BYTES PER_SECOND
+//            CLIENTS producers and as many consumers. The percentiles are of the time from a send to its consumer.
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +23,9 @@ import java.util.Map;
 import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -58,6 +63,7 @@ public class Load {
                 case "produce" -> produce(words.get(1), words.get(2), numbers, pairs);
                 case "consume" -> consume(words.get(1), words.get(2), numbers, pairs);
                 case "share" -> share(words.get(1), words.get(2), numbers);
+                case "relay" -> new Relay(words.get(1), words.get(2), numbers).run();
                 default -> throw new IllegalArgumentException(words.get(0));
             };
             double seconds = (result.end() - Math.max(start, firstRecord.get())) / 1e9;
@@ -163,6 +169,76 @@ public class Load {
             return null;
         });
         return new Result(end.get(), new double[0]);
+    }
+
+    // Each value begins with the time of its send, or with 0 in the first second, in which the clients connect.
+    static class Relay {
+        final String bootstrap, topic, group;
+        final int partitions, clients, bytes, perSecond;
+        final double[] latencies;
+        final AtomicInteger received = new AtomicInteger();
+        final CountDownLatch positioned;
+
+        Relay(String bootstrap, String topic, int[] numbers) {
+            this.bootstrap = bootstrap;
+            this.topic = topic;
+            group = topic + "-" + GROUPS.getAndIncrement();
+            partitions = numbers[0];
+            clients = numbers[1];
+            latencies = new double[numbers[2] / clients * clients];
+            bytes = numbers[3];
+            perSecond = numbers[4];
+            positioned = new CountDownLatch(clients);
+        }
+
+        Result run() throws Exception {
+            var started = new AtomicInteger();
+            inParallel(2 * clients, () -> {
+                int at = started.getAndIncrement();
+                try {
+                    if (at < clients) send(at);
+                    else receive();
+                } catch (Exception error) {
+                    fail(error);
+                }
+                return null;
+            });
+            return new Result(System.nanoTime(), latencies);
+        }
+
+        void send(int client) throws InterruptedException {
+            var config = configOf(bootstrap, List.of("linger.ms=1"));
+            try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+                positioned.await();
+                long start = System.nanoTime();
+                for (int i = client; i < perSecond + latencies.length; i += clients) {
+                    waitUntil(start + i * 1_000_000_000L / perSecond);
+                    byte[] value = ByteBuffer.allocate(bytes).putLong(i < perSecond ? 0 : System.nanoTime()).array();
+                    int partition = ThreadLocalRandom.current().nextInt(partitions);
+                    producer.send(new ProducerRecord<>(topic, partition, null, value), (done, error) -> {
+                        if (error != null) fail(error);
+                    });
+                }
+            }
+        }
+
+        void receive() {
+            var config = configOf(bootstrap, List.of("group.id=" + group, "enable.auto.commit=false", "heartbeat.interval.ms=500"));
+            try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+                consumer.subscribe(List.of(topic));
+                while (consumer.assignment().size() != partitions / clients) consumer.poll(Duration.ofMillis(100));
+                consumer.assignment().forEach(consumer::position);
+                positioned.countDown();
+                while (received.get() < latencies.length) {
+                    var records = consumer.poll(Duration.ofMillis(100));
+                    for (var record : records) {
+                        long sent = ByteBuffer.wrap(record.value()).getLong();
+                        if (sent != 0) latencies[received.getAndIncrement()] = (System.nanoTime() - sent) / 1e6;
+                    }
+                    if (!records.isEmpty()) consumer.commitAsync(records.nextOffsets(), null);
+                }
+            }
+        }
     }
 
     static <T> List<T> inParallel(int count, Callable<T> work) throws Exception {

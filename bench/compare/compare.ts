@@ -21,9 +21,11 @@ export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads
   if (first === 'apart') return apart({ ...settings, workloads: parts })
   const names = ROWS.map(({ name }) => name)
-  const isWritten = !settings.isTrial && (settings.merges || first === undefined)
+  const isWritten = !settings.isTrial && settings.commit === null && (settings.merges || first === undefined)
   const table = isWritten ? new ResultTable(settings, names) : undefined
   const rows = chosenRows(settings.workloads).filter(({ name }) => first !== undefined || !table?.has(name))
+  const unfit = settings.commit !== null && rows.find(({ pair }) => pair === undefined || pair === 'kfake')
+  if (unfit) throw new Error(`--against does not apply to the row "${unfit.name}"; name other rows`)
   const testbed = new Testbed(settings)
   const results: Record<string, unknown> = {}
   try {

@@ -41,6 +41,21 @@ export async function rated(
   return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (cpuSecondsOf(contender) - before) / (bytes / 1e9) }
 }
 
+/** Repeats `step` for some seconds. Returns its rate, and the CPU time that all nodes together used for one step. */
+export async function repeated(
+  contender: Contender,
+  seconds: number,
+  step: () => Promise<unknown>,
+): Promise<{ perSecond: number; cpuMs: number }> {
+  const [startMs, before] = [performance.now(), cpuSecondsOf(contender)]
+  let count = 0
+  for (; performance.now() < startMs + seconds * 1000; count++) await step()
+  return {
+    perSecond: (1000 * count) / (performance.now() - startMs),
+    cpuMs: (1000 * (cpuSecondsOf(contender) - before)) / count,
+  }
+}
+
 /** Waits until the broker has finished its background work, so that this work does not distort the next measurement. */
 export async function settle(contender: Contender): Promise<void> {
   for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += QUIET_MS) {

@@ -6,7 +6,7 @@ const SOURCE = join(ROOT, 'bench/compare/Load.java')
 
 export interface JavaResult {
   readonly seconds: number
-  /** The median time from sending a record to its acknowledgement, in ms. It is 0 for commands other than `produce`. */
+  /** The median time from sending a record to its acknowledgement (`produce`) or its consumer (`relay`), in ms; else 0. */
   readonly p50: number
   readonly p99: number
 }

@@ -120,6 +120,22 @@ export const javaLatency = (...config: string[]): Workload => ({
   },
 })
 
+/**
+ * The shape of the OpenMessaging benchmark: four producers, and a group of four consumers that commit after each poll.
+ * The latency is from the send to the consumer. The rate leaves room on two cores.
+ */
+export const javaEndToEnd = (partitions: number): Workload => ({
+  partitions,
+  share: 0.01,
+  prepare: async () => {},
+  async measure({ contender, java, settings, topic }) {
+    const [clients, perSecond] = [4, 500]
+    const words = [partitions, clients, Math.ceil(perSecond * settings.seconds), RECORD_BYTES, perSecond]
+    const { p50, p99 } = await java.run('relay', contender.bootstrap.join(), topic, ...words)
+    return { 'p50 ms': p50, 'p99 ms': p99 }
+  },
+})
+
 /** Returns a workload whose clients run in a JVM that has just started, as with kafka-producer-perf-test. */
 export const inNewJvm = (workload: Workload): Workload => ({
   ...workload,

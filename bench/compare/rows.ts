@@ -6,7 +6,8 @@ import { batchOf, produceRequest } from '../workload.ts'
 import { AFTER_A_RESTART, CATCHING_UP } from './catch-up.ts'
 import { FIRST_REQUESTS_ROW, SMALL_TEST_ROWS } from './cold-starts.ts'
 import { type Contender, type Figures, memoryOf } from './contender.ts'
-import { inNewJvm, javaConsume, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
+import { inNewJvm, javaConsume, javaEndToEnd, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
+import { kafkajsOneBusyPartition } from './kafkajs-consumer.ts'
 import { newReplica } from './new-replica.ts'
 import { rebalanceMs } from './rebalance.ts'
 import { restartRow } from './restart.ts'
@@ -15,6 +16,7 @@ import type { PairName, Row } from './testbed.ts'
 import { TIERED_ROWS } from './tiered.ts'
 import { overTls } from './tls.ts'
 import { consumerPerfTest, kafkajsSends, kcatConsume, kcatProduce, producerPerfTest } from './tool-workloads.ts'
+import { USUAL_SIZE_ROWS } from './usual-size.ts'
 import { measureWith, type Workload } from './workload.ts'
 
 const besideIdleConnections = (count: number, workload: Workload): Workload => ({
@@ -102,7 +104,13 @@ const LATENCY: Workloads = {
   '3 nodes, 1,000 records a second, client just started': inNewJvm(javaLatency()),
 }
 
+const END_TO_END: Workloads = {
+  '3 nodes, end to end, 100 partitions': javaEndToEnd(100),
+  '3 nodes, end to end, 1,000 partitions': javaEndToEnd(1000),
+}
+
 const OTHER_WORK: Workloads = {
+  'kafkajs consumer, one of 300 partitions busy': kafkajsOneBusyPartition,
   'TLS, Java producer': overTls(javaProduce({ share: 0.15 })),
   'TLS, Java consumer, old records': overTls(javaConsume(1, 0.5)),
   'Fetch at the tail, 1 MiB answers': tailFetch,
@@ -155,6 +163,8 @@ export const ROWS: readonly Row[] = [
   ...rowsOn('one node', OTHER_WORK),
   ...rowsOn('one node', AFTER_A_RESTART),
   ...rowsOn('kfake', BESIDE_KFAKE),
+  ...rowsOn('replicated offsets', END_TO_END),
+  ...USUAL_SIZE_ROWS,
   ...TIERED_ROWS,
   FIRST_REQUESTS_ROW,
   restartRow('Start without topics', 0),

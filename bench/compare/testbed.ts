@@ -1,4 +1,5 @@
 import { type Started, startBoth } from '../both-brokers.ts'
+import { type BuiltCommit, buildCommit } from '../commit.ts'
 import type { Settings } from '../main.ts'
 import type { Contender, Figures } from './contender.ts'
 import { JavaLoad } from './java-load.ts'
@@ -26,9 +27,12 @@ export const CONFIG = {
  * two Kafka implementations side by side: Odradek, and either Apache Kafka or kfake (the fake broker of franz-go).
  */
 const PAIRS = {
-  'one node': () => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true }),
-  'three nodes': () => startBoth({ count: 3, config: CONFIG }),
-  restarts: () => startBoth({ count: 1 }),
+  'one node': (other?: string) => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true, other }),
+  'three nodes': (other?: string) => startBoth({ count: 3, config: CONFIG, other }),
+  'replicated offsets': (other?: string) =>
+    startBoth({ count: 3, config: { ...CONFIG, 'offsets.topic.replication.factor': '3' }, other }),
+  'usual size': (other?: string) => startBoth({ count: 3, other }),
+  restarts: (other?: string) => startBoth({ count: 1, other }),
   kfake: () => startBesideKfake(Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])),
 }
 export type PairName = keyof typeof PAIRS
@@ -69,10 +73,13 @@ export class Testbed {
   readonly #files = new ValueFiles()
   readonly #pairs = new Map<PairName, Started<Contender>>()
   readonly #failedStarts: PairName[] = []
+  /** The build that takes Apache Kafka's place. */
+  readonly #other: BuiltCommit | undefined
   #java: JavaLoad | undefined
 
   constructor(settings: Settings) {
     this.settings = settings
+    this.#other = settings.commit === null ? undefined : buildCommit(settings.commit)
   }
 
   get clients(): Clients {
@@ -93,7 +100,7 @@ export class Testbed {
     if (this.#failedStarts.filter((each) => each === name).length === MAX_FAILED_STARTS)
       throw new Error(`the brokers for "${name}" have failed to start ${MAX_FAILED_STARTS} times`)
     try {
-      return await PAIRS[name]()
+      return await PAIRS[name](this.#other?.binary)
     } catch (error) {
       this.#failedStarts.push(name)
       throw error
@@ -123,5 +130,6 @@ export class Testbed {
     await this.#java?.end()
     await this.keepOnly([])
     this.#files.remove()
+    this.#other?.remove()
   }
 }

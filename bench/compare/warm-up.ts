@@ -49,12 +49,12 @@ export async function warmUp(round: () => Promise<WarmUpRound>): Promise<WarmUpR
 
 /**
  * Returns whether this warm-up round clearly beats all earlier rounds in at least one measurement. Higher is better for
- * MB/s, and lower is better for all other units.
+ * rates, and lower is better for all other units.
  */
 function improves({ figures }: WarmUpRound, earlier: readonly WarmUpRound[]): boolean {
   return Object.entries(figures).some(([unit, value]) =>
     earlier.every(({ figures: before }) => {
-      const gain = unit === 'MB/s' ? value / before[unit]! : before[unit]! / value
+      const gain = unit.endsWith('/s') ? value / before[unit]! : before[unit]! / value
       return gain > 1 + IMPROVEMENT
     }),
   )
