@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '../../dist/src/entry/library/start-cluster.js'
 import { freePortRow } from '../../dist/test/ports.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
@@ -23,6 +24,7 @@ export async function startOdradek() {
     ports: BROKERS.map((id) => node(id).port),
     node,
     skipLagTime: () => clock.advance('10m', { keepSessions: true }),
+    outlastLagTime: () => clock.advance('15m', { keepSessions: true }),
   }
 }
 
@@ -74,6 +76,7 @@ export async function startApacheKafka() {
       release: async () => fetchers.release(id),
     }),
     skipLagTime: async () => {},
+    outlastLagTime: () => sleep(90_000),
   }
 }
 

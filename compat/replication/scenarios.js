@@ -13,7 +13,7 @@ const outcomes = isRecording ? {} : JSON.parse(readFileSync(OUTCOMES, 'utf8'))
 const ALL = -1
 const WITHIN_MS = 120_000
 
-const { ports, node, skipLagTime } = await (isRecording ? startApacheKafka() : startOdradek())
+const { ports, node, skipLagTime, outlastLagTime } = await (isRecording ? startApacheKafka() : startOdradek())
 const clients = Object.entries(clientsOf(ports.map((port) => `127.0.0.1:${port}`).join()))
 const running = () => [1, 2, 3].filter((id) => node(id).isRunning)
 
@@ -93,6 +93,23 @@ function experiment(name, steps, { replicas = [1, 2, 3], minIsr = 2 } = {}) {
   }
   scenario(name, body, { deadlineMs: 3 * WITHIN_MS })
 }
+
+scenario(
+  'a topic that is quiet for longer than replica.lag.time.max.ms still has all replicas in sync',
+  async () => {
+    const trial = new Experiment('quiet')
+    for (const topic of trial.topics) await createTopic(topic, [1, 2, 3], 3)
+    await trial.led(1, [1, 2, 3])
+    await trial.send('a', ALL)
+    await outlastLagTime()
+    // Without a retry, this write fails if a follower has left the ISR.
+    await trial.send('b', ALL, 30_000)
+    await trial.read('in the end')
+    const byAll = (outcome) => Object.fromEntries(clients.map(([name]) => [name, outcome]))
+    assert.deepEqual(Object.values(trial.seen), ['acknowledged', 'acknowledged', 'a,b'].map(byAll))
+  },
+  { deadlineMs: 3 * WITHIN_MS },
+)
 
 experiment('a follower falls behind, and the high watermark waits', async (trial) => {
   await node(3).stall()
