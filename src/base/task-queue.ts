@@ -13,6 +13,11 @@ export class TaskQueue {
     if (this.#running < this.#limit) void this.#run()
   }
 
+  /** Like `add`, but returns the task's result. This task may reject. */
+  run<Result>(task: () => Promise<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => this.add(() => task().then(resolve, reject)))
+  }
+
   async #run(): Promise<void> {
     this.#running++
     for (let task = this.#waiting.shift(); task !== undefined; task = this.#waiting.shift()) await task()

@@ -64,6 +64,8 @@ export class Node {
   image: MetadataImage = EMPTY_IMAGE
   /** The open connections to leaders. */
   readonly links = new Set<LeaderLink>()
+  /** Sees each Fetch request of this broker, and returns the request that the other broker gets. */
+  onFetch = (request: typeof FetchRequest.Input): typeof FetchRequest.Input => request
   readonly #cluster: Cluster
   #parts: { system: KillableSystem; logs: LogManager; replicas: ReplicaManager; api: Map<number, Handler> } | undefined
   #applied = 0
@@ -225,7 +227,7 @@ export class Node {
     const link: LeaderLink = {
       fetch: (request, version) => {
         this.#cluster.fetches += 1
-        return send(FetchRequest as never, FetchResponse as never, version, request as never)
+        return send(FetchRequest as never, FetchResponse as never, version, this.onFetch(request) as never)
       },
       listOffsets: (request, version) =>
         send(ListOffsetsRequest as never, ListOffsetsResponse as never, version, request as never),

@@ -7,7 +7,8 @@ import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { digestOf, fingerprintOf } from '../../log/scrub/digest.ts'
 import type { Partition } from '../partition.ts'
-import type { PeerAnswer, PeerReader } from '../repair/peer-reader.ts'
+import type { PartitionAnswer } from '../ports.ts'
+import type { PeerReader } from '../repair/peer-reader.ts'
 import type { FetchState } from './fetch-state.ts'
 import { isDiverging } from './follower.ts'
 
@@ -32,7 +33,7 @@ const outcomeOf = (code: number | undefined) => (code !== undefined && FINAL.has
 export async function findOtherHistory(
   { partition, lastFetchedEpoch }: FetchState,
   peers: PeerReader,
-): Promise<PeerAnswer | number | 'later' | undefined> {
+): Promise<PartitionAnswer | number | 'later' | undefined> {
   const { log, leader } = partition
   const compare = (brokerId: number, offset: number) => compareAt(partition, peers, brokerId, offset)
   let high = log.logEndOffset - 1
@@ -64,7 +65,7 @@ async function compareAt(partition: Partition, peers: PeerReader, brokerId: numb
     const theirs = await peers.digest(brokerId, partition, range)
     if (typeof theirs !== 'object') return outcomeOf(theirs)
     if (theirs.end <= offset) return 'ended'
-    const own = await digestOf(log, range)
+    const own = await peers.ownReads.run(() => digestOf(log, range))
     if (own.isCompacted || theirs.isCompacted || theirs.start >= theirs.end || own.start >= own.end) return 'unknown'
     if (own.sum === theirs.sum) return 'same'
     // Digests come from headers that may be damaged, so only verified batches decide.

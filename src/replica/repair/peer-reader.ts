@@ -1,15 +1,18 @@
-import { ANY_REPLICA_ID, type FetchResponse } from '../../../protocol/api/01-fetch.ts'
+import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import { TaskQueue } from '../../base/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import type { Digest } from '../../log/scrub/digest.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
-import type { Partition } from '../partition.ts'
-import type { LeaderLink, ReplicationPorts } from '../ports.ts'
+import { type Partition, partitionKey } from '../partition.ts'
+import type { LeaderLink, PartitionAnswer, ReplicationPorts } from '../ports.ts'
+import { PeerQuestions, type Question } from './peer-questions.ts'
 
 /** What another replica has from an offset on. */
 export interface PeerCopy {
@@ -26,30 +29,29 @@ export interface PeerReaderOptions {
   image(): MetadataImage
 }
 
-type Asked = {
-  fetchOffset: number
-  partitionMaxBytes: number
-  currentLeaderEpoch?: number
-  lastFetchedEpoch?: number
-  digestEnd?: number
-}
-export type PeerAnswer = FetchResponse['responses'][number]['partitions'][number]
-
 const READ_BYTES = 1024 * 1024
 const TIMEOUT_MS = 10_000
+const OWN_READS_AT_ONCE = 4
 const IDLE_MS = 5000
 const NO_COPY: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.OFFSET_OUT_OF_RANGE])
 
 /** Reads from other replicas, whether they lead or follow. These reads do not count as progress of replication. */
 export class PeerReader {
+  /** Many answers arrive at once. This limits the open files of the reads that compare them with the own logs. */
+  readonly ownReads = new TaskQueue(OWN_READS_AT_ONCE)
   readonly #options: PeerReaderOptions
   readonly #links = new Map<number, { link: LeaderLink; idle?: Timer }>()
   /** A link reuses the buffer of a response, so it takes one request at a time. */
   readonly #requests = new OrderedTasks<number>()
+  /** A request asks for digests in all of its partitions or in none. */
+  readonly #digests: PeerQuestions
+  readonly #probes: PeerQuestions
   #isClosed = false
 
   constructor(options: PeerReaderOptions) {
     this.#options = options
+    this.#digests = new PeerQuestions(options.timers, this.#ask.bind(this))
+    this.#probes = new PeerQuestions(options.timers, this.#ask.bind(this))
   }
 
   /** Returns the other live replicas of a partition: the leader, the rest of the ISR, and then the others. */
@@ -61,32 +63,31 @@ export class PeerReader {
 
   /** Returns undefined if the broker does not say what it has. */
   async read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
-    return this.#ask(brokerId, partition, { fetchOffset: offset, partitionMaxBytes: READ_BYTES }, (answer) => {
-      if (NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
-      if (answer.errorCode !== ErrorCode.NONE) return undefined
-      return { batches: validPrefix(Buffer.from(answer.records ?? []), offset), resumesAt: -1 }
-    })
+    const answers = await this.#ask(brokerId, [{ partition, fetchOffset: offset, partitionMaxBytes: READ_BYTES }])
+    const answer = answers.get(partition.key)
+    if (answer && NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
+    if (answer?.errorCode !== ErrorCode.NONE) return undefined
+    return { batches: answer.records ? validPrefix(answer.records, offset) : [], resumesAt: -1 }
   }
 
   /** Returns an error code if the broker refuses, and undefined if it does not answer. */
-  digest(brokerId: number, partition: Partition, { start, end }: Offsets): Promise<Digest | number | undefined> {
-    const asked = {
+  async digest(brokerId: number, partition: Partition, { start, end }: Offsets): Promise<Digest | number | undefined> {
+    const answer = await this.#digests.ask(brokerId, {
+      partition,
       currentLeaderEpoch: partition.leaderEpoch,
       fetchOffset: start,
       digestEnd: end,
       partitionMaxBytes: 0,
-    }
-    return this.#ask(brokerId, partition, asked, ({ errorCode, digest }) => {
-      if (errorCode !== ErrorCode.NONE) return errorCode
-      return digest.end < 0 ? ErrorCode.UNSUPPORTED_VERSION : digest
     })
+    if (answer?.errorCode !== ErrorCode.NONE) return answer?.errorCode
+    return answer.digest.end < 0 ? ErrorCode.UNSUPPORTED_VERSION : answer.digest
   }
 
-  /** Returns what the leader would answer to the next fetch of this follower, without the records. */
-  probe(leaderId: number, partition: Partition, lastFetchedEpoch: number): Promise<PeerAnswer | undefined> {
+  /** Returns what the leader would answer to the next fetch of this follower, apart from the records. */
+  probe(leaderId: number, partition: Partition, lastFetchedEpoch: number): Promise<PartitionAnswer | undefined> {
     const { leaderEpoch: currentLeaderEpoch, log } = partition
     const asked = { currentLeaderEpoch, lastFetchedEpoch, fetchOffset: log.logEndOffset, partitionMaxBytes: 0 }
-    return this.#ask(leaderId, partition, asked, (answer) => ({ ...answer, records: null }))
+    return this.#probes.ask(leaderId, { partition, ...asked })
   }
 
   /** The other replicas of a partition, live or not. */
@@ -94,28 +95,22 @@ export class PeerReader {
     return replicas.filter((id) => id !== this.#options.brokerId)
   }
 
-  #ask<T>(
-    brokerId: number,
-    partition: Partition,
-    asked: Asked,
-    take: (answer: PeerAnswer) => T,
-  ): Promise<T | undefined> {
+  #ask(brokerId: number, questions: readonly Question[]): Promise<Map<string, PartitionAnswer>> {
     return this.#requests.run(brokerId, async () => {
       // An open link may lead to a process that has ended since, so its failure says nothing about the broker.
       for (let attempts = this.#links.has(brokerId) ? 2 : 1; attempts > 0 && !this.#isClosed; attempts--) {
         try {
-          const answer = await this.#fetch(brokerId, partition, asked)
-          return answer && take(answer)
+          return await this.#fetch(brokerId, questions)
         } catch (error) {
           if (error instanceof AssertionFailure) throw error
           this.#disconnect(brokerId)
         }
       }
-      return undefined
+      return new Map()
     })
   }
 
-  async #fetch(brokerId: number, { topicId, index }: Partition, asked: Asked): Promise<PeerAnswer | undefined> {
+  async #fetch(brokerId: number, questions: readonly Question[]): Promise<Map<string, PartitionAnswer>> {
     const { ports, timers, image } = this.#options
     const open = this.#links.get(brokerId) ?? { link: await ports.links.connect(brokerId, TIMEOUT_MS) }
     this.#links.set(brokerId, open)
@@ -127,11 +122,21 @@ export class PeerReader {
       maxWaitMs: 0,
       minBytes: 0,
       maxBytes: READ_BYTES,
-      topics: [{ topicId, partitions: [{ partition: index, ...asked }] }],
+      topics: [...groupBy(questions, ({ partition }) => partition.topicId)].map(([topicId, ofTopic]) => ({
+        topicId,
+        partitions: ofTopic.map((question) => ({ ...question, partition: question.partition.index })),
+      })),
     }
-    const answer = (await open.link.fetch(request, version, TIMEOUT_MS)).responses[0]?.partitions[0]
+    const { responses } = await open.link.fetch(request, version, TIMEOUT_MS)
     open.idle = timers.after(IDLE_MS, () => this.#disconnect(brokerId))
-    return answer
+    const answers = new Map<string, PartitionAnswer>()
+    for (const { topicId, partitions } of responses) {
+      for (const answer of partitions) {
+        const records = answer.records && Buffer.from(answer.records)
+        answers.set(partitionKey({ topicId, index: answer.partitionIndex }), { ...answer, records })
+      }
+    }
+    return answers
   }
 
   #disconnect(brokerId: number): void {
