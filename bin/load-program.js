@@ -22,7 +22,8 @@ function loadProgram() {
   // An error here means that stderr was closed, for example by a pipe. It must not crash the broker.
   process.stderr.on('error', () => {})
   const bundles = openBundles({ cachePrefix: join(FOLDER, 'program'), isBroker: startsBroker() })
-  if (hasBytecode) storeLater(bundles.storeCaches)
+  // Bytecode cannot be stored once the program has changed a flag of V8, which it announces with this event.
+  if (hasBytecode) process.once('odradek:v8-flags', storeLater(bundles.storeCaches))
   bundles.link('main')
   return bundles
 }

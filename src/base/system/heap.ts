@@ -38,10 +38,12 @@ function oldGenerationBytes(bothBytes: number, workerMib: number | undefined): n
   return bothBytes - (isSplitByFlag ? youngBytes : Math.min(youngBytes, Math.ceil(DEFAULT_YOUNG.part * bothBytes)))
 }
 
-/** Returns the size of the old generation if the user has set it, but has left the young generation at its default. */
-export function loneOldSpaceBytes(): number | undefined {
+export const hasSemiSpaceFlag = (): boolean => flag('max-semi-space-size') !== undefined
+
+/** Returns the size of the old generation if the user has set it. */
+export function chosenOldSpaceBytes(): number | undefined {
   const isSet = flag('max-old-space-size') ?? flag('max-old-space-size-percentage')
-  return isSet && flag('max-semi-space-size') === undefined ? heapLimitBytes() : undefined
+  return isSet ? heapLimitBytes() : undefined
 }
 
 /** Returns the last value of a numeric flag of Node. The command line overrides NODE_OPTIONS. */

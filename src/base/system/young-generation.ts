@@ -1,12 +1,12 @@
 import { createRequire } from 'node:module'
-import { loneOldSpaceBytes } from './heap.ts'
+import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
 
-/** The largest semi-space that V8 chooses by itself, on Node 24. */
-const DEFAULT_SEMI_SPACE_BYTES = 64 * 1024 * 1024
+/** V8's own limit up to Node 22. Node 24 allows 64 MiB, which adds 80 MiB to a node that has loaded many partitions. */
+const MAX_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 const PART_OF_OLD_SPACE = 1 / 16
 
 /**
- * Keeps the young generation in proportion to a small --max-old-space-size, which does not shrink it. V8 begins a full
+ * Limits the young generation, also in proportion to a small --max-old-space-size, which does not shrink it. V8 begins a full
  * collection whenever a semi-space would not fit below the old generation's next limit. With 64 MiB beside 128 MiB, one
  * full collection follows another as soon as a third of the heap is in use.
  *
@@ -14,17 +14,26 @@ const PART_OF_OLD_SPACE = 1 / 16
  * so the library must not call it.
  */
 export function limitYoungGeneration(): void {
-  const maxBytes = PART_OF_OLD_SPACE * (loneOldSpaceBytes() ?? Number.POSITIVE_INFINITY)
-  if (maxBytes >= DEFAULT_SEMI_SPACE_BYTES || 'bun' in process.versions || 'deno' in process.versions) return
+  if (hasSemiSpaceFlag() || 'bun' in process.versions || 'deno' in process.versions) return
+  const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
+  const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, MAX_SEMI_SPACE_BYTES)
+  if (maxBytes === MAX_SEMI_SPACE_BYTES && Number.parseInt(process.versions.node, 10) <= 22) return
   const load = createRequire(import.meta.url)
-  const v8 = load('node:v8') as typeof import('node:v8')
+  let v8: typeof import('node:v8') | undefined
   const { PerformanceObserver } = load('node:perf_hooks') as typeof import('node:perf_hooks')
+  const events: NodeJS.EventEmitter = process
   let factor = 2
   // V8 shrinks an idle semi-space, which must then be allowed to grow again.
   new PerformanceObserver(() => {
+    // Loading the module would slow a plain start.
+    if (v8 === undefined && process.memoryUsage().heapTotal < 2 * maxBytes) return
+    v8 ??= load('node:v8') as typeof import('node:v8')
     const space = v8.getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
     const wanted = space && 2 * (space.space_used_size + space.space_available_size) > maxBytes ? 1 : 2
-    if (wanted !== factor) v8.setFlagsFromString(`--semi-space-growth-factor=${wanted}`)
+    if (wanted === factor) return
+    // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.
+    events.emit('odradek:v8-flags')
+    v8.setFlagsFromString(`--semi-space-growth-factor=${wanted}`)
     factor = wanted
   }).observe({ entryTypes: ['gc'] })
 }

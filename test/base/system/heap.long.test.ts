@@ -16,7 +16,7 @@ t.test('the heap limit leaves out the young generation, however the size of the 
   t.equal(limitMib([], '', `new worker_threads.Worker(${JSON.stringify(PRINT)}, ${options})`), 100)
 })
 
-t.test('the young generation stops growing at a sixteenth of a small heap', async (t) => {
+t.test('the young generation stops growing at a sixteenth of a small heap, and at 16 MiB', async (t) => {
   const script = `import(${JSON.stringify(new URL('young-generation.js', MODULE))}).then(async (young) => {
     young.limitYoungGeneration()
     const kept = []
@@ -29,4 +29,5 @@ t.test('the young generation stops growing at a sixteenth of a small heap', asyn
     console.log(String(Math.round(most / 2 ** 20)))
   })`
   t.match(limitMib(['--max-old-space-size=64'], '', script), /^[34]$/)
+  t.match(limitMib([], '', script), /^1[56]$/)
 })
