@@ -44,7 +44,7 @@ export class LogDir extends StoredDir {
    * Maps each checkpoint file to the content last written to it, so that a write that would change nothing can be
    * skipped.
    */
-  readonly #written = new Map<Checkpoint, string>()
+  readonly #written = new Map<Checkpoint, readonly CheckpointEntry[]>()
   /** The checkpoint that is being written asynchronously. Clearing this field cancels the write. */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
   #writing: Promise<void> = Promise.resolve()
@@ -187,8 +187,8 @@ export class LogDir extends StoredDir {
   }
 
   async #replaceCheckpoint(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): Promise<void> {
+    if (areSame(this.#written.get(checkpoint), entries) || !this.isOnline) return
     const text = encodeOffsetCheckpoint(withChecksum(entries))
-    if (this.#written.get(checkpoint) === text || !this.isOnline) return
     const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const write = { checkpoint, offsets: offsetsOf(entries) }
     const isWanted = () => this.#inFlight === write
@@ -197,7 +197,7 @@ export class LogDir extends StoredDir {
     await this.#disk.syncDirAsync(this.path)
     if (!isWanted()) return
     this.#inFlight = undefined
-    this.#written.set(checkpoint, text)
+    this.#written.set(checkpoint, entries)
     this.stored.set(checkpoint, write.offsets)
   }
 
@@ -209,7 +209,7 @@ export class LogDir extends StoredDir {
     const text = encodeOffsetCheckpoint(withChecksum(entries))
     this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
     if (this.#inFlight?.checkpoint === checkpoint) this.#inFlight = undefined
-    this.#written.set(checkpoint, text)
+    this.#written.set(checkpoint, entries)
     this.stored.set(checkpoint, offsetsOf(entries))
   }
 
@@ -238,6 +238,13 @@ export class LogDir extends StoredDir {
     }
   }
 }
+
+const areSame = (written: readonly CheckpointEntry[] | undefined, entries: readonly CheckpointEntry[]): boolean =>
+  written?.length === entries.length &&
+  written.every((one, at) => {
+    const other = entries[at]!
+    return one.offset === other.offset && one.partition === other.partition && one.topic === other.topic
+  })
 
 const offsetsOf = (entries: readonly CheckpointEntry[]): Map<string, number> =>
   new Map(entries.map((entry) => [partitionDirName(entry), entry.offset]))

@@ -45,9 +45,13 @@ export class ReplacedFiles {
       const turns = Math.ceil(all.length / LOGS_PER_CHECK)
       return all.filter((_, at) => at % turns === turn % turns)
     }
-    const isIdle = (log: Log) => log.writtenEndOffset === this.#checkedTo.get(log)
-    const idle = logs.filter((log) => isIdle(log) && log.segments.at(-1)!.sizeBytes > 0)
-    return [...share(logs.filter((log) => !isIdle(log))), ...share(idle)]
+    const [written, idle]: [Log[], Log[]] = [[], []]
+    for (const log of logs) {
+      const end = log.writtenEndOffset
+      if (end !== this.#checkedTo.get(log)) written.push(log)
+      else if (end > 0) idle.push(log)
+    }
+    return [...share(written), ...share(idle).filter((log) => log.segments.at(-1)!.sizeBytes > 0)]
   }
 
   #check(log: Log): DiskError | undefined {
