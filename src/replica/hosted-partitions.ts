@@ -191,12 +191,9 @@ export class HostedPartitions {
       const partitions = this.#byTopic.get(topic)
       if (partitions === undefined) continue
       for (const [index, partition] of partitions) {
-        const config = this.#topicConfig(image, topic, index)
-        partition.config = config
-        partition.log.config = config
+        partition.configure(this.#topicConfig(image, topic, index))
         // With a lower min.insync.replicas the high watermark may advance.
-        partition.leaderState?.advanceHighWatermark()
-        changed.add(partition)
+        if (partition.leaderState?.advanceHighWatermark()) changed.add(partition)
       }
     }
   }

@@ -35,6 +35,8 @@ export interface PartitionContext {
   hasSteppedBack(brokerId: number): boolean
   /** Returns the epoch of the broker's registration, or undefined if the broker is not registered. */
   brokerEpochOf(brokerId: number): BrokerEpoch | undefined
+  /** Tells the fetcher of a follower. Called in the middle of a change, so it must not read the partition. */
+  changed?(partition: Partition): void
 }
 
 /**
@@ -154,6 +156,7 @@ export class Partition {
 
   /** The one place where fetches learn that a read of this partition may have a new result (ADR 33). */
   #changed(): void {
+    if (!this.isLeader) this.#context.changed?.(this)
     for (let watcher = this.#firstWatcher; watcher !== undefined; ) {
       const { nextWatcher } = watcher
       watcher.makeDue()
@@ -201,6 +204,12 @@ export class Partition {
     log.damage.onFound = this.#log.damage.onFound
     this.#log = log
     this.#attachLog()
+    this.#changed()
+  }
+
+  configure(config: TopicConfig): void {
+    this.config = config
+    this.#log.config = config
     this.#changed()
   }
 

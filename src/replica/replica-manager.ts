@@ -188,6 +188,7 @@ export class ReplicaManager {
         isActive: (id) => isActive(this.#image, id),
         hasSteppedBack: (id) => id === this.#steppedBackId,
         brokerEpochOf: (id) => this.#image.cluster.brokers.get(id)?.epoch,
+        changed: (partition) => this.fetchers?.changed(partition),
       },
     })
     this.traffic = new ReplicationTraffic({ brokerId, clock, config })
@@ -434,7 +435,6 @@ export class ReplicaManager {
    * changed, or when the partition was deleted.
    */
   changed(partition: Partition): void {
-    this.fetchers?.changed(partition)
     this.moves.changed(partition)
     this.produces.check(partition)
     partition.completeFetches()

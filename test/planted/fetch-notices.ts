@@ -3,6 +3,8 @@ const PARTITION = 'src/replica/partition.ts'
 const REMOTE = 'src/replica/isr/remote-replica.ts'
 const FETCH = 'src/replica/serve/fetch.ts'
 const ACCESS = 'src/api/fetch-authorization.ts'
+const SCHEDULE = 'src/replica/follow/fetch-schedule.ts'
+const FETCHER = 'src/replica/follow/fetcher.ts'
 
 /** The name, the file, and a text of that file in which the part to remove stands between « and ». */
 const NOTICES = [
@@ -29,9 +31,27 @@ const NOTICES = [
   ['address', ACCESS, '«, remote.host»]'],
 ] as const
 
-/** Each bug removes one way in which a fetch session learns of a change (ADR 33). */
-export const MISSING_NOTICES = NOTICES.map(([name, file, text]) => ({
-  name: `session-misses-${name}`,
-  tests: ['test/replica/serve/fetch-set.test.ts'],
-  patches: [{ file, find: text.replace(/[«»]/g, ''), replace: text.replace(/«.*»/, '') }],
-}))
+const FOLLOWER_NOTICES = [
+  ['partition', PARTITION, '«if (!this.isLeader) this.#context.changed?.(this)»'],
+  ['config', PARTITION, '#log.config = config\n    «this.#changed()»'],
+  ['addition', SCHEDULE, 'this.moveToEnd(state)\n    «this.changed(state.partition)»'],
+  ['removal', SCHEDULE, '«this.changed(partition)»'],
+  ['end-of-hold', SCHEDULE, '#holds.delete(state)\n      «this.changed(state.partition)»'],
+  ['backoff', SCHEDULE, 'endMs)\n    «this.changed(state.partition)»'],
+  ['end-of-backoff', SCHEDULE, '#backoffs.delete(state)\n        «this.changed(state.partition)»'],
+  ['answer', FETCHER, '«this.#schedule.changed(state.partition)»'],
+  ['throttle', FETCHER, '«if (quota.appliesTo(partition, lag)) schedule.changed(partition)»'],
+] as const
+
+const bugsOf = (side: string, test: string, notices: readonly (readonly [string, string, string])[]) =>
+  notices.map(([name, file, text]) => ({
+    name: `${side}-misses-${name}`,
+    tests: [test],
+    patches: [{ file, find: text.replace(/[«»]/g, ''), replace: text.replace(/«.*»/, '') }],
+  }))
+
+/** Each bug removes one way in which a fetch session or a follower learns of a change (ADR 33). */
+export const MISSING_NOTICES = [
+  ...bugsOf('session', 'test/replica/serve/fetch-set.test.ts', NOTICES),
+  ...bugsOf('follower', 'test/replica/follow/fetch-schedule.test.ts', FOLLOWER_NOTICES),
+]

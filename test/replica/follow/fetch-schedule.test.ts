@@ -95,6 +95,22 @@ t.test('a throttle begins and ends for a partition that the leader says nothing 
   t.strictSame(said, ['forget', '0 to 1'])
 })
 
+t.test('a throttle begins when a response without records shows that the partition lags', async (t) => {
+  const key = 'follower.replication.throttled.replicas'
+  const config = { 'follower.replication.throttled.rate': 1, 'replica.fetch.response.max.bytes': 1 }
+  const [c, said] = await withQuietTopic({ config, topic: { config: { [key]: '*' } } })
+  c.setConfig(RESOURCE.TOPIC, 'quiet', key, '*')
+  c.fence(2)
+  c.change({ isr: [1, 3] }, 'quiet')
+  await c.run(ROUNDS_MS)
+  c.pause(2)
+  await c.run(ROUNDS_MS)
+  for (const topic of ['t', 'quiet']) await c.settled(c.append(['x'], { topic, acks: 1 }))
+  c.resume(2)
+  await c.run(ROUNDS_MS)
+  t.strictSame(said, ['forget'])
+})
+
 t.test('without a session, a partition with a backlog starves no other', async (t) => {
   const [c] = await withQuietTopic({ config: { 'replica.fetch.response.max.bytes': 1 } })
   const firsts: unknown[] = []
