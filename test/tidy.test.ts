@@ -235,6 +235,20 @@ t.test('each folder imports only folders that are listed above it in the table o
   }
 })
 
+t.test('no circle of imports in src/log has more than nine files, types included', async (t) => {
+  const files = sources.filter((path) => path.startsWith('src/log/'))
+  const targetsOf = (path: string) =>
+    importsOf(read(path)).map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+  const reached = new Map(files.map((path) => [path, new Set(targetsOf(path))]))
+  for (const targets of reached.values())
+    for (const target of targets) for (const next of reached.get(target) ?? []) targets.add(next)
+  const circles = files.map((path) =>
+    files.filter((other) => reached.get(path)!.has(other) && reached.get(other)!.has(path)),
+  )
+  const [largest = []] = circles.sort((one, other) => other.length - one.length)
+  t.ok(files.length > 50 && largest.length <= 9, largest.join(', '))
+})
+
 t.test('only one source file generates code at run time with the Function constructor', async (t) => {
   const generating = sources.filter((path) => generatesCode(read(path)))
   t.same(generating, ['protocol/schema/compile.ts'])

@@ -102,6 +102,10 @@ export class DeferringDisk implements Disk {
     return this.#diskForTree(dir).list(dir)
   }
 
+  async listAsync(dir: string): Promise<DirEntry[]> {
+    return this.#diskForTree(dir).listAsync(dir)
+  }
+
   rename(from: string, to: string): void {
     this.#diskForTree(to)
     this.#diskForTree(from).rename(from, to)
@@ -115,8 +119,8 @@ export class DeferringDisk implements Disk {
     this.#diskFor(file).remove(file)
   }
 
-  removeTree(dir: string): void {
-    this.#diskForTree(dir).removeTree(dir)
+  removeTree(dir: string, maxFiles?: number): boolean {
+    return this.#diskForTree(dir).removeTree(dir, maxFiles)
   }
 
   readFile(file: string): Buffer {

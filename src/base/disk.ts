@@ -23,14 +23,18 @@ export interface Disk {
   /** Creates a directory and its missing parents. */
   makeDir(path: string): void
   list(path: string): DirEntry[]
+  listAsync(path: string): Promise<DirEntry[]>
   /** Renames atomically. An existing file at `to` is replaced. If a directory is renamed, `to` must not exist. */
   rename(from: string, to: string): void
   /** Sets the modification time of a file. */
   setModified(path: string, modifiedMs: number): void
   /** Removes a file, if it exists. */
   remove(path: string): void
-  /** Removes a directory and its content. Does nothing if the directory does not exist. */
-  removeTree(path: string): void
+  /**
+   * Removes a directory and its content, if it exists. Returns false if the directory itself has more than `maxFiles`
+   * files, of which that many are then gone.
+   */
+  removeTree(path: string, maxFiles?: number): boolean
   readFile(path: string): Buffer
   /** Writes `<path>.tmp` and renames it to `path`. If `sync` is true, the file and its directory are also synced. */
   replaceFile(path: string, data: Buffer | string, options?: { sync?: boolean }): void

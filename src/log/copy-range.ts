@@ -1,5 +1,6 @@
 import type { Disk, DiskFile } from '../base/disk.ts'
 import { SalvagingFile } from './damage/bad-blocks.ts'
+import { call, type DiskWork } from './disk-work.ts'
 
 const COPY_BYTES = 1024 * 1024
 
@@ -14,15 +15,22 @@ export interface ByteRange {
  * Writes the bytes [from, to) of a file into the new file `target`, and syncs that.
  * Returns false if bad blocks are missing from the copy.
  */
-export function copyRange(disk: Disk, file: string, target: string, { from, to, open }: ByteRange): boolean {
+export function* copyRange(disk: Disk, file: string, target: string, { from, to, open }: ByteRange): DiskWork<boolean> {
   const source = new SalvagingFile(open ?? disk.open(file, { readOnly: true }))
   try {
     const copy = disk.open(target, { create: true })
     try {
       const buffer = Buffer.allocUnsafeSlow(Math.min(to - from, COPY_BYTES))
-      for (let at = from; at < to; at += buffer.length)
-        copy.write(at - from, [buffer.subarray(0, source.read(at, buffer.subarray(0, to - at)))])
-      copy.sync()
+      for (let at = from; at < to; at += buffer.length) {
+        const into = buffer.subarray(0, to - at)
+        const length = yield* call({
+          readBytes: into.length,
+          now: () => source.read(at, into),
+          later: () => source.readAsync(at, into),
+        })
+        copy.write(at - from, [into.subarray(0, length)])
+      }
+      yield* call({ isSync: true, now: () => copy.sync(), later: () => copy.syncAsync() })
       return !source.hasBadBlocks
     } finally {
       copy.close()

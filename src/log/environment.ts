@@ -8,6 +8,7 @@ import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dirs/dir-syncs.ts'
 import { OwnSegments } from './dirs/own-segments.ts'
+import { DiskWorker } from './disk-work.ts'
 import { OpenFiles } from './open-files.ts'
 import { ProducerMemory } from './producers/producer-memory.ts'
 import { ReadAhead } from './read/read-ahead.ts'
@@ -24,6 +25,7 @@ export interface LogEnvironment {
   readonly random: Random
   readonly logger: Logger
   readonly files: OpenFiles
+  readonly worker: DiskWorker
   readonly tails: TailMemory
   readonly producerMemory: ProducerMemory
   /**
@@ -68,6 +70,7 @@ export function createLogEnvironment(
     random,
     logger,
     files: new OpenFiles(disk),
+    worker: new DiskWorker(clock, timers),
     tails: new TailMemory(maxTailBytes, () => clock.monotonicMs()),
     producerMemory: new ProducerMemory(clock, logger, heapBytes),
     slabs,

@@ -5,6 +5,7 @@ import type { FirstSegmentMark } from './damage/first-segment-mark.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import type { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { OwnSegments } from './dirs/own-segments.ts'
+import type { DiskWork, WorkConditions } from './disk-work.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -225,6 +226,25 @@ export class LogState {
   guard<T>(action: () => T): T {
     try {
       return action()
+    } catch (error) {
+      throw this.fail(error)
+    }
+  }
+
+  /**
+   * Runs work in slices, guarded like an action. It is given up, with undefined, if the log is closed or moved meanwhile,
+   * or if something else truncates, removes or replaces a segment.
+   */
+  inSlices<T>(work: DiskWork<T>, { isWanted, premise }: WorkConditions = {}): Promise<T | undefined> {
+    return this.environment.worker.run(this.#guarded(work), {
+      isWanted: () => !this.isClosed && isWanted?.() !== false,
+      premise: () => `${this.dir} ${this.segments.revision} ${premise?.()}`,
+    })
+  }
+
+  *#guarded<T>(work: DiskWork<T>): DiskWork<T> {
+    try {
+      return yield* work
     } catch (error) {
       throw this.fail(error)
     }

@@ -1,16 +1,16 @@
 import { assert } from '../base/assert.ts'
 import { isDiskFull } from '../base/disk.ts'
-import { Slices } from '../base/slices.ts'
+import { call, type DiskWork, runAtOnce } from './disk-work.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
 import type { Flusher } from './flusher.ts'
 import type { LogState } from './log-state.ts'
-import { runFilesSync } from './read/disk-reader.ts'
+import type { ProducerState } from './producers/producer-state.ts'
 import type { RemoteHistory } from './remote/remote-part.ts'
 import { installHistory, prepareOffload, saveRemoteRange } from './remote/remote-part.ts'
-import { replayProducers } from './replay.ts'
 import type { Roller } from './roll.ts'
-import type { Segment } from './segment.ts'
-import { type CutFile, ENTRY_BYTES, type SetAsideReason } from './set-aside.ts'
+import type { Segment, SegmentCut } from './segment.ts'
+import { ENTRY_BYTES, type SetAsideReason } from './set-aside.ts'
+import type { SetAsideWriter } from './set-aside-writer.ts'
 import { fits } from './space/volumes.ts'
 
 /** Writes the checkpoint files of the log's directory. */
@@ -18,6 +18,16 @@ interface CheckpointWriter {
   /** Returns when no file has a higher offset than the log. */
   lowerNow(): void
   writeSoon(): void
+  saveRecoveryPoint(): Promise<void>
+}
+
+/** What `LogTruncation` has prepared for a cut. */
+interface Prepared {
+  /** The producer state at the new end. Without it, the log's own is rewound. */
+  readonly producers: ProducerState | undefined
+  /** The file that replaces the segment's. */
+  readonly copy: string | undefined
+  readonly aside: SetAsideWriter | undefined
 }
 
 /**
@@ -43,35 +53,29 @@ export class LogTruncator {
     this.#checkpoints = checkpoints
   }
 
-  /** Removes all batches that contain a record at or above `offset`. Returns false if the log has no such record. */
-  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
-    assert(offset >= 0, `cannot truncate to ${offset}`)
+  /** Cuts `last`, and removes the segments after it. */
+  cut(last: Segment, cut: SegmentCut, { producers, copy, aside }: Prepared): void {
     const log = this.#log
     const { segments, environment } = log
-    if (offset >= log.logEndOffset) {
-      log.epochs.truncateEnd(offset)
-      return false
-    }
-    // Starting anew at 0 moves the first segment aside, which saves copying it.
-    if (offset < segments.first.baseOffset || (offset === 0 && keepAs !== undefined)) {
-      // A tiered log has no producer state for that offset, and a higher log start would give up the store's records.
-      this.startAt(Math.min(offset, log.logStartOffset), keepAs)
-      return true
-    }
     log.layoutVersion++
-    log.writeQueued()
+    segments.revision++
     log.tail.clear()
-    this.expectCut(offset)
+    this.#lowerRecoveryPoint(cut.endOffset)
     this.#lowerCheckpoints()
-    // The first segment stays even if it becomes empty: the log begins there.
-    const gone = segments.from(offset).filter((one) => one.baseOffset >= offset && one !== segments.first)
-    if (keepAs !== undefined) this.#setAside(offset, gone, keepAs)
+    const gone = segments.from(last.baseOffset).slice(1)
+    if (aside !== undefined) this.#moveAside(gone, aside)
     this.#remove(gone)
     if (gone.length > 0) environment.disk.syncDir(log.dir)
-    const { active } = segments
-    active.truncateTo(offset, environment.clock.wallMs(), (end) => log.ownSegments?.beforeEnd(log.dir, active, end))
-    this.#afterTruncation(active.readEndOffset())
-    return true
+    if (cut.position < last.sizeBytes) log.ownSegments?.beforeEnd(log.dir, last, cut.position)
+    last.truncate(cut, environment.clock.wallMs(), copy)
+    // Lower checkpoints of committed offsets must not reach the disk before the cut.
+    if (cut.endOffset < log.highWatermark) last.syncCut()
+    if (producers === undefined) log.producers.rewindTo(cut.endOffset)
+    else log.producers.adopt(producers)
+    this.#afterTruncation(cut.endOffset)
+    // Nor must a list that lacks the gaps between the removed records.
+    if (log.gaps.isUnsaved) last.syncCut()
+    this.#roller.takeSnapshot()
   }
 
   /** Returns whether the disk has room to set aside the records from `offset` on. Whole segments are only renamed. */
@@ -83,13 +87,13 @@ export class LogTruncator {
   }
 
   /** Removes all records, so that the next record is appended at `offset`. */
-  startAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
+  startAt(offset: number, aside?: SetAsideWriter, history?: RemoteHistory): void {
     const log = this.#log
     log.layoutVersion++
     this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
-    if (keepAs !== undefined) this.moveAside(keepAs)
+    if (aside !== undefined) this.#moveAside(log.segments.all, aside)
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
@@ -114,37 +118,34 @@ export class LogTruncator {
     const log = this.#log
     log.layoutVersion++
     log.writeQueued()
-    this.#setAside(log.localLogStartOffset, log.segments.all, reason)
+    const { localLogStartOffset: start, logEndOffset: end } = log
+    const aside = log.environment.setAside.open(log.dir, { start, end, reason })
+    try {
+      if (start < end) this.#moveAside(log.segments.all, aside)
+    } finally {
+      aside.close()
+    }
   }
 
-  /**
-   * Sets aside the records from `offset` on: the segments `gone`, and the end of the segment before them. The newest
-   * goes first, so that a crash leaves no gap in the log.
-   */
-  #setAside(offset: number, gone: readonly Segment[], reason: SetAsideReason): void {
-    const { segments, environment, dir, logEndOffset: end, queue } = this.#log
+  /** Sets aside the last segments. The newest goes first, so that a crash leaves no gap in the log. */
+  #moveAside(gone: readonly Segment[], aside: SetAsideWriter): void {
+    const { segments, dir, logEndOffset: end, queue } = this.#log
     assert(queue.isEmpty, `${dir} has unwritten records, which would not be set aside`)
     const isDeleted = (segment: Segment) => (segments.next(segment)?.baseOffset ?? end) <= this.#log.logStartOffset
     const filled = gone.filter((segment) => segment.sizeBytes > 0 && !isDeleted(segment))
-    const files: CutFile[] = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
-    const last = segments.all.at(-gone.length - 1)
-    const from = last?.cutPosition(offset) ?? 0
-    if (last !== undefined && from < last.sizeBytes)
-      files.push({ file: last.path, baseOffset: last.baseOffset, copy: { from, to: last.sizeBytes } })
-    if (files.length === 0 || offset >= end) return
+    const files = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
+    if (files.length === 0) return
     for (const segment of gone) segment.release()
     // An empty active segment would outlast the moved ones in a crash, behind a gap.
     for (const segment of gone) if (segment.sizeBytes === 0) segment.removeFiles()
-    environment.setAside.keep(dir, { start: offset, end, reason }, files)
+    runAtOnce(aside.add(files))
   }
 
-  /** Lowers the recovery point in memory, to where the log will end. A cut may fall into a batch, a gap or damage. */
-  expectCut(offset: number): void {
-    const log = this.#log
-    if (offset >= log.logEndOffset) return
-    log.writeQueued()
-    const last = log.segments.holding(offset - 1)
-    this.#lowerRecoveryPoint(Math.min(offset, last?.readEndOffset(offset) ?? offset))
+  /** Lowers the recovery point ahead of a cut, which then need not block for the checkpoint file. */
+  *expectCut(end: number): DiskWork {
+    const isAbove = this.#flusher.recoveryPoint > end
+    this.#lowerRecoveryPoint(end)
+    if (isAbove) yield* call({ now: () => {}, later: () => this.#checkpoints.saveRecoveryPoint() })
   }
 
   #lowerRecoveryPoint(offset: number): void {
@@ -180,10 +181,6 @@ export class LogTruncator {
     if (end < (log.remoteRange?.from ?? 0)) saveRemoteRange(log, { from: end, to: end })
     log.gaps.truncateEnd(end)
     producers.snapshots.removeWhere((offset) => offset > end)
-    if (producers.endOffset !== end || !producers.isEmpty) {
-      runFilesSync(log.environment.files, replayProducers(log, producers, log.logStartOffset, end))
-      producers.takeSnapshot()
-    }
     log.highWatermark = Math.min(log.highWatermark, end)
     log.damageChanged()
   }
@@ -267,7 +264,7 @@ export class LogTruncator {
     for (const segment of segments) segment.closeFile()
     for (const segment of segments) segment.markDeleted()
     environment.removals.add(config['file.delete.delay.ms'], () => {
-      if (this.#removable.length === 0) environment.timers.soon(() => void this.#removeInSlices())
+      if (this.#removable.length === 0) environment.timers.soon(() => void environment.worker.run(this.#removeDue()))
       for (const segment of segments) this.#removable.push(segment)
     })
     this.#flusher.namesChanged()
@@ -277,11 +274,10 @@ export class LogTruncator {
    * Deletes the files of segments that were removed from the log and whose `file.delete.delay.ms` has passed. Yields to
    * the event loop regularly, because thousands of segments can become due at once.
    */
-  async #removeInSlices(): Promise<void> {
-    const slices = new Slices(this.#log.environment)
+  *#removeDue(): DiskWork {
     for (const segment of this.#removable) {
-      if (slices.isOver) await slices.pause()
       this.#removeMarked(segment)
+      yield
     }
     this.#removable.length = 0
   }

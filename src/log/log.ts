@@ -38,6 +38,7 @@ import type { Segment } from './segment.ts'
 import type { SetAsideReason } from './set-aside.ts'
 import { type Volume, writerOf } from './space/volume.ts'
 import type { TopicConfig } from './topic-config.ts'
+import { LogTruncation, type TruncationOptions, type TruncationTarget } from './truncate/truncation.ts'
 import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
@@ -73,6 +74,8 @@ export interface LogOptions extends LoadOptions {
    * DiskError.
    */
   lowerCheckpoints?: (log: Log) => void
+  /** Called ahead of a truncation, to write the checkpoint of recovery points without blocking. It must not reject. */
+  saveRecoveryPoint?: () => Promise<void>
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
   onFailure?: (log: Log, error: DiskError) => void
 }
@@ -116,6 +119,9 @@ export class Log {
   readonly #onLogStart: (() => Promise<void>) | undefined
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
+  readonly #hasProducers: boolean
+  /** Settles when the last truncation has ended. */
+  #truncated: Promise<unknown> | undefined
 
   /**
    * Synchronously loads the log in `dir`, and recovers it if necessary. If there is no log in `dir`, creates a new one.
@@ -140,6 +146,7 @@ export class Log {
     this.hadForeignFiles = loaded.hasForeignFiles
     this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
+    this.#hasProducers = !options.isMetadataLog
     const onFailure = (error: DiskError) => {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
       options.onFailure?.(this, error)
@@ -156,6 +163,7 @@ export class Log {
     const checkpoints = {
       lowerNow: () => options.lowerCheckpoints?.(this),
       writeSoon: () => options.onTruncation?.(this),
+      saveRecoveryPoint: async () => options.saveRecoveryPoint?.(),
     }
     this.#roller = new Roller(this.#state, this.#flusher, checkpoints.lowerNow)
     this.#examiner = new Examiner(this.#state, this.#roller)
@@ -456,6 +464,7 @@ export class Log {
    */
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
+    segments.active.syncCut()
     const bytes = noteEpochs(epochs, batches)
     if (mustRoll(segments.active, batches, config, environment.clock.wallMs())) {
       this.#roller.roll(Math.max(batches[0]!.baseOffset, logEndOffset))
@@ -485,7 +494,7 @@ export class Log {
       const kept = tail.add(batch.bytes, baseOffset, lastOffset, segment, position, nowMs)
       queue.add(segment, position, lastOffset, kept)
       if (batch.hasProducerId) {
-        const completed = producers.update(batch)
+        const completed = producers.append(batch)
         if (completed?.isAborted) segment.txnIndex.append(completed)
       }
       state.logEndOffset = lastOffset + 1
@@ -598,7 +607,10 @@ export class Log {
   /** Notes that a new leader's epoch begins at `startOffset`. This is called before that leader appends any records. */
   assignEpoch(epoch: number, startOffset: number): void {
     this.#state.ensureOnline()
-    this.#state.guard(() => this.#state.epochs.assign(epoch, startOffset))
+    this.#state.guard(() => {
+      this.#state.segments.active.syncCut()
+      this.#state.epochs.assign(epoch, startOffset)
+    })
   }
 
   /**
@@ -612,35 +624,43 @@ export class Log {
   // The following methods remove records from the end or the start of the log.
 
   /**
-   * Removes every batch that has a record at or above `offset`, and sets them aside if `keepAs` is given. Returns false
-   * if the log has no such record.
+   * Truncates the log in slices. Returns false if that was given up before its end: because it is no longer wanted, or
+   * because something else, such as an append or retention, has changed the log. A part may have been cut by then.
    */
-  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
-    this.#state.ensureOnline()
-    return this.#state.guard(() => {
-      this.#examiner.beforeCut(offset)
-      return this.#truncator.truncateTo(offset, keepAs)
-    })
+  async truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
+    const start = () => this.#truncation(options).inSlices(target)
+    // One that was given up may still have to remove its copies.
+    const running = this.#truncated?.then(start) ?? start()
+    this.#truncated = Promise.allSettled([running])
+    return running
   }
 
-  /** Announces a truncation. The first of several announced ones then writes the checkpoint file for all. */
-  expectCut(offset: number): void {
-    try {
-      if (!this.isClosed) this.#truncator.expectCut(offset)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.fail(error)
-    }
+  #truncation(options: TruncationOptions): LogTruncation {
+    this.#state.ensureOnline()
+    const parts = { log: this.#state, truncator: this.#truncator, examiner: this.#examiner }
+    return new LogTruncation({ ...parts, hasProducers: this.#hasProducers }, options)
+  }
+
+  /**
+   * Removes every batch that has a record at or above `offset`, and sets them aside if `keepAs` is given. Returns false
+   * if the log has no such record. Unlike `truncate` it blocks, so it is meant for the metadata log.
+   */
+  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
+    const hasRecords = offset < this.logEndOffset
+    this.#truncation({ keepAs }).atOnce({ kind: 'cut', to: offset })
+    return hasRecords
   }
 
   canSetAside(offset: number): boolean {
     return this.#state.guard(() => this.#truncator.canSetAside(offset))
   }
 
-  /** Removes all records, and sets them aside if `keepAs` is given. The next appended record gets `offset`. */
+  /**
+   * Removes all records, and sets them aside if `keepAs` is given. The next appended record gets `offset`. Unlike
+   * `truncate` it blocks, so it is meant for the metadata log and for empty logs.
+   */
   truncateFullyAndStartAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
-    this.#state.ensureOnline()
-    this.#state.guard(() => this.#truncator.startAt(offset, keepAs, history))
+    this.#truncation({ keepAs }).atOnce({ kind: 'restart', at: offset, history })
   }
 
   /** Sets aside all segments. The caller must then abandon the log. */
@@ -722,6 +742,7 @@ export class Log {
     state.ensureOnline()
     assert(state.logEndOffset === other.logEndOffset, `${state.dir} and ${other.dir} end at different offsets`)
     state.guard(() => {
+      state.segments.active.syncCut()
       for (const { epoch, startOffset } of other.epochs.entries) {
         if (epoch > state.epochs.latest) state.epochs.assign(epoch, startOffset)
       }

@@ -25,19 +25,21 @@ export function* replayProducers(
   producers: ProducerState,
   logStartOffset: number,
   end: number,
+  logEndOffset = end,
 ): FilesReading<void> {
   producers.loadSnapshot(Math.min(logStartOffset, end), end, log.environment.clock.wallMs())
-  yield* replayTo(log, producers, end)
+  yield* replayTo(log, producers, end, logEndOffset)
 }
 
 /**
- * Applies the batches from the end of the producer state to `end`, which is the base offset of a segment or the end of
- * the log. Returns the transactions that each segment aborts.
+ * Applies the batches from the end of the producer state to `end`. Returns the transactions that each segment aborts.
+ * @param logEndOffset is needed if `end` lies inside the active segment
  */
 export function* replayTo(
   log: LogParts,
   producers: ProducerState,
   end: number,
+  logEndOffset = end,
 ): FilesReading<Map<Segment, AbortedTxn[]>> {
   const from = producers.endOffset
   const aborts = new Map<Segment, AbortedTxn[]>()
@@ -45,11 +47,14 @@ export function* replayTo(
     if (segment.baseOffset >= end) break
     const aborted: AbortedTxn[] = []
     const visit = (batch: BatchView): void => {
-      const completed = batch.baseOffset >= from && batch.hasProducerId ? producers.update(batch) : undefined
+      const isWanted = batch.baseOffset >= from && batch.baseOffset < end
+      const completed = isWanted && batch.hasProducerId ? producers.update(batch) : undefined
       if (completed?.isAborted) aborted.push(completed)
     }
-    yield* inFile(segment.path, checkSegment(log, segment, { endOffset: end, visit }))
-    producers.isPartial ||= segment.damage.stretches.some((stretch) => stretch.end > Math.max(stretch.start, from))
+    yield* inFile(segment.path, checkSegment(log, segment, { endOffset: logEndOffset, visit }))
+    producers.isPartial ||= segment.damage.stretches.some(
+      (stretch) => Math.min(stretch.end, end) > Math.max(stretch.start, from),
+    )
     aborts.set(segment, aborted)
   }
   producers.advanceTo(end)

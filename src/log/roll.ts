@@ -117,8 +117,7 @@ export class Roller {
     active.close()
     this.#flusher.ended(active)
     producers.advanceTo(baseOffset)
-    if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
-    else void this.#snapshotInSlices()
+    this.takeSnapshot()
     // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
     // were not lost: compaction on the leader has removed them.
     if (baseOffset > logEndOffset) {
@@ -131,6 +130,12 @@ export class Roller {
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.
     })
+  }
+
+  takeSnapshot(): void {
+    const { producers } = this.#log
+    if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
+    else void this.#snapshotInSlices()
   }
 
   async #snapshotInSlices(): Promise<void> {

@@ -1,9 +1,7 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { FileRange } from '../base/chunks.ts'
-import { type Disk, DiskError, isDiskFull } from '../base/disk.ts'
+import { type Disk, type DiskFile, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
-import { copyRange } from './copy-range.ts'
-import { isBadBlock } from './damage/bad-blocks.ts'
 import { SegmentAge } from './damage/segment-age.ts'
 import { SegmentDamage } from './damage/segment-damage.ts'
 import {
@@ -29,7 +27,6 @@ import {
   runSync,
 } from './read/disk-reader.ts'
 import { locate } from './read/locate.ts'
-import { offsetAfterRange } from './read/range-read.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
 import { ReadMarks } from './read/read-marks.ts'
 import { VerifiedBytes } from './read/verified-bytes.ts'
@@ -45,6 +42,20 @@ export interface SegmentOptions {
   fresh: boolean
   /** A suffix, such as .cleaned, for the names of all files of the segment. By default there is none. */
   suffix?: string
+}
+
+/** Where a truncation cuts a segment, and what is left of it. */
+export interface SegmentCut {
+  /** Where the first batch begins that goes. */
+  readonly batchPosition: number
+  /** The new size, which also leaves out damage just before that batch. */
+  readonly position: number
+  /** The index entries from this offset on go. */
+  readonly offset: number
+  /** False if the other entries must go too. */
+  readonly indexesFit: boolean
+  readonly endOffset: number
+  readonly max: TimestampOffset
 }
 
 /**
@@ -105,6 +116,7 @@ export class Segment {
    * (see `range`).
    */
   #sharedBytes = 0
+  #isCutUnsynced = false
   /**
    * True if a read error has occurred while this file was being sent to a socket. Later fetches read the file into
    * buffers instead of using sendfile, so that the error can be reported.
@@ -307,6 +319,7 @@ export class Segment {
    * @returns false if the index files were already complete
    */
   close(): boolean {
+    this.syncCut()
     if (this.#preallocated) this.#files.use(this.path, (file) => file.truncate(this.sizeBytes))
     this.#preallocated = false
     if (this.#indexesTrimmed) return false
@@ -380,21 +393,26 @@ export class Segment {
    * file is truncated in place.
    */
   get endsInSentRange(): boolean {
-    return this.sizeBytes < this.#sharedBytes
+    return this.hasSentFrom(this.sizeBytes)
+  }
+
+  /** Returns whether sendfile may still be sending bytes at or after `position`. */
+  hasSentFrom(position: number): boolean {
+    return position < this.#sharedBytes
   }
 
   /**
    * Returns a file range that a socket can send with sendfile. The bytes must already be written to the file. Each
    * range keeps its file open, so this method returns undefined if too many files are already held open that way.
    */
-  range(position: number, length: number, knownNext?: number): FileRange | undefined {
+  range(position: number, length: number, findNext: (file: DiskFile) => number | undefined): FileRange | undefined {
     const lease = this.#files.lease(this.path)
     if (lease === undefined) return undefined
     this.#sharedBytes = Math.max(this.#sharedBytes, position + length)
     const onUnreadable = () => {
       this.isUnreadable = true
     }
-    const nextOffset = () => knownNext ?? offsetAfterRange(this, lease.file, position, length)
+    const nextOffset = () => findNext(lease.file)
     return { isExternal: true, file: lease.file, position, length, onUnreadable, nextOffset, release: lease.release }
   }
 
@@ -455,14 +473,13 @@ export class Segment {
 
   /**
    * Returns the offset after the last batch. To find it, this method reads the batch headers from the last indexed
-   * position to the end of the file. With `cutAt`, it returns the end that a truncation to that offset would leave.
+   * position to the end of the file.
    */
-  readEndOffset(cutAt = Number.POSITIVE_INFINITY): number {
+  readEndOffset(): number {
     if (this.writtenBytes === 0) return this.baseOffset
     let end = this.baseOffset
     this.readSync(
-      this.find(this.offsetIndex.lookup(cutAt - 1).position, (batch) => {
-        if (batch.nextOffset > cutAt) return true
+      this.find(this.offsetIndex.last().position, (batch) => {
         end = batch.nextOffset
         return false
       }),
@@ -488,22 +505,11 @@ export class Segment {
     return end
   }
 
-  /** Returns the file position at which `truncateTo` cuts. */
-  cutPosition(offset: number): number {
-    return this.readSync(this.locate(offset))?.position ?? this.sizeBytes
-  }
-
   /**
-   * Removes the batch that holds `wanted` and everything after it, and reopens the segment for appends. The caller must
-   * first write any pending appends to the file. The truncation is synced to disk. Otherwise the removed records could
-   * reappear after a power failure, and a newer checkpoint of the high watermark could make them look committed.
+   * Makes the cut, and reopens the segment for appends. `syncCut` must follow before the next append or leader epoch.
+   * @param copy a synced file with the bytes that stay, which then replaces the segment's file
    */
-  truncateTo(wanted: number, nowMs: number, beforeCut: (position: number) => void): void {
-    const located = this.cutPosition(wanted)
-    // A log never ends in damage. Replication fetches those offsets again.
-    const last = this.damage.stretches.find(({ to }) => to === located)
-    const position = last?.from ?? located
-    const offset = Math.min(wanted, last?.start ?? wanted)
+  truncate({ position, offset, indexesFit, max }: SegmentCut, nowMs: number, copy?: string): void {
     this.damage.dropFrom(position)
     this.truncations++
     this.age.truncated()
@@ -514,15 +520,14 @@ export class Segment {
     this.verified.clear()
     this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
-      beforeCut(position)
-      this.#truncateFile(position)
+      if (copy === undefined) this.#files.use(this.path, (file) => file.truncate(position))
+      else this.#replaceFile(copy)
+      this.#isCutUnsynced = copy === undefined
       this.sizeBytes = position
       this.writtenBytes = position
       this.flushedBytes = Math.min(this.flushedBytes, position)
     }
-    // The indexes are about to be used to find the new log end. Check them first, since startup does not validate the
-    // indexes of closed segments.
-    if (!this.indexesFit) {
+    if (!indexesFit) {
       this.offsetIndex.clear()
       this.timeIndex.clear()
     }
@@ -530,41 +535,29 @@ export class Segment {
       this.createdMs = nowMs
       this.#firstTimestamp = undefined
     }
-    this.#max = this.#readMaxTimestamp()
+    this.#max = max
     this.#indexesTrimmed = true
     this.openIndexes()
   }
 
   /**
-   * Truncates the segment file and syncs it.
-   * Truncating in place would corrupt bytes that a socket is still sending with sendfile. Where that risk exists, the
-   * file is replaced by a shorter copy instead, disk space permitting (ADR 21).
+   * Syncs the last cut, unless that is done. Otherwise the removed records could reappear after a power failure, and a
+   * newer checkpoint of the high watermark could make them look committed.
    */
-  #truncateFile(size: number): void {
-    if (size < this.#sharedBytes) {
-      try {
-        this.#replaceFile(size)
-        return
-      } catch (error) {
-        this.#disk.remove(this.path + DELETED_SUFFIX)
-        if (size === 0 || !(isDiskFull(error) || isBadBlock(error))) throw error
-      }
-    }
-    this.#files.use(this.path, (file) => {
-      file.truncate(size)
-      file.sync()
-    })
+  syncCut(): void {
+    if (!this.#isCutUnsynced) return
+    this.#files.use(this.path, (file) => file.sync())
+    this.#isCutUnsynced = false
   }
 
-  /**
-   * Replaces the segment file with a copy of its first `size` bytes. If a crash leaves an unfinished copy behind, the
-   * restarted broker removes that copy.
-   */
-  #replaceFile(size: number): void {
-    const copyPath = this.path + DELETED_SUFFIX
-    this.#disk.remove(copyPath)
-    if (!copyRange(this.#disk, this.path, copyPath, { from: 0, to: size }))
-      throw new DiskError('EIO', `cannot read ${this.path}`)
+  async syncCutAsync(): Promise<void> {
+    if (!this.#isCutUnsynced) return
+    const { truncations } = this
+    await this.#files.useAsync(this.path, (file) => file.syncAsync())
+    if (truncations === this.truncations) this.#isCutUnsynced = false
+  }
+
+  #replaceFile(copyPath: string): void {
     this.closeFile()
     this.#disk.rename(copyPath, this.path)
     this.#disk.syncDir(this.#dir)

@@ -19,6 +19,9 @@ export class Segments {
    */
   #withAborts: Segment[] | undefined
 
+  /** Increases whenever segments are truncated, removed or replaced. */
+  revision = 0
+
   get all(): readonly Segment[] {
     return this.#segments
   }
@@ -84,6 +87,7 @@ export class Segments {
   remove(segments: readonly Segment[]): void {
     this.#withAborts = undefined
     if (segments.length === 0) return
+    this.revision++
     const first = this.#segments.indexOf(segments[0]!)
     assert(first >= 0, 'the removed segments are not in the log')
     this.#segments.splice(first, segments.length)
@@ -94,6 +98,7 @@ export class Segments {
     const first = this.#segments.indexOf(old[0]!)
     assert(first >= 0, 'the replaced segments are not in the log')
     this.#withAborts = undefined
+    this.revision++
     this.#segments.splice(first, old.length, ...segments)
   }
 

@@ -1,13 +1,14 @@
 import path from 'node:path'
 import { assert } from '../base/assert.ts'
 import { defaultsOf } from '../base/config.ts'
-import { type Disk, DiskError, isDiskFull, knownSpace } from '../base/disk.ts'
+import { type Disk, DiskError, knownSpace } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import type { Clock } from '../base/time.ts'
-import { type ByteRange, copyRange } from './copy-range.ts'
-import { LOG_SUFFIX, parseDirName, segmentFile, type TopicPartition } from './file-names.ts'
+import { type DiskWork, listFiles, removeTree, runAtOnce } from './disk-work.ts'
+import { parseDirName, type TopicPartition } from './file-names.ts'
 import { type LogConfig, logConfig } from './log-config.ts'
+import { type CutFile, SetAsideWriter, type Written } from './set-aside-writer.ts'
 import type { Volumes } from './space/volumes.ts'
 
 /**
@@ -49,17 +50,6 @@ const MAX_TOPIC_LENGTH = 180
 /** The limit for each log directory. */
 const MAX_ENTRIES = 10_000
 
-/** A segment file, or a part of one. */
-export interface CutFile {
-  readonly file: string
-  /** Names the file that is set aside. It must not exceed the offset of the first batch. */
-  readonly baseOffset: number
-  /** The name for a file that is not a segment. */
-  readonly name?: string
-  /** The byte range to copy. Without it, the whole file is moved out of the log, and must be closed. */
-  readonly copy?: ByteRange
-}
-
 /** The records from `start` up to, but not including, `end`. */
 export interface CutRecords {
   readonly start: number
@@ -89,6 +79,10 @@ export class SetAside {
   readonly #logger: Logger
   readonly #volumes: Volumes | undefined
   readonly #byLogDir = new Map<string, Set<SetAsideEntry>>()
+  /** The entries that are being written, and whether their topic has been deleted meanwhile. */
+  readonly #open = new Set<{ readonly topic: string; isDeleted: boolean }>()
+  /** The entries of deleted topics that wait for their removal. */
+  readonly #unwanted = new WeakSet<SetAsideEntry>()
 
   constructor(disk: Disk, clock: Clock, logger: Logger, volumes?: Volumes) {
     this.#volumes = volumes
@@ -125,29 +119,53 @@ export class SetAside {
    *
    * @returns the directory that holds the files, or undefined if the disk is full
    */
-  keep(partitionDir: string, { start, end, reason }: CutRecords, files: readonly CutFile[]): string | undefined {
+  *keepInSteps(partitionDir: string, records: CutRecords, files: readonly CutFile[]): DiskWork<string | undefined> {
+    const writer = this.open(partitionDir, records)
+    try {
+      yield* writer.add(files)
+      return writer.dir
+    } finally {
+      writer.close()
+    }
+  }
+
+  /** Like `keepInSteps`, but blocks. */
+  keep(partitionDir: string, records: CutRecords, files: readonly CutFile[]): string | undefined {
+    return runAtOnce(this.keepInSteps(partitionDir, records, files))
+  }
+
+  /** Begins an entry for records of the log in `partitionDir`. Close or discard it. */
+  open(partitionDir: string, { start, end, reason }: CutRecords): SetAsideWriter {
     const of = parseDirName(path.basename(partitionDir))
     assert(of !== undefined && start >= 0 && start <= end, `cannot set aside ${start} to ${end} of ${partitionDir}`)
+    const { topic, partition } = of
     const logDir = path.dirname(partitionDir)
     const entries = this.load(logDir)
-    const dir = this.#freeName(
-      logDir,
-      `${of.topic.slice(0, MAX_TOPIC_LENGTH)}-${of.partition}.${start}-${end}.${reason}`,
-    )
-    const fields = { topic: of.topic, partition: of.partition, start, end, reason, dir }
-    try {
-      // Thousands of replicas can move away at once, and their records have other copies.
-      this.#store(dir, files, { sync: reason !== 'reassigned' })
-      if (IS_LOSS[reason]) this.#logger.error('set aside records that may have been committed', fields)
+    const open = { topic, isDeleted: false }
+    this.#open.add(open)
+    const list = ({ dir, exists, bytes, wasFull }: Written): void => {
+      const fields = { topic, partition, start, end, reason, dir }
+      if (wasFull)
+        this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
+      if (!exists) return
+      const entry = { ...entryAt(dir)!, bytes }
+      entries.add(entry)
+      if (open.isDeleted && isPrecaution(entry)) this.#unwanted.add(entry)
+      if (wasFull) return
+      if (entry.isLoss) this.#logger.error('set aside records that may have been committed', fields)
       else this.#logger.info('set aside records as a precaution', fields)
-      return dir
-    } catch (error) {
-      if (!isDiskFull(error)) throw error
-      this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
-      return undefined
-    } finally {
-      if (this.#disk.exists(dir)) entries.add(this.#read(dir)!)
     }
+    return new SetAsideWriter({
+      disk: this.#disk,
+      // Thousands of replicas can move away at once, and their records have other copies.
+      sync: reason !== 'reassigned',
+      freeName: () =>
+        this.#freeName(logDir, `${topic.slice(0, MAX_TOPIC_LENGTH)}-${partition}.${start}-${end}.${reason}`),
+      hasRoom: (bytes) => this.#volumes?.of(partitionDir)?.hasRoom('internal', bytes) !== false,
+      onClose: (written) => {
+        if (this.#open.delete(open) && written !== undefined) list(written)
+      },
+    })
   }
 
   #freeName(logDir: string, prefix: string): string {
@@ -157,62 +175,41 @@ export class SetAside {
     }
   }
 
-  #store(dir: string, files: readonly CutFile[], { sync }: { sync: boolean }): void {
-    const disk = this.#disk
-    const root = path.dirname(dir)
-    disk.makeDir(dir)
-    if (sync) for (const parent of [path.dirname(root), root]) disk.syncDir(parent)
-    for (const { file, baseOffset, name, copy } of files) {
-      const target = name ? fileIn(dir, name) : segmentFile(dir, baseOffset, LOG_SUFFIX)
-      if (!copy?.open && !disk.exists(file)) continue
-      if (copy && this.#volumes?.of(dir)?.hasRoom('internal', copy.to - copy.from) === false)
-        throw new DiskError('ENOSPC', `a copy of ${file} would use up the reserve`)
-      if (copy === undefined) disk.rename(file, target)
-      else copyRange(disk, file, target, copy)
-    }
-    if (sync) disk.syncDir(dir)
-  }
-
   #read(dir: string): SetAsideEntry | undefined {
-    const [, topic, partition, start, end, word = '', createdMs] = ENTRY_NAME.exec(path.basename(dir)) ?? []
-    if (topic === undefined || !Object.hasOwn(IS_LOSS, word)) return undefined
-    const reason = word as SetAsideReason
-    return {
-      dir,
-      topic,
-      partition: Number(partition),
-      start: Number(start),
-      end: Number(end),
-      reason,
-      isLoss: IS_LOSS[reason],
-      createdMs: Number(createdMs),
-      bytes: this.#filesIn(dir).reduce((sum, { size }) => sum + size, 0),
-    }
+    const entry = entryAt(dir)
+    return entry && { ...entry, bytes: runAtOnce(this.#filesIn(dir)).reduce((sum, { size }) => sum + size, 0) }
   }
 
-  #filesIn(dir: string): { file: string; size: number }[] {
-    const files = this.#disk.list(dir).flatMap(({ name, isDirectory }) => (isDirectory ? [] : fileIn(dir, name)))
-    return files.sort().map((file) => ({ file, size: this.#disk.stat(file)?.size ?? 0 }))
+  *#filesIn(dir: string): DiskWork<{ file: string; size: number }[]> {
+    const files: { file: string; size: number }[] = []
+    for (const name of (yield* listFiles(this.#disk, dir)).sort()) {
+      const file = fileIn(dir, name)
+      files.push({ file, size: this.#disk.stat(file)?.size ?? 0 })
+      yield
+    }
+    return files
   }
 
   /** Applies the limits of time and space. */
-  expire(): void {
-    this.#removeIn((logDir, entries) => this.#expireIn(logDir, entries))
+  expire(): DiskWork {
+    return this.#removeIn((logDir, entries) => this.#expireIn(logDir, entries))
   }
 
-  /** Removes the entries of deleted topics that are no loss. A name that was shortened cannot be looked up. */
-  removePrecautions(isDeleted: (topic: string) => boolean): void {
-    const goes = (entry: SetAsideEntry) =>
-      !entry.isLoss && !isMetadata(entry) && entry.topic.length < MAX_TOPIC_LENGTH && isDeleted(entry.topic)
-    this.#removeIn((_, entries) => {
-      for (const entry of entries) if (goes(entry)) this.#remove(entry, entries)
-    })
+  /** Chooses the entries of deleted topics that are no loss. Returns the work that removes them. */
+  removePrecautions(isDeleted: (topic: string) => boolean): DiskWork {
+    for (const open of this.#open) open.isDeleted ||= isDeleted(open.topic)
+    for (const entry of this.list()) if (isPrecaution(entry) && isDeleted(entry.topic)) this.#unwanted.add(entry)
+    return this.#removeIn((_, entries) => this.#removeUnwanted(entries))
   }
 
-  #removeIn(remove: (logDir: string, entries: Set<SetAsideEntry>) => void): void {
+  *#removeUnwanted(entries: Set<SetAsideEntry>): DiskWork {
+    for (const entry of entries) if (this.#unwanted.has(entry)) yield* this.#remove(entry, entries)
+  }
+
+  *#removeIn(remove: (logDir: string, entries: Set<SetAsideEntry>) => DiskWork): DiskWork {
     for (const [logDir, entries] of this.#byLogDir) {
       try {
-        if (entries.size > 0) remove(logDir, entries)
+        if (entries.size > 0) yield* remove(logDir, entries)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
         this.#logger.warn('cannot remove records that were set aside', { dir: logDir, reason: error.message })
@@ -225,12 +222,14 @@ export class SetAside {
     this.#byLogDir.delete(logDir)
   }
 
-  #expireIn(logDir: string, entries: Set<SetAsideEntry>): void {
+  *#expireIn(logDir: string, entries: Set<SetAsideEntry>): DiskWork {
+    yield* this.#removeUnwanted(entries)
     const oldestMs = this.#clock.wallMs() - this.limits['odradek.set.aside.retention.ms']
     const mayGo = (entry: SetAsideEntry) => !(isMetadata(entry) && this.lacksMetadata())
     for (const entry of entries) {
       if (!this.#disk.exists(entry.dir)) entries.delete(entry)
-      else if (entry.createdMs <= oldestMs && isLimited(entry) && mayGo(entry)) this.#remove(entry, entries)
+      else if (entry.createdMs <= oldestMs && isLimited(entry) && mayGo(entry)) yield* this.#remove(entry, entries)
+      yield
     }
     const ordered = [...entries].filter(isLimited).sort((a, b) => worthOf(a) - worthOf(b) || a.createdMs - b.createdMs)
     const bytes = ordered.reduce((sum, entry) => sum + entry.bytes, 0)
@@ -238,21 +237,22 @@ export class SetAside {
     const roomBytes = (bytes + (knownSpace(this.#disk, logDir)?.usableBytes ?? Number.POSITIVE_INFINITY)) / 2
     let excessBytes = bytes - Math.min(this.limits['odradek.set.aside.retention.bytes'], roomBytes)
     for (const entry of ordered.filter(mayGo)) {
-      if (excessBytes > 0 && entry.bytes > 0) excessBytes -= this.#shrink(entry, excessBytes)
+      if (excessBytes > 0 && entry.bytes > 0) excessBytes -= yield* this.#shrink(entry, excessBytes)
       // The empty directory of a loss stays, so that the loss is still reported.
-      if (entries.size > MAX_ENTRIES || (entry.bytes === 0 && !entry.isLoss)) this.#remove(entry, entries)
+      if (entries.size > MAX_ENTRIES || (entry.bytes === 0 && !entry.isLoss)) yield* this.#remove(entry, entries)
     }
   }
 
   /** Removes an entry's oldest files until `wantedBytes` are free. Returns the bytes freed. */
-  #shrink(entry: SetAsideEntry, wantedBytes: number): number {
+  *#shrink(entry: SetAsideEntry, wantedBytes: number): DiskWork<number> {
     const { dir, bytes: before } = entry
-    const files = this.#filesIn(dir)
+    const files = this.#disk.exists(dir) ? yield* this.#filesIn(dir) : []
     entry.bytes = files.reduce((sum, { size }) => sum + size, 0)
     for (const { file, size } of files) {
       if (before - entry.bytes >= wantedBytes) break
       this.#disk.remove(file)
       entry.bytes -= size
+      yield
     }
     if (entry.isLoss || isMetadata(entry)) {
       const cause = 'they exceed odradek.set.aside.retention.bytes or half of the free space'
@@ -261,13 +261,34 @@ export class SetAside {
     return before - entry.bytes
   }
 
-  #remove(entry: SetAsideEntry, entries: Set<SetAsideEntry>): void {
-    this.#disk.removeTree(entry.dir)
+  *#remove(entry: SetAsideEntry, entries: Set<SetAsideEntry>): DiskWork {
+    yield* removeTree(this.#disk, entry.dir)
     entries.delete(entry)
     if (entry.isLoss || (isMetadata(entry) && entry.bytes > 0))
       this.#logger.warn('removed old records that were set aside', { dir: entry.dir })
+    yield
   }
 }
+
+function entryAt(dir: string): Omit<SetAsideEntry, 'bytes'> | undefined {
+  const [, topic, partition, start, end, word = '', createdMs] = ENTRY_NAME.exec(path.basename(dir)) ?? []
+  if (topic === undefined || !Object.hasOwn(IS_LOSS, word)) return undefined
+  const reason = word as SetAsideReason
+  return {
+    dir,
+    topic,
+    partition: Number(partition),
+    start: Number(start),
+    end: Number(end),
+    reason,
+    isLoss: IS_LOSS[reason],
+    createdMs: Number(createdMs),
+  }
+}
+
+/** Returns whether an entry goes with its topic. A name that was shortened cannot be looked up. */
+const isPrecaution = (entry: SetAsideEntry): boolean =>
+  !entry.isLoss && !isMetadata(entry) && entry.topic.length < MAX_TOPIC_LENGTH
 
 const isMetadata = ({ topic }: SetAsideEntry): boolean => topic === '__cluster_metadata'
 

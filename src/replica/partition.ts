@@ -6,6 +6,7 @@ import type { Log } from '../log/log.ts'
 import type { RemoteHistory } from '../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../log/set-aside.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
+import type { TruncationOptions, TruncationTarget } from '../log/truncate/truncation.ts'
 import { LEADER_RECOVERY, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 import type { IsrDecision, IsrProposal } from './isr/isr.ts'
 import { LeaderState } from './leader-state.ts'
@@ -388,17 +389,27 @@ export class Partition {
     return this.#truncations
   }
 
-  /** Removes a follower's records that its leader does not have. */
-  truncateTo(offset: Offset, keepAs?: SetAsideReason): void {
-    assert(!this.isLeader, `the leader of ${this.topic}-${this.index} must not truncate its log`)
-    this.#truncations += 1
-    this.future?.truncated(offset)
-    this.log.truncateTo(offset, keepAs)
-    this.loadedEnd = Math.min(this.loadedEnd, offset)
-    this.#writtenEnd = Math.min(this.#writtenEnd, this.log.logEndOffset)
+  /** Removes a follower's records that its leader does not have, as `Log.truncate` does. A new leader epoch ends that. */
+  truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
+    assert(!this.isLeader || this.awaitsStore, `the leader of ${this.topic}-${this.index} must not truncate its log`)
+    const { log, leaderEpoch, state } = this
+    const isUnchanged = () => this.#log === log && this.#leaderEpoch === leaderEpoch && this.#state === state
+    const afterCut = () => {
+      const end = log.logEndOffset
+      this.#truncations += 1
+      this.future?.truncated(target.kind === 'cut' ? target.to : Math.min(target.at, end))
+      this.loadedEnd = Math.min(this.loadedEnd, end)
+      this.#writtenEnd = target.kind === 'cut' ? Math.min(this.#writtenEnd, end) : end
+      options.afterCut?.()
+    }
+    return log.truncate(target, {
+      ...options,
+      isWanted: () => isUnchanged() && options.isWanted?.() !== false,
+      afterCut,
+    })
   }
 
-  /** Deletes all records of a follower's log, and makes `offset` the next offset to append. */
+  /** Deletes all records at once, and makes `offset` the next offset to append. Meant for a log without records. */
   restartAt(offset: Offset, keepAs?: SetAsideReason, history?: RemoteHistory): void {
     this.#truncations += 1
     this.future?.truncated(offset)
@@ -407,9 +418,15 @@ export class Partition {
   }
 
   /** Moves a leader's log behind the records in tiered storage. They are committed, and its own are set aside. */
-  continueAfter(history: RemoteHistory): void {
-    const { offset, logStartOffset } = history
-    this.restartAt(offset, 'outdated', logStartOffset < offset ? history : undefined)
+  async continueAfter(stored: RemoteHistory): Promise<void> {
+    const { offset, logStartOffset } = stored
+    const { leaderEpoch } = this
+    const history = logStartOffset < offset ? stored : undefined
+    // Only a leader that serves no one may be seen between two slices.
+    const options = { keepAs: 'outdated', isWanted: () => this.awaitsStore } as const
+    const isDone = this.awaitsStore && (await this.truncate({ kind: 'restart', at: offset, history }, options))
+    if (!this.isLeader || this.#leaderEpoch !== leaderEpoch || this.log.isClosed) return
+    if (!isDone) this.restartAt(offset, 'outdated', history)
     this.#epochStartOffset = offset
     this.log.assignEpoch(this.#leaderEpoch, offset)
     this.log.highWatermark = offset

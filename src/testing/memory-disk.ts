@@ -288,6 +288,10 @@ export class MemoryDisk implements Disk {
     return entries
   }
 
+  async listAsync(path: string): Promise<DirEntry[]> {
+    return this.list(path)
+  }
+
   rename(from: string, to: string): void {
     const [source, target] = [this.#name(from), this.#name(to)]
     const node = this.#entries.get(source)
@@ -322,14 +326,16 @@ export class MemoryDisk implements Disk {
     this.#entries.delete(name)
   }
 
-  removeTree(path: string): void {
+  removeTree(path: string, maxFiles = Number.POSITIVE_INFINITY): boolean {
     const name = this.#name(path)
     if (this.#holdsOpenFile(name)) throw busy('remove', path)
-    for (const entry of [...this.#entries.keys()]) {
-      if (entry !== name && !entry.startsWith(`${name}/`)) continue
+    const all = [...this.#entries.keys()].filter((entry) => entry === name || entry.startsWith(`${name}/`))
+    const files = all.filter((entry) => this.#entries.get(entry) !== DIRECTORY && parentOf(entry) === name)
+    for (const entry of files.length > maxFiles ? files.slice(0, maxFiles) : all) {
       this.apply({ kind: 'remove', path: entry, bytes: 0 })
       this.#entries.delete(entry)
     }
+    return files.length <= maxFiles
   }
 
   readFile(path: string): Buffer {

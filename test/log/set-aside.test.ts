@@ -1,6 +1,7 @@
 import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
+import { runAtOnce } from '../../src/log/disk-work.ts'
 import { parseDirName } from '../../src/log/file-names.ts'
 import { SET_ASIDE_DIR, SetAside } from '../../src/log/set-aside.ts'
 import { batchOf, LogWorld } from './world.ts'
@@ -52,7 +53,7 @@ t.test('precautions give way to losses, and a loss is listed until its time is o
   const { setAside } = world.environment
   const limitTo = (bytes: number, ms = 1000) => {
     setAside.limits = { 'odradek.set.aside.retention.bytes': bytes, 'odradek.set.aside.retention.ms': ms }
-    setAside.expire()
+    runAtOnce(setAside.expire())
     return stored(world)
   }
   world.log.truncateTo(3, 'diverged')
@@ -69,7 +70,7 @@ t.test('an entry that the operator has removed is no longer listed', async (t) =
   const { log, disk, environment } = await filled()
   log.truncateTo(3, 'diverged')
   disk.removeTree(`/data/${SET_ASIDE_DIR}`)
-  environment.setAside.expire()
+  runAtOnce(environment.setAside.expire())
   t.strictSame(environment.setAside.list(), [])
 })
 
@@ -84,7 +85,7 @@ t.test('moved replicas are removed first, and metadata last and with a warning',
   }
   const left = [3, 2, 1, 0].map((limit) => {
     setAside.limits = { ...setAside.limits, 'odradek.set.aside.retention.bytes': limit }
-    setAside.expire()
+    runAtOnce(setAside.expire())
     return setAside.list().flatMap(({ reason, bytes }) => (bytes > 0 ? reason : []))
   })
   t.strictSame(left, [['refetched', 'diverged', 'outdated'], ['refetched', 'diverged'], ['refetched'], []])

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { runAtOnce } from '../../src/log/disk-work.ts'
 import { FEATURE } from '../../src/metadata/features.ts'
 import { storedTopicIds } from '../../src/quorum/damage/stored-topic-ids.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -373,7 +374,7 @@ for (const [lack, cause] of Object.entries(UNIDENTIFIABLE)) {
     t.equal(c.bytes(1), c.bytes(2))
     const kept = c.components(1).logs.environment.setAside
     kept.limits = { 'odradek.set.aside.retention.bytes': 0, 'odradek.set.aside.retention.ms': 0 }
-    kept.expire()
+    runAtOnce(kept.expire())
     t.match(kept.list(), [{ start: 0, end: 3, reason: 'unidentified', isLoss: true }])
     t.strictSame(valuesOf(c.node(1).disk.readFile(SEGMENT.replace('/data/t-0', kept.list()[0]!.dir))), VALUES)
   })

@@ -158,13 +158,17 @@ function slowDisk({ disk, host, renaming, written }: NodeSystemOptions, wait: ()
     stat: (path) => disk.stat(path),
     makeDir: (path) => disk.makeDir(path),
     list: (path) => disk.list(path),
+    listAsync: async (path) => {
+      await wait()
+      return disk.list(path)
+    },
     rename: (from, to) => {
       renaming(from, to)
       disk.rename(from, to)
     },
     remove: (path) => disk.remove(path),
     setModified: (path, modifiedMs) => disk.setModified(path, modifiedMs),
-    removeTree: (path) => disk.removeTree(path),
+    removeTree: (path, maxFiles) => disk.removeTree(path, maxFiles),
     readFile: (path) => disk.readFile(path),
     replaceFile: (path, data, options) => disk.replaceFile(path, data, options),
     syncDir: (path) => disk.syncDir(path),

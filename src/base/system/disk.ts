@@ -5,10 +5,12 @@ import { keepDirectory } from './abandoned-directories.ts'
 import { CachedPages, evictPages } from './cached-pages.ts'
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
 import { takeLock } from './lock.ts'
-import { removeDirectory, removeFile } from './removal.ts'
+import { freeingLater, removeDirectory, removeFile } from './removal.ts'
 import { retryWhileShared } from './sharing.ts'
 import { isTemporary } from './temporary-directory.ts'
 import { loopTurn } from './time.ts'
+
+const ENTRIES_PER_READ = 512
 
 /**
  * Returns a `Disk` for the file systems of this machine. The `Disk` skips fsync inside the directories that this
@@ -54,12 +56,18 @@ class SystemDisk implements Disk {
   }
 
   list(dir: string): DirEntry[] {
-    return attempt('list', dir, () =>
-      fs.readdirSync(dir, { withFileTypes: true }).map((entry) => ({
-        name: entry.name,
-        isDirectory: entry.isSymbolicLink() ? isDirectory(path.join(dir, entry.name)) : entry.isDirectory(),
-      })),
-    )
+    return attempt('list', dir, () => fs.readdirSync(dir, { withFileTypes: true }).map((entry) => entryOf(dir, entry)))
+  }
+
+  async listAsync(dir: string): Promise<DirEntry[]> {
+    const opened = attempt('list', dir, () => fs.opendirSync(dir, { bufferSize: ENTRIES_PER_READ }))
+    const entries: DirEntry[] = []
+    try {
+      for await (const entry of opened) entries.push(entryOf(dir, entry))
+    } catch (error) {
+      throw diskError('list', dir, error)
+    }
+    return entries
   }
 
   rename(from: string, to: string): void {
@@ -67,7 +75,7 @@ class SystemDisk implements Disk {
     // may itself be reading files in it, and those reads cannot finish while the retries block the event loop.
     attempt('rename', from, () =>
       retryWhileShared(
-        () => fs.renameSync(from, to),
+        () => freeingLater(to, () => fs.renameSync(from, to)),
         () => !isDirectory(from),
       ),
     )
@@ -81,8 +89,8 @@ class SystemDisk implements Disk {
     attempt('remove', file, () => unlessMissing(() => removeFile(file)))
   }
 
-  removeTree(dir: string): void {
-    attempt('remove', dir, () => removeDirectory(dir))
+  removeTree(dir: string, maxFiles?: number): boolean {
+    return attempt('remove', dir, () => removeDirectory(dir, maxFiles))
   }
 
   readFile(file: string): Buffer {
@@ -154,6 +162,11 @@ function makeDirs(dir: string): void {
     fs.mkdirSync(dir)
   }
 }
+
+const entryOf = (dir: string, entry: fs.Dirent): DirEntry => ({
+  name: entry.name,
+  isDirectory: entry.isSymbolicLink() ? isDirectory(path.join(dir, entry.name)) : entry.isDirectory(),
+})
 
 function isDirectory(file: string): boolean {
   return fs.statSync(file, { throwIfNoEntry: false })?.isDirectory() ?? false

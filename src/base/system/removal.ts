@@ -20,25 +20,30 @@ const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
  */
 const waiting: number[] = []
 
-/**
- * Removes a file without blocking the event loop for long. The slow part is freeing the disk space, which the operating
- * system postpones as long as the file is open. So this function opens a large file before unlinking it, and then has
- * Node's thread pool close the file.
- */
 export function removeFile(file: string): void {
+  freeingLater(file, () => retryWhileShared(() => fs.unlinkSync(process.platform === 'win32' ? moveAside(file) : file)))
+}
+
+/**
+ * Removes or replaces a file without blocking the event loop for long. The slow part is freeing the disk space, which
+ * the operating system postpones as long as the file is open. So this function opens a large file before `unlink`, and
+ * then has Node's thread pool close the file.
+ */
+export function freeingLater(file: string, unlink: () => void): void {
   const fd = openIfLarge(file)
   try {
-    retryWhileShared(() => fs.unlinkSync(process.platform === 'win32' ? moveAside(file) : file))
+    unlink()
   } finally {
     if (fd !== undefined && waiting.push(fd) === 1) closeNext()
   }
 }
 
-/** Removes a directory with its content. If `dir` is a symbolic link, only the link is removed. */
-export function removeDirectory(dir: string): void {
+/** Implements `Disk.removeTree`. If `dir` is a symbolic link, only the link is removed. */
+export function removeDirectory(dir: string, maxFiles = Number.POSITIVE_INFINITY): boolean {
   if (fs.lstatSync(dir, { throwIfNoEntry: false })?.isDirectory()) {
-    for (const entry of fs.readdirSync(dir, { withFileTypes: true }))
-      if (entry.isFile()) removeFile(path.join(dir, entry.name))
+    const names = firstFiles(dir, maxFiles + 1)
+    for (const name of names.slice(0, maxFiles)) removeFile(path.join(dir, name))
+    if (names.length > maxFiles) return false
   }
   try {
     fs.rmSync(dir, { recursive: true, force: true })
@@ -48,6 +53,19 @@ export function removeDirectory(dir: string): void {
     if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
     throw Object.assign(error as Error, { code: 'EBUSY' })
   }
+  return true
+}
+
+function firstFiles(dir: string, count: number): string[] {
+  const names: string[] = []
+  const opened = fs.opendirSync(dir)
+  try {
+    for (let entry = opened.readSync(); entry !== null && names.length < count; entry = opened.readSync())
+      if (entry.isFile()) names.push(entry.name)
+  } finally {
+    opened.closeSync()
+  }
+  return names
 }
 
 let movedAside = 0

@@ -157,10 +157,11 @@ export class KillableSystem implements System {
       stat: checked((path) => disk.stat(path)),
       makeDir: checked((path) => disk.makeDir(path)),
       list: checked((path) => disk.list(path)),
+      listAsync: checked((path) => this.#whileAlive(disk.listAsync(path))),
       rename: checked((from, to: string) => disk.rename(from, to)),
       remove: checked((path) => disk.remove(path)),
       setModified: checked((path, modifiedMs: number) => disk.setModified(path, modifiedMs)),
-      removeTree: checked((path) => disk.removeTree(path)),
+      removeTree: checked((path, maxFiles?: number) => disk.removeTree(path, maxFiles)),
       readFile: checked((path) => disk.readFile(path)),
       replaceFile: checked((path, data: Buffer | string, options?: { sync?: boolean }) =>
         disk.replaceFile(path, data, options),

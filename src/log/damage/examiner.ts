@@ -1,11 +1,16 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { rebuildEpochs } from '../load/epoch-recovery.ts'
+import { DiskError } from '../../base/disk.ts'
+import { type DiskWork, reads } from '../disk-work.ts'
+import { readEpochs } from '../load/epoch-recovery.ts'
 import type { LogState } from '../log-state.ts'
-import type { Reading } from '../read/disk-reader.ts'
+import { briefly, inFile, type Reading } from '../read/disk-reader.ts'
 import type { Roller } from '../roll.ts'
 import type { Segment } from '../segment.ts'
 import { checkSegment } from './check-segment.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
+
+const MAX_CHECKED_OFFSETS = 16
 
 /** Scans the segments of an open log in which a read suspects damage, and records what it finds. */
 export class Examiner {
@@ -13,6 +18,12 @@ export class Examiner {
   readonly #roller: Roller
   readonly #loadedEnd: number
   readonly #running = new Map<Segment, Promise<void>>()
+  /** The last offsets at which the leader epochs were doubted, and have been checked since. */
+  #checkedOffsets: number[] = []
+  /** True from a correction of the leader epochs until all of them have been read from the log. */
+  #areEpochsWrong = false
+  #corrections = 0
+  #correcting: Promise<void> | undefined
 
   constructor(log: LogState, roller: Roller) {
     this.#log = log
@@ -29,47 +40,87 @@ export class Examiner {
     return running
   }
 
-  /** Runs a synchronous read. If it suspects damage, scans the segment and runs it once more. */
-  readSync<T>(segment: Segment, start: () => Reading<T>): T {
+  /** Runs a read. If it suspects damage, scans the segment and runs it once more. */
+  *read<T>(segment: Segment, start: () => Reading<T>): DiskWork<T> {
     try {
-      return segment.readSync(start())
+      return yield* this.#reads(segment, start())
     } catch (error) {
       if (!(error instanceof SuspectedDamage)) throw error
-      segment.readSync(this.#scan(segment))
-      return segment.readSync(start())
+      yield* this.#reads(segment, this.#scan(segment))
+      return yield* this.#reads(segment, start())
     }
   }
 
-  /** Finds the damage that would keep a truncation from finding its place. */
-  beforeCut(offset: number): void {
-    const { segments, logEndOffset } = this.#log
-    if (offset >= logEndOffset) return
-    this.#log.writeQueued()
-    const segment = segments.holding(offset - 1) ?? segments.first
-    this.readSync(segment, () => segment.locate(offset - 1))
-    this.readSync(segment, () => segment.locate(offset))
+  #reads<T>(segment: Segment, reading: Reading<T>): DiskWork<T> {
+    return reads(this.#log.environment.files, inFile(segment.path, reading))
   }
 
   /**
    * Compares the leader epochs on both sides of `offset` with the batches, before a replica is truncated there: their
-   * checkpoint file has no checksum. Returns true if they were wrong, and have been restored from the log.
+   * checkpoint file has no checksum. Returns undefined if they hold. Otherwise they are checked in slices, and restored
+   * from the log if they are wrong. Judge anew when the promise has resolved.
    */
-  correctEpochsAt(offset: number): boolean {
-    const log = this.#log
-    const { epochs, segments } = log
-    const before = epochs.entries
-    for (const at of [offset - 1, offset]) {
-      if (at < log.localLogStartOffset || at >= Math.min(this.#loadedEnd, log.writtenEndOffset)) continue
-      const segment = segments.holding(at)!
-      const batch = this.readSync(segment, () => segment.locate(at))?.batch
-      if (batch && !epochs.agrees(batch.partitionLeaderEpoch, batch.baseOffset)) segment.readSync(this.#scan(segment))
+  checkEpochsAt(offset: number): Promise<void> | undefined {
+    const isChecked = () =>
+      this.#checkedOffsets.includes(offset) || this.#sidesOf(offset).every((at) => this.#agrees(at))
+    if (this.#correcting === undefined && (this.#areEpochsWrong || !isChecked())) {
+      this.#correcting = this.#log.inSlices(this.#correctEpochsAt(offset)).finally(() => {
+        this.#correcting = undefined
+      })
+      // A leader does not wait for it. A disk error has taken the log offline, and damage is met again.
+      this.#correcting.catch((error: unknown) => {
+        if (!(error instanceof DiskError || error instanceof ProtocolError)) throw error
+      })
     }
-    if (epochs.entries === before) return false
-    rebuildEpochs(log)
-    for (const { epoch, startOffset } of before)
-      if (startOffset >= log.writtenEndOffset) epochs.assign(epoch, startOffset)
-    epochs.truncateStart(log.logStartOffset)
-    return true
+    return this.#correcting
+  }
+
+  /** Returns the offsets next to a cut whose epochs come from the checkpoint file. */
+  #sidesOf(offset: number): number[] {
+    const { localLogStartOffset, writtenEndOffset } = this.#log
+    const end = Math.min(this.#loadedEnd, writtenEndOffset)
+    return [offset - 1, offset].filter((at) => at >= localLogStartOffset && at < end)
+  }
+
+  /** Returns false also if a brief look cannot tell. */
+  #agrees(offset: number): boolean {
+    const segment = this.#log.segments.holding(offset)!
+    try {
+      return segment.readSync(briefly(this.#compareEpoch(segment, offset))) ?? false
+    } catch (error) {
+      if (!(error instanceof SuspectedDamage)) throw error
+      return false
+    }
+  }
+
+  *#compareEpoch(segment: Segment, offset: number): Reading<boolean> {
+    const batch = (yield* segment.locate(offset))?.batch
+    return batch === undefined || this.#log.epochs.agrees(batch.partitionLeaderEpoch, batch.baseOffset)
+  }
+
+  *#correctEpochsAt(offset: number): DiskWork {
+    const log = this.#log
+    const { epochs, segments, writtenEndOffset: end } = log
+    const unwritten = () => epochs.entries.filter(({ startOffset }) => startOffset >= end)
+    const [before, corrections] = [unwritten(), this.#corrections]
+    try {
+      for (const at of this.#sidesOf(offset)) {
+        const segment = segments.holding(at)!
+        const agrees = yield* this.read(segment, () => this.#compareEpoch(segment, at))
+        if (!agrees) yield* this.#reads(segment, this.#scan(segment))
+      }
+    } finally {
+      this.#areEpochsWrong ||= this.#corrections > corrections
+    }
+    if (this.#areEpochsWrong) {
+      const read = (yield* reads(log.environment.files, readEpochs(log))).filter(({ startOffset }) => startOffset < end)
+      const entries = [...read, ...before, ...unwritten()]
+      epochs.clear()
+      for (const { epoch, startOffset } of entries) epochs.assign(epoch, startOffset)
+      epochs.truncateStart(log.logStartOffset)
+      this.#areEpochsWrong = false
+    }
+    this.#checkedOffsets = [...this.#checkedOffsets, offset].slice(-MAX_CHECKED_OFFSETS)
   }
 
   *#scan(segment: Segment): Reading<void> {
@@ -84,6 +135,12 @@ export class Examiner {
     if (log.isClosed || !isCurrent()) return
     if (segment !== log.segments.active && segment.damage.hasOffsets && segment.growToFile())
       return yield* this.#scan(segment)
+    this.noteDamage(segment)
+  }
+
+  /** Records what a scan of the segment has found. */
+  noteDamage(segment: Segment): void {
+    const log = this.#log
     // A start would take damage at the end of the log for a torn write. The name of a new segment keeps the end offset.
     if (segment === log.segments.active && segment.damage.hasOffsets) this.#roller.roll(log.logEndOffset)
     // The next scan then tries bad blocks again. A file that has lost its name keeps its records only while it is open.
@@ -99,6 +156,7 @@ export class Examiner {
       segment.hasUnlistedEpochs = true
       return
     }
+    this.#corrections++
     epochs.correct(epoch, baseOffset, nextOffset)
     environment.logger.warn('corrected the list of leader epochs from the log', { dir, epoch, offset: baseOffset })
   }

@@ -43,11 +43,11 @@ export class Repair {
     return this.#parts.log.truncated?.wasReplaced(batch) ?? false
   }
 
-  /** Returns true if the leader epochs around `offset` were damaged, so that a divergence there must be judged anew. */
-  correctEpochsAt(offset: number): boolean {
+  /** Returns a promise if the leader epochs around `offset` may be damaged. Judge a divergence there anew after it. */
+  checkEpochsAt(offset: number): Promise<void> | undefined {
     const { log, examiner } = this.#parts
     log.ensureOnline()
-    return log.guard(() => examiner.correctEpochsAt(offset))
+    return log.guard(() => examiner.checkEpochsAt(offset))
   }
 
   /** Returns whether a gap that is now filled was no damage, but the work of compaction or retention. */

@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import type { Compaction } from '../cleaner/compaction.ts'
+import { type DiskWork, reads, runAtOnce } from '../disk-work.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
@@ -11,7 +12,7 @@ import type { LogTruncator } from '../log-truncator.ts'
 import { forgetLostBatches } from '../producers/lost-batches.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
 import { hasGaps } from '../purge.ts'
-import { type FilesReading, runFilesAsync, runFilesSync } from '../read/disk-reader.ts'
+import { type FilesReading, runFilesSync } from '../read/disk-reader.ts'
 import { readBatches } from '../read/log-read.ts'
 import { rebuildIndexes, replayProducers, replayTo, scratchProducers } from '../replay.ts'
 import { type Roller, segmentOf } from '../roll.ts'
@@ -33,6 +34,8 @@ export interface RepairParts {
   onUncompacted(): void
 }
 
+/** Each round replays what was appended during the last one. */
+const MAX_CATCH_UP_ROUNDS = 8
 const COPY_BYTES = 1024 * 1024
 /** Index entries store positions in 31 bits. */
 const MAX_SEGMENT_BYTES = 2 ** 31 - 1
@@ -80,15 +83,15 @@ export class SegmentRepair {
     this.#ensureUnchanged()
     const log = this.#log
     const end = log.segments.next(this.#old)!.baseOffset
-    let aborts: Map<Segment, AbortedTxn[]>
     let isWhole: boolean
     try {
       isWhole = await this.#copy(end)
-      aborts = await runFilesAsync(log.environment.files, this.#whileUnchanged(this.#index(producers, end, isWhole)))
+      const aborts = await this.#inSlices(reads(log.environment.files, this.#index(producers, end, isWhole)))
       await this.#target.flush(true)
+      for (const stretch of this.#unreplaced) await this.#inSlices(this.#setAside(stretch))
+      if (isWhole) await this.#inSlices(this.#catchUp(aborts, producers))
       this.#ensureUnchanged()
       log.environment.disk.setModified(this.#target.path, this.#old.modifiedMs)
-      for (const stretch of this.#unreplaced) this.#setAside(stretch)
     } catch (error) {
       this.#discard()
       if (!log.isClosed) log.damage.update(log.logStartOffset)
@@ -99,7 +102,7 @@ export class SegmentRepair {
     return log.guard(() => {
       this.#parts.truncator.replace([this.#old], this.#target)
       if (this.#hasReferenceGaps) this.#setAsideOld(end)
-      if (isWhole) this.#applyAborts(aborts, producers)
+      if (isWhole) this.#completeProducers(producers)
       const rest = isWhole ? undefined : this.#addSegmentForRest(end, producers)
       log.damage.update(log.logStartOffset)
       return rest
@@ -108,19 +111,18 @@ export class SegmentRepair {
 
   #ensureUnchanged(): void {
     this.#log.ensureOnline()
-    if (this.#log.layoutVersion !== this.#layoutVersion || this.#old.isRemoved)
+    if (this.#hasChanged)
       throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `${this.#log.dir} has changed during its repair`)
   }
 
-  *#whileUnchanged<T>(reading: FilesReading<T>): FilesReading<T> {
+  get #hasChanged(): boolean {
+    return this.#log.isClosed || this.#log.layoutVersion !== this.#layoutVersion || this.#old.isRemoved
+  }
+
+  async #inSlices<T>(work: DiskWork<T>): Promise<T> {
+    const result = await this.#log.environment.worker.run(work, { isWanted: () => !this.#hasChanged })
     this.#ensureUnchanged()
-    let step = reading.next()
-    while (!step.done) {
-      const bytes = yield step.value
-      this.#ensureUnchanged()
-      step = reading.next(bytes)
-    }
-    return step.value
+    return result as T
   }
 
   #discard(): void {
@@ -147,7 +149,8 @@ export class SegmentRepair {
       assert(piece.next > offset && piece.next <= end, `a copy of ${offset} to ${end} ends at ${piece.next}`)
       if (stretch && (piece.isMissing || piece.batches.some(isFiller) || stretch.disowned === 'records'))
         this.#unreplaced.add(stretch)
-      if (stretch) for (const filler of piece.batches.filter(isFiller)) forgetLostBatches(this.#log, filler)
+      if (stretch)
+        for (const filler of piece.batches.filter(isFiller)) await this.#inSlices(forgetLostBatches(this.#log, filler))
       this.#write(piece)
       offset = piece.next
     }
@@ -219,24 +222,47 @@ export class SegmentRepair {
     return yield* replayTo(log, producers, log.segments.holding(snapshot)!.baseOffset)
   }
 
-  #applyAborts(aborts: Map<Segment, AbortedTxn[]>, replayed: ProducerState): void {
+  /** True if the log's producer state lacks only what this repair brings back. */
+  #completes(replayed: ProducerState): boolean {
+    const { isPartial, snapshots } = this.#log.producers
+    return (
+      isPartial && !replayed.isPartial && this.#old.damage.hasOffsets && (snapshots.latest() ?? 0) <= replayed.endOffset
+    )
+  }
+
+  /** Writes the aborts of later segments, and replays so far that `completeProducers` has little left to read. */
+  *#catchUp(aborts: Map<Segment, AbortedTxn[]>, replayed: ProducerState): DiskWork {
+    const { log, roller } = this.#parts
+    yield* this.#writeAborts(aborts)
+    for (let round = 0; round < MAX_CATCH_UP_ROUNDS && this.#completes(replayed); round++) {
+      if (log.segments.active.sizeBytes > COPY_BYTES) log.guard(() => roller.roll(log.logEndOffset))
+      const { baseOffset } = log.segments.active
+      if (replayed.endOffset >= baseOffset) return
+      yield* this.#writeAborts(yield* reads(log.environment.files, replayTo(log, replayed, baseOffset)))
+    }
+  }
+
+  #completeProducers(replayed: ProducerState): void {
     const log = this.#log
     const { producers } = log
-    if (producers.isPartial && !replayed.isPartial && this.#old.damage.hasOffsets) {
-      replayed.takeSnapshot()
-      if (producers.snapshots.latest() === replayed.endOffset) {
-        log.writeQueued()
-        producers.loadSnapshot(log.logStartOffset, replayed.endOffset, log.environment.clock.wallMs())
-        for (const entry of runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset)))
-          aborts.set(...entry)
-        producers.onHighWatermark(log.highWatermark)
-      }
-    }
+    if (!this.#completes(replayed)) return
+    replayed.takeSnapshot()
+    log.writeQueued()
+    producers.loadSnapshot(log.logStartOffset, replayed.endOffset, log.environment.clock.wallMs())
+    runAtOnce(this.#writeAborts(runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset))))
+    producers.onHighWatermark(log.highWatermark)
+  }
+
+  *#writeAborts(aborts: Map<Segment, AbortedTxn[]>): DiskWork {
+    const { log, flusher } = this.#parts
     for (const [segment, aborted] of aborts) {
-      segment.txnIndex.clear()
-      for (const transaction of aborted) segment.txnIndex.append(transaction)
-      segment.txnIndex.persist()
-      if (segment !== log.segments.active) this.#parts.flusher.ended(segment)
+      log.guard(() => {
+        segment.txnIndex.clear()
+        for (const transaction of aborted) segment.txnIndex.append(transaction)
+        segment.txnIndex.persist()
+      })
+      if (segment !== log.segments.active) flusher.ended(segment)
+      yield
     }
   }
 
@@ -261,11 +287,10 @@ export class SegmentRepair {
       environment.setAside.keep(dir, { start: baseOffset, end, reason: 'refetched' }, [{ file, baseOffset }])
   }
 
-  #setAside({ from, to, start, end, disowned }: Stretch): void {
+  *#setAside({ from, to, start, end, disowned }: Stretch): DiskWork {
     if (from === to) return
+    const { environment, dir } = this.#log
     const bytes = { file: this.#old.path, baseOffset: start, copy: { from, to } }
-    this.#log.environment.setAside.keep(this.#log.dir, { start, end, reason: disowned ? 'diverged' : 'damaged' }, [
-      bytes,
-    ])
+    yield* environment.setAside.keepInSteps(dir, { start, end, reason: disowned ? 'diverged' : 'damaged' }, [bytes])
   }
 }

@@ -8,6 +8,7 @@ import type { Logger } from '../../base/logger.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
 import { LogCleaner } from '../cleaner/log-cleaner.ts'
+import type { DiskWork } from '../disk-work.ts'
 import { createLogEnvironment, type LogEnvironment } from '../environment.ts'
 import { futureDirName, NAME_PROBLEMS, partitionDirName } from '../file-names.ts'
 import { Log, type LogOptions } from '../log.ts'
@@ -324,6 +325,7 @@ export class LogManager {
         void this.checkpoints.write('logStart')
       },
       lowerCheckpoints: (log: Log) => this.checkpoints.ensureNotAbove(log),
+      saveRecoveryPoint: () => this.checkpoints.writeIfRoom('recoveryPoint'),
     }
   }
 
@@ -427,7 +429,12 @@ export class LogManager {
   /** Removes what was set aside of deleted topics, unless it is a loss. A user may have to erase those records. */
   removePrecautions(isDeleted: (topic: string) => boolean): void {
     this.#retired.removeOriginals(isDeleted)
-    this.environment.setAside.removePrecautions(isDeleted)
+    void this.#inSlices(this.environment.setAside.removePrecautions(isDeleted))
+  }
+
+  async #inSlices(work: DiskWork): Promise<false> {
+    await this.environment.worker.run(work, { isWanted: () => !this.#tasks.isStopped })
+    return false
   }
 
   #delete(from: Map<string, Log>, name: string, kind: Retirement = 'delete'): void {
@@ -684,7 +691,7 @@ export class LogManager {
       () => this.checkpoints.writeIfRoom('highWatermark'),
     )
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
-    this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
+    this.#tasks.everyAsync(SET_ASIDE_CHECK_MS, () => this.#inSlices(this.environment.setAside.expire()))
     this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
     this.#tasks.every(OWN_SEGMENTS_CHECK_MS, () => {
       if (this.#dirs.online.some((dir) => this.environment.ownSegments.isDue(dir.path))) this.listOwnSegments()

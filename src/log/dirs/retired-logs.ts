@@ -1,8 +1,8 @@
 import path from 'node:path'
 import { DiskError, isBusy } from '../../base/disk.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
-import { Slices } from '../../base/slices.ts'
 import { pause } from '../../base/time.ts'
+import { type DiskWork, removeTree } from '../disk-work.ts'
 import type { LogEnvironment } from '../environment.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
@@ -57,8 +57,10 @@ export class RetiredLogs {
   readonly #deleting = new Map<string, Log | undefined>()
   /** The moved logs that wait for their rename, unless their topic has been deleted meanwhile. */
   readonly #moved = new Set<Log>()
-  /** The directories of deleted logs whose `log.segment.delete.delay.ms` has passed. */
-  readonly #removable: string[] = []
+  /** The originals of moved logs whose topic has been deleted, so that they are not set aside. */
+  readonly #erased = new Set<string>()
+  /** The first entry is running. One at a time, so that two never work on the same directory. */
+  readonly #queue: DiskWork[] = []
 
   constructor(options: RetiredLogsOptions) {
     this.#options = options
@@ -94,8 +96,7 @@ export class RetiredLogs {
       const target = this.pathFor(log, kind === 'moved' && !this.#moved.has(log) ? 'delete' : kind)
       log.relocate(target)
       if (kind !== 'stray') this.removeLater(target)
-      if (this.#moved.delete(log))
-        this.#attempt(target, () => setAsideIfOriginal(environment, target, log.logStartOffset))
+      if (this.#moved.delete(log)) this.#enqueue(this.#trySetAside(target, log))
     }
     log.abandon()
     if (this.#attempt(log.dir, rename) === undefined) return
@@ -119,9 +120,7 @@ export class RetiredLogs {
     const { environment, tasks, deleteDelayMs } = this.#options
     this.#deleting.set(dir, log)
     if (tasks.isStopped) return
-    environment.removals.add(deleteDelayMs(), () => {
-      if (this.#removable.push(dir) === 1) void this.#removeDirs()
-    })
+    environment.removals.add(deleteDelayMs(), () => this.#enqueue(this.#remove(dir)))
   }
 
   /** Removes the originals of moved logs now, which would otherwise be set aside after their topic is gone. */
@@ -130,7 +129,8 @@ export class RetiredLogs {
     for (const [dir, log] of this.#deleting) {
       if (!isOriginal(dir) || !isDeleted(parseDirName(path.basename(dir))!.topic)) continue
       log?.abandon()
-      this.#attempt(dir, () => this.#options.environment.disk.removeTree(dir))
+      this.#erased.add(dir)
+      this.#enqueue(this.#remove(dir))
     }
   }
 
@@ -143,33 +143,50 @@ export class RetiredLogs {
     for (const log of this.#deleting.values()) log?.abandon()
   }
 
-  /**
-   * Removes the directories in time slices, since each removal takes milliseconds and a topic can have thousands of
-   * directories.
-   */
-  async #removeDirs(): Promise<void> {
+  #enqueue(work: DiskWork): void {
     const { environment, tasks } = this.#options
-    const slices = new Slices(environment)
-    while (this.#removable.length > 0 && !tasks.isStopped) {
-      const dir = this.#removable[0]!
-      const log = this.#deleting.get(dir)
-      log?.abandon()
-      this.#deleting.delete(dir)
-      const remove = () => {
-        setAsideIfOriginal(environment, dir, log?.logStartOffset)
-        environment.disk.removeTree(dir)
-      }
-      if (this.#attempt(dir, remove) !== undefined) {
-        tasks.after(PATIENCE_MS, () => {
-          const busy = this.#attempt(dir, remove)
-          if (busy === undefined) return
-          this.#report('remove', dir, busy)
-          this.#keepTrying(dir, remove)
-        })
-      }
-      if (slices.isOver) await slices.pause()
-      this.#removable.shift()
+    if (this.#queue.push(work) === 1)
+      void environment.worker.run(this.#runQueue(), { isWanted: () => !tasks.isStopped })
+  }
+
+  *#runQueue(): DiskWork {
+    while (this.#queue.length > 0) {
+      yield* this.#queue[0]!
+      yield
+      this.#queue.shift()
     }
+  }
+
+  #setAside(dir: string, log: Log | undefined): DiskWork {
+    return setAsideIfOriginal(this.#options.environment, dir, () => !this.#erased.has(dir), log?.logStartOffset)
+  }
+
+  /** Files that are in use wait for the removal of their directory. */
+  *#trySetAside(dir: string, log: Log): DiskWork {
+    try {
+      yield* this.#setAside(dir, log)
+    } catch (error) {
+      if (!isBusy(error)) this.#failed(dir, error)
+    }
+  }
+
+  *#remove(dir: string, attempt = 1): DiskWork {
+    const { environment, tasks } = this.#options
+    const log = this.#deleting.get(dir)
+    log?.abandon()
+    try {
+      yield* this.#setAside(dir, log)
+      yield* removeTree(environment.disk, dir)
+    } catch (error) {
+      if (isBusy(error)) {
+        if (attempt === 2) this.#report('remove', dir, error)
+        tasks.after(PATIENCE_MS, () => this.#enqueue(this.#remove(dir, attempt + 1)))
+        return
+      }
+      this.#failed(dir, error)
+    }
+    this.#deleting.delete(dir)
+    this.#erased.delete(dir)
   }
 
   #keepTrying(dir: string, action: () => void): void {

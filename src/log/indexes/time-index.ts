@@ -68,10 +68,20 @@ export class TimeIndex extends IndexFile {
     return found < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(found)
   }
 
+  /** Returns what `last` would return after `truncateTo(offset)`. */
+  lastBelow(offset: number): TimestampOffset {
+    const count = this.#countBelow(offset)
+    return count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(count - 1)
+  }
+
   /** Removes the entries at or above `offset`. */
   truncateTo(offset: number): void {
+    this.cut(this.#countBelow(offset))
+  }
+
+  #countBelow(offset: number): number {
     const relative = offset - this.baseOffset
-    this.cut(countWhile(this.count, (entry) => this.#offsets[entry]! < relative))
+    return countWhile(this.count, (entry) => this.#offsets[entry]! < relative)
   }
 
   protected free(): void {

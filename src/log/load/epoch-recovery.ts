@@ -1,7 +1,9 @@
+import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
+import { type FilesReading, inFile, runFilesSync } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
 import type { Survey } from './survey.ts'
@@ -15,7 +17,9 @@ export function restoreEpochs({ parts, facts, unflushed, epochsProblem, home }: 
   if (facts.clean && facts.logStartOffset > 0 && facts.logStartOffset === facts.recoveryPoint && hasNoEpoch) return
   const lacksOldest = lacksEpochs(epochs, segments, { from: facts.logStartOffset, to: unread })
   if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return
-  rebuildEpochs(parts)
+  epochs.clear()
+  for (const { epoch, startOffset } of runFilesSync(environment.files, readEpochs(parts)))
+    epochs.assign(epoch, startOffset)
   environment.logger.warn('leader epochs were missing and have been restored from the log', {
     dir: home.dir,
     epochs: epochs.entries.length,
@@ -73,11 +77,11 @@ function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: numbe
 }
 
 /**
- * Rebuilds the leader epoch cache from batch headers. If two consecutive segments begin in the same epoch, the first
+ * Reads the leader epochs of a log from its batch headers. If two consecutive segments begin in the same epoch, the first
  * one contains no epoch change and need not be scanned.
  */
-export function rebuildEpochs({ epochs, segments, truncated }: LogParts): void {
-  epochs.clear()
+export function* readEpochs({ segments, truncated }: LogParts): FilesReading<EpochEntry[]> {
+  const entries: EpochEntry[] = []
   let next = 0
   const note = (batch: BatchView, segment: Segment): void => {
     if (truncated?.wasReplaced(batch)) return
@@ -86,23 +90,24 @@ export function rebuildEpochs({ epochs, segments, truncated }: LogParts): void {
     const limit = segments.next(segment)?.baseOffset ?? segment.baseOffset + MAX_RELATIVE_OFFSET
     const baseOffset = lowest <= batch.baseOffset && batch.baseOffset < limit ? batch.baseOffset : lowest
     next = baseOffset + 1
-    if (batch.magic >= 2 && batch.partitionLeaderEpoch > epochs.latest)
-      epochs.assign(batch.partitionLeaderEpoch, baseOffset)
+    if (batch.magic >= 2 && batch.partitionLeaderEpoch > (entries.at(-1)?.epoch ?? NO_LEADER_EPOCH))
+      entries.push({ epoch: batch.partitionLeaderEpoch, startOffset: baseOffset })
   }
-  const filled = segments.all.flatMap((segment) => {
-    const first = segment.firstBatch()
-    return first === undefined ? [] : { segment, first }
-  })
-  for (const [index, { segment, first }] of filled.entries()) {
-    if (filled[index + 1]?.first.partitionLeaderEpoch === first.partitionLeaderEpoch) {
-      note(first, segment)
-      continue
-    }
-    segment.readSync(
-      segment.find(0, (batch) => {
-        note(batch, segment)
-        return false
-      }),
+  const filled: { segment: Segment; epoch: number }[] = []
+  for (const segment of [...segments.all]) {
+    const first = yield* inFile(
+      segment.path,
+      segment.find(0, () => true),
     )
+    if (first !== undefined) filled.push({ segment, epoch: first.batch.partitionLeaderEpoch })
   }
+  for (const [index, { segment, epoch }] of filled.entries()) {
+    const hasOneEpoch = filled[index + 1]?.epoch === epoch
+    const search = segment.find(0, (batch) => {
+      note(batch, segment)
+      return hasOneEpoch
+    })
+    yield* inFile(segment.path, search)
+  }
+  return entries
 }

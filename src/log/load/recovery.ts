@@ -4,6 +4,7 @@ import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import { eachValidBatch } from '../damage/scan-segment.ts'
+import { runAtOnce } from '../disk-work.ts'
 import { SALVAGED_SUFFIX } from '../file-names.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
@@ -168,7 +169,7 @@ export class Recovery {
     const { path: file, baseOffset } = segment
     const { dir } = this.#survey.home
     segment.closeFile()
-    copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition })
+    runAtOnce(copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition }))
     disk.syncDir(dir)
     setAside.keep(dir, cut, [{ file, baseOffset }])
     if (disk.exists(file)) {

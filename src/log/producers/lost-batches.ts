@@ -1,5 +1,6 @@
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
+import type { DiskWork } from '../disk-work.ts'
 import type { LogState } from '../log-state.ts'
 import { intactSnapshot } from './intact-snapshot.ts'
 
@@ -9,13 +10,13 @@ const NO_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0 }
  * Removes the batches that `filler` replaces from the producer state and its snapshots. A producer that retries one would
  * otherwise be told that the log has it.
  */
-export function forgetLostBatches(log: LogState, filler: BatchView): void {
-  const { producers, snapshots } = log.producers
+export function* forgetLostBatches(log: LogState, filler: BatchView): DiskWork {
+  const { snapshots } = log.producers
   const isLost = ({ lastOffset }: { lastOffset: number }) =>
     filler.baseOffset <= lastOffset && lastOffset < filler.nextOffset
-  for (const entry of producers.values())
-    if (entry.batches.some(isLost)) entry.batches = entry.batches.filter((batch) => !isLost(batch))
+  log.producers.forgetBatches(isLost)
   for (const offset of snapshots.offsets.filter((offset) => offset > filler.baseOffset)) {
+    yield
     const bytes = intactSnapshot(log, offset)
     const rows = bytes ? decodeProducerSnapshot(bytes) : []
     if (!rows.some(isLost)) continue

@@ -45,6 +45,20 @@ export class ProducerEntry {
     this.producerId = producerId
   }
 
+  copy(): ProducerEntry {
+    const copy = new ProducerEntry(this.producerId)
+    copy.restore(this)
+    return copy
+  }
+
+  restore(other: ProducerEntry): void {
+    this.epoch = other.epoch
+    this.batches = other.batches.slice()
+    this.coordinatorEpoch = other.coordinatorEpoch
+    this.lastTimestamp = other.lastTimestamp
+    this.txnFirstOffset = other.txnFirstOffset
+  }
+
   get lastSequence(): number {
     return this.batches.at(-1)?.lastSequence ?? NO_SEQUENCE
   }

@@ -20,6 +20,8 @@ const DROP_INTERVAL_SECONDS = 5
 const STEP = 1 / 64
 /** This many states fit into any heap, so that a small broker need not ask for the heap's size. */
 const FEW_STATES = 100
+/** The states that `ProducerUndo` may keep besides, as a part of the limit. They share most of their batches. */
+const UNDO_SHARE = 1 / 8
 const WARNING_INTERVAL_SECONDS = 600
 
 /** The producer states of one log. */
@@ -39,6 +41,7 @@ export class ProducerMemory {
   readonly #heapBytes: () => number
   readonly #logs = new Set<States>()
   #count = 0
+  #undoCount = 0
   #addedSinceDrop = 0
   #droppedSeconds = Number.NEGATIVE_INFINITY
   #warnedSeconds = Number.NEGATIVE_INFINITY
@@ -84,6 +87,23 @@ export class ProducerMemory {
   /** Call this before all states of a log are discarded. */
   release(log: States): void {
     if (this.#logs.delete(log)) this.#count -= log.producers.size
+  }
+
+  /** Call this when a log takes over states that another has released. */
+  adopted(log: States): void {
+    this.#logs.add(log)
+    this.#count += log.producers.size
+  }
+
+  /** Returns false if there is no room for one more earlier state. */
+  reserveUndo(): boolean {
+    if (this.#undoCount >= FEW_STATES && this.#undoCount >= UNDO_SHARE * this.limit) return false
+    this.#undoCount++
+    return true
+  }
+
+  releaseUndo(count: number): void {
+    this.#undoCount -= count
   }
 
   /** Call this when a producer is refused for lack of room, so that the refusals end once states have become idle. */

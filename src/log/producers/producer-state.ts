@@ -14,6 +14,7 @@ import { type Verification, Verifications } from '../verifications.ts'
 import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
 import type { ProducerMemory } from './producer-memory.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
+import { ProducerUndo } from './producer-undo.ts'
 
 /**
  * Where an appended batch comes from. This decides which producer checks apply:
@@ -56,22 +57,24 @@ export class ProducerState {
   /** Apache Kafka writes a snapshot in the order of a HashMap, whose capacity never shrinks. */
   #hashCapacity = 16
   /** Maps the first offset of each open transaction to the id of its producer. */
-  readonly #ongoing = new Map<number, number>()
+  #ongoing = new Map<number, number>()
   /**
    * The transactions that have ended, but whose markers are not yet below the high watermark. They still hold back the
    * last stable offset. Maps each transaction's first offset to the offset of its marker.
    */
-  readonly #unreplicated = new Map<number, number>()
+  #unreplicated = new Map<number, number>()
   #endOffset = 0
   /** True if the state was replayed across damage. It is then never saved, so that all snapshots can be trusted. */
   isPartial = false
   #memory: ProducerMemory | undefined
   #sliced: SlicedSnapshot | undefined
+  readonly #undo: ProducerUndo
 
   constructor(options: ProducerStateOptions) {
     this.snapshots = options.snapshots
     this.#logger = options.logger
     this.#memory = options.memory
+    this.#undo = new ProducerUndo(options.memory)
     this.expirationMs = options.expirationMs
   }
 
@@ -81,10 +84,6 @@ export class ProducerState {
 
   get producers(): ReadonlyMap<number, ProducerEntry> {
     return this.#producers
-  }
-
-  get isEmpty(): boolean {
-    return this.#producers.size === 0 && this.#unreplicated.size === 0
   }
 
   /** Returns the earlier batch of which this batch is a duplicate, or undefined if there is none. */
@@ -191,11 +190,62 @@ export class ProducerState {
   }
 
   /**
-   * Updates the producer state with an appended batch that has a producer id.
+   * Updates the producer state with a batch that has a producer id.
    *
    * @returns the completed transaction if the batch is a transaction marker that ends one, and otherwise undefined
    */
   update(batch: BatchView): CompletedTxn | undefined {
+    this.#undo.reset(batch.nextOffset)
+    return this.#apply(batch)
+  }
+
+  /** Like `update`, for a new batch. `rewindTo` can take it back until the high watermark has passed it. */
+  append(batch: BatchView): CompletedTxn | undefined {
+    const { nextOffset, producerId } = batch
+    this.#undo.add(nextOffset, producerId, this.#producers.get(producerId))
+    return this.#apply(batch)
+  }
+
+  /** The lowest offset that `rewindTo` takes. */
+  get rewindFloor(): number {
+    return this.isPartial ? Number.POSITIVE_INFINITY : this.#undo.floor
+  }
+
+  /** Takes back the batches from `endOffset` on. */
+  rewindTo(endOffset: number): void {
+    this.#cancelSliced()
+    const ongoing = new Map(this.#ongoing)
+    for (const { producerId, before } of this.#undo.takeFrom(endOffset)) {
+      const entry = this.#entryFor(producerId)
+      if (before === undefined) this.#remove(entry)
+      else entry.restore(before)
+      if (before?.txnFirstOffset !== undefined) ongoing.set(before.txnFirstOffset, producerId)
+    }
+    this.#ongoing = new Map([...ongoing].filter(([first]) => first < endOffset).sort(([one], [other]) => one - other))
+    for (const [first, marker] of this.#unreplicated) if (marker >= endOffset) this.#unreplicated.delete(first)
+    this.#endOffset = endOffset
+  }
+
+  /** Takes over the state that `other` has replayed. `other` is released, and must not be used again. */
+  adopt(other: ProducerState): void {
+    this.clear(other.endOffset)
+    other.release()
+    this.#producers = other.#producers
+    this.#ongoing = other.#ongoing
+    this.#unreplicated = other.#unreplicated
+    this.#hashCapacity = Math.max(this.#hashCapacity, other.#hashCapacity)
+    this.isPartial = other.isPartial
+    this.#memory?.adopted(this)
+  }
+
+  /** Removes batches from those that count for duplicates. */
+  forgetBatches(isLost: (batch: ProducerBatch) => boolean): void {
+    this.#undo.reset(this.#endOffset)
+    for (const entry of this.#producers.values())
+      if (entry.batches.some(isLost)) entry.batches = entry.batches.filter((batch) => !isLost(batch))
+  }
+
+  #apply(batch: BatchView): CompletedTxn | undefined {
     this.#sliced?.beforeChange(batch.producerId)
     const entry = this.#entryFor(batch.producerId)
     if (batch.isControl) return this.#applyMarker(entry, batch)
@@ -263,6 +313,7 @@ export class ProducerState {
 
   /** Stops tracking the completed transactions whose markers are now below the high watermark. */
   onHighWatermark(highWatermark: number): void {
+    this.#undo.forgetBelow(highWatermark)
     for (const [firstOffset, lastOffset] of this.#unreplicated) {
       if (lastOffset >= highWatermark) continue
       this.#unreplicated.delete(firstOffset)
@@ -306,6 +357,7 @@ export class ProducerState {
 
   /** Takes these states out of the broker's count. */
   release(): void {
+    this.#undo.reset(this.#endOffset)
     this.#memory?.release(this)
     this.#memory = undefined
   }
@@ -317,6 +369,7 @@ export class ProducerState {
   clear(endOffset: number): void {
     this.#cancelSliced()
     this.#memory?.release(this)
+    this.#undo.reset(endOffset)
     this.#producers = new Map()
     this.#ongoing.clear()
     this.#unreplicated.clear()

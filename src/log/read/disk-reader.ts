@@ -27,6 +27,16 @@ export function runSync<T>(file: DiskFile, reading: Reading<T>): T {
   return step.value
 }
 
+/** Enough to find a batch from an entry of the offset index. */
+const BRIEF_READS = 16
+
+/** Gives a search up, with undefined, if it is too long to run synchronously, as in a segment that has lost its index. */
+export function* briefly<T>(reading: Reading<T>): Reading<T | undefined> {
+  let step = reading.next()
+  for (let count = 0; !step.done && count < BRIEF_READS; count++) step = reading.next(yield step.value)
+  return step.done ? step.value : undefined
+}
+
 export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<T> {
   let step = reading.next()
   while (!step.done) {

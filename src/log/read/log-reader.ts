@@ -3,12 +3,13 @@ import { batches } from '../../../protocol/records/batch.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { AcceptsRange, FileRange } from '../../base/chunks.ts'
 import { buffersOf, isFileRange } from '../../base/chunks.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, type DiskFile } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
 import { readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import { runAtOnce } from '../disk-work.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Reading } from './disk-reader.ts'
@@ -23,7 +24,7 @@ import {
   type Search,
   type SegmentSlice,
 } from './log-read.ts'
-import { findVerified, isCommitted, mayBeRange } from './range-read.ts'
+import { findVerified, isCommitted, mayBeRange, offsetAfterRange } from './range-read.ts'
 
 /** The number of bytes that the `batches()` method reads ahead. */
 const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
@@ -175,7 +176,9 @@ export class LogReader {
   #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {
     const { segment, position, bytes } = slice
     const isAllowed = bytes > 0 && isCommitted(this.#log, segment, position + bytes, upTo)
-    const range = isAllowed ? segment.range(position, bytes, slice.next?.offset) : undefined
+    const knownNext = slice.next?.offset
+    const findNext = (file: DiskFile) => knownNext ?? offsetAfterRange(segment, file, position, bytes)
+    const range = isAllowed ? segment.range(position, bytes, findNext) : undefined
     return range && { ...slice, records: [range] }
   }
 
@@ -264,10 +267,11 @@ export class LogReader {
   #readSync(segment: Segment, offset: number, mark: number | undefined): SegmentSlice | undefined {
     const options = { offset, maxBytes: BATCHES_AT_A_TIME_BYTES, upTo: this.#log.writtenEndOffset, minOneBatch: true }
     try {
-      return this.#examiner.readSync(segment, () => {
+      const read = this.#examiner.read(segment, () => {
         this.#ensureIntact(offset)
         return readBatches(this.#log, segment, options, mark)
       })
+      return runAtOnce(read)
     } catch (error) {
       throw this.#log.failRead(error)
     }

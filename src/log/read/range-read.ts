@@ -5,7 +5,7 @@ import type { AcceptsRange } from '../../base/chunks.ts'
 import { DiskError, type DiskFile } from '../../base/disk.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
-import { findBatch, runSync } from './disk-reader.ts'
+import { briefly, findBatch, runSync } from './disk-reader.ts'
 import { bytesToReturn, type ReadOptions, type SegmentSlice } from './log-read.ts'
 
 /**
@@ -35,7 +35,7 @@ export function findVerified(segment: Segment, options: ReadOptions, nowMs: numb
     return undefined
   }
   const middle = Math.floor((indexed + Math.min(indexed + maxBytes, writtenBytes)) / 2)
-  const first = verified.has(middle, middle + 1) ? segment.readSync(segment.locate(offset)) : undefined
+  const first = verified.has(middle, middle + 1) ? segment.readSync(briefly(segment.locate(offset))) : undefined
   if (first === undefined) return undefined
   const {
     position,

@@ -3,12 +3,9 @@ import { BATCH_OVERHEAD, BatchView, wholeBatchSize } from '../../../protocol/rec
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { filler, isFiller } from '../../log/damage/copies.ts'
 import type { Log } from '../../log/log.ts'
-import type { RemoteHistory } from '../../log/remote/remote-part.ts'
-import type { SetAsideReason } from '../../log/set-aside.ts'
+import type { TruncationOptions, TruncationTarget } from '../../log/truncate/truncation.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
-import type { Truncation } from './follower.ts'
-import { truncationAtStart } from './follower.ts'
 
 /**
  * The replica to which fetched records are appended. It is either a follower's partition, or the copy of a partition
@@ -19,8 +16,8 @@ export interface FetchTarget {
   readonly index: number
   readonly leaderEpoch: LeaderEpoch
   readonly log: Log
-  truncateTo(offset: Offset, keepAs?: SetAsideReason): void
-  restartAt(offset: Offset, keepAs?: SetAsideReason, history?: RemoteHistory): void
+  truncate(target: TruncationTarget, options: TruncationOptions): Promise<boolean>
+  restartAt(offset: Offset): void
 }
 
 /** Pairs the fetch state of a partition with that partition's data in a Fetch response. */
@@ -60,27 +57,20 @@ export class FetchState<Target extends FetchTarget = Partition> {
   /** Why the leader's records could not be copied, and at which fetch offset. */
   refusal: { readonly offset: Offset; readonly reason: string } | undefined
 
-  /**
-   * Prepares the replication of a partition under its current leader epoch. This may truncate the log, and throws if
-   * the disk fails.
-   */
   constructor(partition: Target) {
     this.partition = partition
     this.leaderEpoch = partition.leaderEpoch
     this.fetchOffset = partition.log.logEndOffset
     this.lastFetchedEpoch = partition.log.latestEpoch
-    this.truncate(truncationAtStart(partition.log), 'unconfirmed')
   }
 
-  /** Truncates the log, and returns whether its end offset changed. */
-  truncate(truncation: Truncation, keepAs?: SetAsideReason): boolean {
-    const { partition } = this
-    const before = partition.log.logEndOffset
-    if (truncation.kind === 'cut') partition.truncateTo(truncation.to, keepAs)
-    else if (truncation.kind === 'restart') partition.restartAt(truncation.at, keepAs, truncation.history)
-    this.fetchOffset = partition.log.logEndOffset
-    this.lastFetchedEpoch = partition.log.latestEpoch
-    return partition.log.logEndOffset !== before
+  /** Truncates the log in slices, during which nothing may be fetched. Returns false if that was given up. */
+  truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
+    const afterCut = () => {
+      this.fetchOffset = this.partition.log.logEndOffset
+      this.lastFetchedEpoch = this.partition.log.latestEpoch
+    }
+    return this.partition.truncate(target, { ...options, afterCut })
   }
 
   /**

@@ -87,12 +87,10 @@ export class Fetcher {
 
   /** Starts or restarts replication under the partition's current leader epoch. */
   add(partition: Partition): void {
-    try {
-      this.#schedule.add(new FetchState(partition))
-      this.#leader.partitionAdded()
-    } catch (error) {
-      this.#schedule.fail(partition, error)
-    }
+    const state = new FetchState(partition)
+    this.#schedule.add(state)
+    this.#truncator.beforeFirstFetch(state)
+    this.#leader.partitionAdded()
   }
 
   remove(partition: Partition): void {

@@ -1,13 +1,23 @@
 import { type ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { isCompacted } from '../../log/topic-config.ts'
+import type { TruncationTarget } from '../../log/truncate/truncation.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
 import type { FetcherContext } from './fetcher-context.ts'
-import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
+import {
+  reactionTo,
+  reasonToKeep,
+  type Truncation,
+  truncationAtStart,
+  truncationForDivergence,
+  truncationOutOfRange,
+} from './follower.ts'
 import { findOtherHistory } from './history-check.ts'
+
+type Cause = 'refetched' | 'diverged'
 
 /** Truncates or restarts the logs of a fetcher that do not continue into the leader's. */
 export class FollowerTruncator {
@@ -19,19 +29,30 @@ export class FollowerTruncator {
     this.#schedule = schedule
   }
 
+  beforeFirstFetch(state: FetchState): void {
+    if (truncationAtStart(state.partition.log).kind !== 'none') this.#hold(state, this.#truncateAtStart(state))
+  }
+
+  /** No Fetch would ask for this truncation again, so it is repeated until it is complete. */
+  async #truncateAtStart(state: FetchState): Promise<void> {
+    const isWanted = () => this.#schedule.isCurrent(state) && state.leaderEpoch === state.partition.leaderEpoch
+    while (isWanted()) {
+      const truncation = truncationAtStart(state.partition.log)
+      if (truncation.kind === 'none' || (await state.truncate(truncation, { keepAs: 'unconfirmed', isWanted }))) return
+    }
+  }
+
   /**
    * Truncates the logs for which a Fetch response reports a diverging epoch. The high watermark and the log start offset
    * of those answers are not applied.
    */
   handleDivergences(diverged: readonly Answered[]): void {
-    const cuts = diverged.map(({ state, answer }) => {
+    for (const { state, answer } of diverged) {
       const { log } = state.partition
       const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
-      if (truncation.kind === 'cut') log.expectCut(truncation.to)
-      return { state, truncation, isRefetched: seemsRefetched(log, answer) }
-    })
-    for (const { state, truncation, isRefetched } of cuts)
-      if (this.#schedule.isCurrent(state)) this.#truncate(state, truncation, isRefetched ? 'refetched' : undefined)
+      if (this.#schedule.isCurrent(state))
+        this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
+    }
   }
 
   /** Compares the last batch with the leader's, since the next fetch may put the partition into the ISR. */
@@ -75,7 +96,21 @@ export class FollowerTruncator {
     }
   }
 
-  #truncate(state: FetchState, truncation: Truncation, cause?: 'refetched' | 'diverged'): void {
+  /** Pauses only this partition. If the truncation is given up, the response to its next Fetch asks for it again. */
+  #truncate(state: FetchState, truncation: Truncation, cause?: Cause): void {
+    if (truncation.kind !== 'none') this.#hold(state, this.#run(state, truncation, cause))
+  }
+
+  #hold(state: FetchState, work: Promise<void>): void {
+    const failed = (error: unknown) => {
+      // `fail` would stop the replication of a newer leader epoch.
+      if (!(error instanceof ProtocolError) || this.#schedule.isCurrent(state))
+        this.#schedule.fail(state.partition, error)
+    }
+    this.#schedule.hold(state, work.catch(failed))
+  }
+
+  async #run(state: FetchState, truncation: TruncationTarget, cause: Cause | undefined): Promise<void> {
     const isRefetched = cause === 'refetched'
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
@@ -83,29 +118,28 @@ export class FollowerTruncator {
     const mayExceedLeader = partition.mayExceedLeader || cause === 'diverged'
     const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    try {
-      if (truncation.kind === 'cut' && partition.log.repair.correctEpochsAt(truncation.to)) {
-        state.lastFetchedEpoch = partition.log.latestEpoch
-        return
-      }
-      if (truncation.kind === 'cut' && keepAs === 'diverged' && !partition.log.canSetAside(truncation.to)) {
-        this.#schedule.refuse(state, 'the disk is too full to set aside the records that the leader lacks')
-        return
-      }
-      // A follower that the leader makes fetch the whole log again has not diverged.
-      if (truncation.kind === 'cut' && truncation.to < logEndOffset && !isRefetched)
-        this.#context.onDivergence?.(partition, truncation.to)
-      if (!state.truncate(truncation, keepAs)) return
-    } catch (error) {
-      this.#schedule.fail(partition, error)
+    const checking = truncation.kind === 'cut' && partition.log.repair.checkEpochsAt(truncation.to)
+    if (checking) {
+      await checking
+      state.lastFetchedEpoch = partition.log.latestEpoch
       return
     }
-    const { topic, index, log } = partition
-    const fields = { topic, partition: index, from: logEndOffset, to: log.logEndOffset }
+    if (truncation.kind === 'cut' && keepAs === 'diverged' && !partition.log.canSetAside(truncation.to)) {
+      this.#schedule.refuse(state, 'the disk is too full to set aside the records that the leader lacks')
+      return
+    }
+    const beforeCut = () => {
+      // A follower that the leader makes fetch the whole log again has not diverged.
+      if (truncation.kind === 'cut' && !isRefetched) this.#context.onDivergence?.(partition, truncation.to)
+    }
+    await state.truncate(truncation, { keepAs, beforeCut, isWanted: () => this.#schedule.isCurrent(state) })
+    const to = state.fetchOffset
+    if (to === logEndOffset) return
+    const { topic, index } = partition
+    const fields = { topic, partition: index, from: logEndOffset, to }
     if (isCopiedAnew && keepAs !== 'diverged')
       this.#context.logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
-    else if (log.logEndOffset < highWatermark)
-      this.#context.logger.warn('log truncated below the high watermark', fields)
+    else if (to < highWatermark) this.#context.logger.warn('log truncated below the high watermark', fields)
     else this.#context.logger.debug('log truncated', fields)
     this.#context.changed(partition)
   }

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
-import type { RemoteHistory } from '../../log/remote/remote-part.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
+import type { TruncationTarget } from '../../log/truncate/truncation.ts'
 
 /** The information about a follower's log that is needed to decide where to truncate the log. */
 export interface FollowerLog {
@@ -20,14 +20,8 @@ export interface FollowerLog {
   endOffsetForEpoch(epoch: LeaderEpoch): { epoch: LeaderEpoch; endOffset: Offset }
 }
 
-/**
- * Says how a follower's log must be truncated before the next fetch. `cut` truncates the log to an offset. `restart`
- * empties the log and gives it a new start offset, or with `history` a new local start offset.
- */
-export type Truncation =
-  | { kind: 'none' }
-  | { kind: 'cut'; to: Offset }
-  | { kind: 'restart'; at: Offset; history?: RemoteHistory }
+/** Says how a follower's log must be truncated before the next fetch. */
+export type Truncation = { kind: 'none' } | TruncationTarget
 
 const NONE: Truncation = { kind: 'none' }
 

@@ -2,11 +2,15 @@ import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
 import type { FetchSlice } from '../../log/read/log-read.ts'
-import type { RemoteHistory } from '../../log/remote/remote-part.ts'
-import type { SetAsideReason } from '../../log/set-aside.ts'
 import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
+import type { TruncationOptions, TruncationTarget } from '../../log/truncate/truncation.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
-import { truncationForDivergence, truncationOutOfRange } from '../follow/follower.ts'
+import {
+  type Truncation,
+  truncationAtStart,
+  truncationForDivergence,
+  truncationOutOfRange,
+} from '../follow/follower.ts'
 import type { FutureCopy, Partition } from '../partition.ts'
 import { divergence } from '../serve/fetch-read.ts'
 
@@ -111,12 +115,13 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     })
   }
 
-  truncateTo(offset: Offset): void {
-    this.log.truncateTo(offset, 'refetched')
+  truncate(target: TruncationTarget, options?: TruncationOptions): Promise<boolean> {
+    const keepAs = target.kind === 'cut' ? 'refetched' : undefined
+    return this.log.truncate(target, { ...options, keepAs, isWanted: () => !this.hasEnded })
   }
 
-  restartAt(offset: Offset, _keepAs?: SetAsideReason, history?: RemoteHistory): void {
-    this.log.truncateFullyAndStartAt(offset, undefined, history)
+  restartAt(offset: Offset): void {
+    this.log.truncateFullyAndStartAt(offset)
   }
 
   /**
@@ -130,12 +135,13 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   /**
-   * Does one step of copying a partition to another log directory. First truncates the destination log if it has
-   * diverged from the source, then copies the next batches. Returns the number of bytes copied.
+   * Does one step of copying a partition to another log directory. Truncates the destination log if it has
+   * diverged from the source, and otherwise copies the next batches. Returns the number of bytes copied.
    */
   async copy(): Promise<number> {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
+    if (state instanceof Promise) return state.then(() => 0)
     const source = this.partition.log
     // If the source log has a hole (a range of lost records), stop copying there until the hole has been repaired.
     // Copying past the hole would hide the loss, because in the new log the hole would look like a normal compaction
@@ -175,34 +181,39 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     }
   }
 
-  #truncateToMatch(): FetchState<FutureReplica> {
-    if (this.#truncatedTo <= this.log.logEndOffset) {
-      this.log.truncateTo(this.#truncatedTo, 'refetched')
-      this.#state = undefined
-    }
+  /** Returns the state from which to copy, or begins a truncation. Logs that diverge in several epochs need several. */
+  #truncateToMatch(): FetchState<FutureReplica> | Promise<void> {
+    const to = this.#truncatedTo
     this.#truncatedTo = Number.POSITIVE_INFINITY
-    if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
-    while (this.#truncate(this.#state)) {
-      // Truncate the future replica until it matches the current log. This can take several steps, since the logs may
-      // diverge in more than one leader epoch.
+    if (to <= this.log.logEndOffset) return this.#truncate({ kind: 'cut', to })
+    if (this.#state?.leaderEpoch !== this.leaderEpoch) {
+      const atStart = truncationAtStart(this.log)
+      if (atStart.kind !== 'none') return this.#truncate(atStart)
+      this.#state = new FetchState(this)
     }
-    return this.#state
+    const truncation = this.#divergence(this.#state)
+    return truncation.kind === 'none' ? this.#state : this.#truncate(truncation)
   }
 
-  /**
-   * Truncates the future log where it diverges from the replica's current log. Returns false if they do not diverge.
-   */
-  #truncate(state: FetchState<FutureReplica>): boolean {
+  async #truncate(target: TruncationTarget): Promise<void> {
+    this.#state = undefined
+    if (!(await this.truncate(target)) && target.kind === 'cut') this.truncated(target.to)
+    this.wake()
+  }
+
+  /** Returns how the future log must be truncated where it diverges from the replica's current log. */
+  #divergence(state: FetchState<FutureReplica>): Truncation {
     const { log } = this.partition
     const diverging = divergence(this.partition, state)
     if (typeof diverging === 'object') {
-      return state.truncate(truncationForDivergence(this.log, diverging, state.fetchOffset))
+      const cut = truncationForDivergence(this.log, diverging, state.fetchOffset)
+      // A cut at the end removes only the epochs that have no record.
+      const last = Math.max(this.log.logEndOffset - 1, this.log.epochs.entries.at(-1)?.startOffset ?? -1)
+      return cut.kind === 'cut' && cut.to > last ? { kind: 'none' } : cut
     }
     if (Math.max(state.fetchOffset, log.logStartOffset) < log.localLogStartOffset)
-      return state.truncate({ kind: 'restart', at: log.localLogStartOffset, history: log.tiering.history() })
-    const isInRange = state.fetchOffset >= log.logStartOffset && state.fetchOffset <= log.logEndOffset
-    if (isInRange) return false
-    return state.truncate(truncationOutOfRange(this.log, { start: log.logStartOffset, end: log.logEndOffset }))
+      return { kind: 'restart', at: log.localLogStartOffset, history: log.tiering.history() }
+    return truncationOutOfRange(this.log, { start: log.logStartOffset, end: log.logEndOffset })
   }
 
   /**

@@ -165,7 +165,7 @@ export class Repairs {
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
-      if (copies !== undefined && log.damage.ranges.some(({ end }) => log.repair.correctEpochsAt(end))) return
+      if (copies !== undefined && !(await this.#haveEpochsHeld(log))) return
       if (log.isTiered && (await this.#repairFromStore(partition))) return
       // Damage that was found meanwhile may have a copy. The next attempt asks for it.
       if (log.damage.ranges.every((range) => isAmong(range, asked))) await this.#withoutCopy(partition, job, copies)
@@ -175,6 +175,13 @@ export class Repairs {
     // A move to another log directory has copied segments that the repair of a compacted log replaces.
     await log.repair.run(copies, ranges).finally(() => copies.readReference && partition.future?.truncated(0))
     this.#noteRepairs(partition, ranges, [...copies.suppliers])
+  }
+
+  /** Checks the leader epochs after each damaged range. Returns false if they have changed, or the repair is over. */
+  async #haveEpochsHeld(log: Log): Promise<boolean> {
+    const before = log.epochs.entries
+    for (const { end } of log.damage.ranges) await log.repair.checkEpochsAt(end)
+    return log.epochs.entries === before && !this.#isClosed && !log.isClosed
   }
 
   /** Returns false if tiered storage has none of the damaged records. */

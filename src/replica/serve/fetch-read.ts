@@ -113,10 +113,11 @@ export function divergence(
 
 /** Like `divergence`, but compares the leader's epochs with its batches before a log is truncated because of them. */
 function checkedDivergence(partition: Partition, asked: FetchPartition): EpochEnd | ErrorCode | undefined {
-  let found = divergence(partition, asked)
+  const found = divergence(partition, asked)
   try {
-    if (typeof found === 'object' && partition.log.repair.correctEpochsAt(found.endOffset))
-      found = divergence(partition, asked)
+    // The fetcher asks again soon, as it does a leader that is not ready.
+    if (typeof found === 'object' && partition.log.repair.checkEpochsAt(found.endOffset))
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER
   } catch (error) {
     return errorCodeOf(error)
   }

@@ -39,7 +39,8 @@ export async function resume(context: TieringContext, partition: Partition, asks
     partition.leaderEpoch === leaderEpoch && partition.log === log && log.logEndOffset === logEndOffset
   if (!partition.isLeader || !isUnchanged || log.isClosed || !log.isTiered || history.offset <= logEndOffset) return
   assert(start <= history.logStartOffset && history.logStartOffset <= history.offset, 'deleted records stay deleted')
-  partition.continueAfter(history)
+  await partition.continueAfter(history)
+  if (partition.log.logEndOffset < history.offset) return
   replicas.changed(partition)
   logger.info('the log continues behind its records in tiered storage; any that were not uploaded are lost', {
     topic,

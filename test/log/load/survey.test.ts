@@ -1,6 +1,7 @@
 import t from 'tap'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DiskError } from '../../../src/base/disk.ts'
+import { runAtOnce } from '../../../src/log/disk-work.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { findProblems } from '../../../src/log/load/find-problems.ts'
 import type { LogFacts } from '../../../src/log/load/log-facts.ts'
@@ -122,7 +123,7 @@ t.test('what a crash leaves of a deletion is no loss, and goes with its topic', 
   t.match(w.open({ ...CLOSED, clean: false }), { logStartOffset: 4, wasIncomplete: false })
   const { setAside } = w.environment
   t.match(setAside.list(), [{ start: 0, end: 4, reason: 'outdated', isLoss: false }])
-  setAside.removePrecautions((topic) => topic === 't')
+  runAtOnce(setAside.removePrecautions((topic) => topic === 't'))
   t.same(setAside.list(), [])
 })
 

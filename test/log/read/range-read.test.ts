@@ -88,7 +88,7 @@ t.test(
   async (t) => {
     const world = new World()
     await world.range(0)
-    world.disk.observer = ({ path }) => path.endsWith('.log.deleted') && t.fail('the segment was copied')
+    world.disk.observer = ({ path }) => path.endsWith('.log.cut.deleted') && t.fail('the segment was copied')
     world.log.truncateTo(10)
     t.equal(world.file(SEGMENT).length, 10 * BATCH_BYTES)
   },
@@ -107,7 +107,7 @@ t.test(
       const ends = [...disks, world.disk.copy()].map((disk) => {
         disk.crash(kind)
         const { log } = new LogWorld({}, { disk })
-        return disk.exists(`${DIR}/${SEGMENT}.deleted`) ? 'a copy is left' : log.logEndOffset
+        return disk.exists(`${DIR}/${SEGMENT}.cut.deleted`) ? 'a copy is left' : log.logEndOffset
       })
       t.same([...new Set(ends)], [20, 5], kind)
     }
@@ -121,9 +121,9 @@ t.test(
     const before = world.file(SEGMENT)
     const range = await world.range(2)
     world.disk.hook = ({ kind, path }) =>
-      kind === 'write' && path.endsWith('.log.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
+      kind === 'write' && path.endsWith('.log.cut.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
     world.log.truncateTo(5)
-    t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.deleted`))
+    t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.cut.deleted`))
     world.append(batchOf(BATCH_BYTES, { key: 'new' }))
     t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 5 * BATCH_BYTES), 'the range ends early')
     world.log.truncateTo(5)

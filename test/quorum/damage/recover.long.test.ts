@@ -1,4 +1,5 @@
 import t from 'tap'
+import { runAtOnce } from '../../../src/log/disk-work.ts'
 import { executeRecovery, planRecovery } from '../../../src/quorum/damage/recover.ts'
 import { MetadataLog } from '../../../src/quorum/metadata-log.ts'
 import { DIR, LOG_DIR, type QuorumCluster, type QuorumNode } from '../cluster.ts'
@@ -179,7 +180,7 @@ t.test('what two voters have set aside outlasts its limits, and gives the whole 
     const options = { environment, dir: DIR, config: cluster.config, isController: true, hasOtherControllers: true }
     new MetadataLog(options).log.abandon()
     environment.setAside.limits = { 'odradek.set.aside.retention.bytes': 0, 'odradek.set.aside.retention.ms': 0 }
-    environment.setAside.expire()
+    runAtOnce(environment.setAside.expire())
   }
   leader.disk.mount('/copy', second.disk.unmount(DIR))
   t.same(recover(cluster, leader, [LOG_DIR.replace(DIR, '/copy')]).missing, [])

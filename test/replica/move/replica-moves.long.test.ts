@@ -187,7 +187,7 @@ t.test('a truncation of the current log is also applied to the future log', asyn
   await t.test(
     'the future log gets the right end offset and leader epochs, even if new records arrive right after the truncation',
     async (t) => {
-      w.partition('t').truncateTo(60)
+      await w.partition('t').truncate({ kind: 'cut', to: 60 })
       for (let i = 60; i < 70; i++) {
         const records = batch([`other ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 })
         log.appendAsFollower(records, { leaderEpoch: 1 })
@@ -202,7 +202,7 @@ t.test('a truncation of the current log is also applied to the future log', asyn
   await t.test(
     'both logs end up identical, even if the records appended after the truncation have the same leader epoch as the removed records',
     async (t) => {
-      w.partition('t').truncateTo(105)
+      await w.partition('t').truncate({ kind: 'cut', to: 105 })
       for (let i = 105; i < 112; i++) {
         log.appendAsFollower(batch([`third ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 }), { leaderEpoch: 1 })
       }
@@ -515,7 +515,7 @@ t.test(
     move(next, 'b')
     await next.time.settle()
     t.same(asked(next), [])
-    next.partition('t').truncateTo(second.baseOffset as Offset)
+    await next.partition('t').truncate({ kind: 'cut', to: second.baseOffset as Offset })
     await next.time.settle()
     t.same(asked(next), ['/b'])
   },

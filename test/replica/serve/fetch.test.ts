@@ -451,7 +451,7 @@ t.test(
     const fetched = w.fetchOne({}, { maxWaitMs: 0 })
     const partition = w.partition('t', 0)
     w.change('t', 0, { leader: 2 })
-    partition.truncateTo(0)
+    await partition.truncate({ kind: 'cut', to: 0 })
     w.change('t', 0, { leader: 1 })
     void w.append([{ records: batchOf(777) }])
     partition.log.write()

@@ -113,7 +113,7 @@ export class CrashWorkload {
     else if (kind < 13) await this.#endTransaction(partition)
     else if (kind < 14) partition.log(this.#logs).roll()
     else if (kind < 16) await this.#flush(partition)
-    else if (kind < 17) this.#truncate(partition)
+    else if (kind < 17) await this.#truncate(partition)
     else if (kind < 18) await this.#move(partition)
     else await this.time.run(this.#random.below(40 * SECOND_MS))
     await this.time.settle()
@@ -181,14 +181,14 @@ export class CrashWorkload {
   /**
    * Truncates up to three records from the log, unless that would remove transactional records or transaction markers.
    */
-  #truncate(partition: WrittenPartition): void {
+  async #truncate(partition: WrittenPartition): Promise<void> {
     const log = partition.log(this.#logs)
     const offset = log.logEndOffset - this.#random.below(4)
     const gone = [...partition.records].filter(([at]) => at >= offset)
     const isPlain = gone.length === log.logEndOffset - offset && gone.every(([, { transaction }]) => !transaction)
     // The compacted range must not be truncated: it holds only committed records, which a real broker never truncates.
     if (!isPlain || offset < Math.max(log.logStartOffset, log.compactedTo ?? 0)) return
-    log.truncateTo(offset)
+    await log.truncate({ kind: 'cut', to: offset })
     for (const at of partition.records.keys()) if (at >= log.logEndOffset) partition.records.delete(at)
     partition.durable = Math.min(partition.durable, log.logEndOffset)
   }
