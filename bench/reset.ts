@@ -9,11 +9,12 @@ const RECORDS = 10_000
 const FILES = 200
 
 /**
- * Measures how long a test broker takes to start and to reset, both as a separate process and inside the test process.
+ * Measures how long a test broker takes to start, to clear and to reset, both as a separate process and inside the test process.
  * Also compares two ways to run many test files: with one shared broker, and with a new broker for each file.
  */
 export async function reset({ rounds }: Settings): Promise<object> {
   const resets: number[] = []
+  const clears: number[] = []
   const starts: number[] = []
   const processes: number[] = []
   for (let i = 0; i <= rounds; i++) {
@@ -23,20 +24,25 @@ export async function reset({ rounds }: Settings): Promise<object> {
     const broker = await startBroker({ topics: TOPICS })
     const startMs = performance.now() - from
     await fill(broker)
+    const clearMs = await timed(() => broker.clear())
+    await fill(broker)
     const resetMs = await timed(() => broker.reset())
     await broker.stop()
     // The first round is left out of the result, because it only serves to load the program's files into the page
     // cache.
     if (i === 0) continue
+    clears.push(clearMs)
     resets.push(resetMs)
     starts.push(startMs)
     processes.push(processMs)
   }
   const [resetMs, startMs, processMs] = [resets, starts, processes].map(median) as [number, number, number]
   return {
+    clearMs: round(median(clears), 1),
     resetMs: round(resetMs, 1),
     startMs: round(startMs, 1),
     processStartMs: round(processMs, 1),
+    clearPerReset: round(median(clears) / resetMs, 2),
     resetPerStart: round(resetMs / startMs, 2),
     resetPerProcessStart: round(resetMs / processMs, 2),
     files: FILES,

@@ -6,7 +6,7 @@ import type { Facts } from '../api/witness/facts.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
 import type { GroupEvent } from '../coordinator/group/group-event.ts'
 import type { RouteTable } from '../http/routes.ts'
-import type { AppendListener } from '../replica/types.ts'
+import type { AppendListener, ClearedOffsetOf } from '../replica/types.ts'
 import type { AdminOptions, openAdmin } from './metrics/admin-server.ts'
 
 /** The interface of the node's HTTP server that serves metrics, the health check and the endpoints for tests. */
@@ -38,6 +38,9 @@ export interface NodeHooks {
    */
   readonly earlyAcks: EarlyAcks
   readonly onAppend: AppendListener
+  readonly clearedOffsetOf: ClearedOffsetOf
+  /** Tell the waits of a test whether consumers fetch and producers write. */
+  readonly listeners: readonly Facts[]
   /** Returns the listener of a chaos run, while one records. */
   listener(): Facts | undefined
   onGroupEvent(event: GroupEvent): void

@@ -46,6 +46,7 @@ import { TransactionVerifier } from './transaction-verifier.ts'
 import type {
   AppendListener,
   AppendRequest,
+  ClearedOffsetOf,
   CurrentLeader,
   DeleteRecordsEntry,
   DeleteRecordsResult,
@@ -96,6 +97,7 @@ export interface ReplicaManagerOptions {
    * records.
    */
   onAppend?: AppendListener | undefined
+  clearedOffsetOf?: ClearedOffsetOf | undefined
   onDivergence?: DivergenceListener
 }
 
@@ -134,6 +136,7 @@ export class ReplicaManager {
   readonly fetchers: FetcherManager | undefined
   readonly moves: ReplicaMoves
   readonly onAppend: AppendListener | undefined
+  readonly clearedOffsetOf: ClearedOffsetOf | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
   readonly #repairs: Repairs
@@ -149,6 +152,7 @@ export class ReplicaManager {
     this.#brokerId = brokerId
     this.config = config
     this.onAppend = options.onAppend
+    this.clearedOffsetOf = options.clearedOffsetOf
     this.clock = clock
     this.timers = timers
     this.produces = new Purgatory(timers)

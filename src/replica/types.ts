@@ -223,6 +223,12 @@ export interface EpochEndResult {
   endOffset: number
 }
 
+/**
+ * Returns the offset up to which a test has cleared a partition. A consumer below it reads on from there: after
+ * OFFSET_OUT_OF_RANGE it would jump to the end, and miss the records of the next test.
+ */
+export type ClearedOffsetOf = (partition: { readonly topicId: string; readonly index: number }) => number | undefined
+
 export interface DeleteRecordsEntry {
   topic: string
   partition: number

@@ -5,6 +5,7 @@ import type { Timers } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 import { ActiveFault, type Wait } from './active-fault.ts'
+import { ClientPause } from './client-pause.ts'
 import { bringAbout, type Call, errorInVersion } from './consequences.ts'
 import type { Fault, FaultOptions, Faults } from './fault.ts'
 import { checkFaultOptions } from './fault-options.ts'
@@ -48,6 +49,7 @@ const FENCING: readonly number[] = [ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID
 
 /** Holds the faults that a test has injected, and applies them to incoming requests. */
 export class InjectedFaults implements Faults {
+  readonly pause = new ClientPause()
   #active: readonly ActiveFault[] = []
   /** The most recently injected faults, keyed by id. Includes faults that have ended. */
   readonly #known = new Map<number, ActiveFault>()

@@ -5,7 +5,8 @@ import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
 
 /** Wraps `respond`, so that the faults that a test has injected apply to each request. */
-export function withFaults(respond: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
+export function withFaults(unpaused: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
+  const respond = faults.pause.wrap(unpaused)
   const ports: FaultPorts = {
     timers: services.timers,
     nameOf: ({ name, topic, topicId }) =>

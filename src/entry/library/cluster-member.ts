@@ -32,6 +32,8 @@ interface ClusterMemberOptions {
   onFatal(error: Error): void
   /** Calls `end`, with which a test kills or stops the running node. */
   takeDown(end: () => Promise<void>): Promise<void>
+  /** Starts the node for a test. */
+  bringBack(): Promise<void>
 }
 
 /** One run of a node, from its start to its stop or kill. */
@@ -70,6 +72,11 @@ export class ClusterMember {
 
   get isRunning(): boolean {
     return this.#run !== undefined
+  }
+
+  /** Resolves when a stop that is under way has ended. */
+  get stopping(): Promise<unknown> | undefined {
+    return this.#stopping
   }
 
   get controllerPort(): number {
@@ -200,10 +207,10 @@ export class ClusterMember {
     return run
   }
 
-  /** Returns the public interface of the node, which tests get from `cluster.node(id)`. Chaos needs abrupt ends. */
+  /** Returns the public interface of the node, which tests get from `cluster.node(id)`. Chaos waits for no ISR. */
   forTests({ isAbrupt = false } = {}): RunningNode {
     const member = this
-    const { links, takeDown } = this.#options
+    const { links, takeDown, bringBack } = this.#options
     const down = (end: () => Promise<void>) => (this.isRunning && !isAbrupt ? takeDown(end) : end())
     return {
       id: this.id,
@@ -228,7 +235,7 @@ export class ClusterMember {
       start: async () => {
         if (this.#stopping !== undefined) await this.#stopping
         if (this.isRunning) throw new Error(`node ${this.id} runs already`)
-        await this.start()
+        await (isAbrupt ? this.start() : bringBack())
       },
       isolate: () => links.isolate(this.id),
       heal: () => links.heal(this.id),

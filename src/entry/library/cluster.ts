@@ -37,6 +37,7 @@ import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { CLIENT_LISTENER, type ClusterSetup, nodeSetup, rolesOf } from './cluster-setup.ts'
 import { NodeLinks } from './node-links.ts'
+import { Restarts } from './restarts.ts'
 import { fenced, followersInformed } from './take-down.ts'
 
 /**
@@ -102,6 +103,13 @@ export class Cluster {
     }
     const links = new NodeLinks(system.network, system.timers)
     const clients = new ConnectedClients(system.clock, common)
+    const restarts = new Restarts({
+      links,
+      timers: system.timers,
+      warnings: this.#warnings,
+      nodes: () => this.nodes,
+      view: () => this.observed!.view,
+    })
     this.chaos = new ClusterChaos(() => ({
       observed: this.observed!,
       faults: this.controls!.faults,
@@ -114,6 +122,7 @@ export class Cluster {
         initialData: () => this.#initialData,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
+        faultyNodes: restarts,
         chaos: this.chaos,
       })
     }
@@ -134,6 +143,7 @@ export class Cluster {
         setup: make,
         hooksOf: (killable) => this.#instruments?.hooksOf(killable),
         onFatal: (error) => onFatal(error, id),
+        bringBack: () => restarts.start(this.nodes[i]!),
         takeDown: (end) => this.#takeDown(this.nodes[i]!, end),
       })
     })

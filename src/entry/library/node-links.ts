@@ -10,6 +10,8 @@ export class NodeLinks {
   readonly #timers: Timers
   readonly #nodeOfPort = new Map<number, number>()
   readonly #isolated = new Set<number>()
+  /** Called after each `heal`, for the attempts to connect that wait. */
+  readonly #attempts = new Set<() => void>()
   readonly #sockets = new Set<{ readonly ends: readonly [from: number, to: number]; readonly socket: Socket }>()
 
   constructor(network: Network, timers: Timers) {
@@ -29,7 +31,7 @@ export class NodeLinks {
       connect: async (address, options) => {
         const to = this.#nodeOfPort.get(address.port)
         if (to === undefined || to === nodeId) return this.#network.connect(address, options)
-        if (this.#isCut(nodeId, to)) await this.#timeOut(options.timeoutMs)
+        if (this.#isCut(nodeId, to)) await this.#healed(nodeId, to, options.timeoutMs)
         const socket = await this.#network.connect(address, options)
         return this.#tracked(nodeId, to, socket)
       },
@@ -44,18 +46,31 @@ export class NodeLinks {
 
   heal(nodeId: number): void {
     this.#isolated.delete(nodeId)
+    for (const retry of this.#attempts) retry()
+  }
+
+  isIsolated(nodeId: number): boolean {
+    return this.#isolated.has(nodeId)
   }
 
   #isCut(from: number, to: number): boolean {
     return this.#isolated.has(from) || this.#isolated.has(to)
   }
 
-  /** Rejects after the timeout, as an attempt to connect to an unreachable host does. */
-  #timeOut(timeoutMs: number): Promise<never> {
-    return new Promise((_resolve, reject) => {
-      this.#timers.after(timeoutMs, () => {
+  /** Rejects after the timeout, as an attempt to connect to an unreachable host does, unless the link is healed. */
+  #healed(from: number, to: number, timeoutMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#timers.after(timeoutMs, () => {
+        this.#attempts.delete(retry)
         reject(new NetworkError('ETIMEDOUT', `no connection within ${timeoutMs} ms: the node is isolated`))
       })
+      const retry = (): void => {
+        if (this.#isCut(from, to)) return
+        this.#attempts.delete(retry)
+        timer.cancel()
+        resolve()
+      }
+      this.#attempts.add(retry)
     })
   }
 

@@ -418,6 +418,7 @@ export class BrokerPart {
       unsentBytes: () => this.server.unsentBytes,
       directoryReports: () => this.assignments,
       onAppend: this.#resources.setup.hooks?.onAppend,
+      clearedOffsetOf: this.#resources.setup.hooks?.clearedOffsetOf,
       onDivergence: (follower, offset) => this.observer.diverged(follower, offset),
       replication: {
         links: brokerLinks({

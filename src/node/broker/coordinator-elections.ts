@@ -50,6 +50,10 @@ export class CoordinatorElections {
     while (this.#loading.size > 0) await Promise.allSettled(this.#loading)
   }
 
+  get isLoading(): boolean {
+    return this.#loading.size > 0
+  }
+
   #track(work: Promise<void>): void {
     this.#loading.add(work)
     work.finally(() => this.#loading.delete(work)).catch(() => {})

@@ -35,7 +35,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
     services,
-    listeners: [clients, ...observer.listeners, ...journal.listeners],
+    listeners: [clients, ...observer.listeners, ...journal.listeners, ...(setup.hooks?.listeners ?? [])],
     guest: () => setup.hooks?.listener(),
     image: () => quorum.loader.image,
     replicas: () => broker.replicas,

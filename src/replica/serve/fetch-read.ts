@@ -240,6 +240,7 @@ class ReadPass {
     const preferred = preferredReadReplica(partition, this.#rackId, asked.fetchOffset, this.#manager.image)
     if (preferred !== NO_PREFERENCE) return { ...emptyResult(asked, partition), preferredReadReplica: preferred }
     const { logStartOffset, logEndOffset } = partition.log
+    if (asked.fetchOffset < logStartOffset) this.#maybeSkipCleared(partition, asked)
     const diverging = checkedDivergence(partition, asked)
     if (typeof diverging === 'number') return this.#refuse(asked, diverging)
     if (diverging !== undefined) return { ...emptyResult(asked, partition), divergingEpoch: diverging }
@@ -255,6 +256,11 @@ class ReadPass {
     const read = this.#readInRange(partition, asked)
     this.#onAccepted?.(place, partition)
     return read
+  }
+
+  #maybeSkipCleared(partition: Partition, asked: FetchPartition): void {
+    if (isFollower(this.#request) || this.#request.isRepair || asked.fetchOffset < 0) return
+    asked.fetchOffset = Math.max(asked.fetchOffset, this.#manager.clearedOffsetOf?.(partition) ?? 0)
   }
 
   #readInRange(

@@ -73,8 +73,8 @@ export interface EventSelection<Kind extends EventKind = EventKind> {
 }
 
 /**
- * Lets a test query which clients are connected, and what clients have done since the broker started or since `reset()`
- * was last called.
+ * Lets a test query which clients are connected, and what clients have done since the broker started or since `clear()`
+ * or `reset()` was last called.
  */
 export interface Activity {
   /** Resolves with what has happened until the call, oldest first, also on nodes that have been stopped or killed. */
@@ -134,6 +134,26 @@ export interface LagWaitOptions extends WaitOptions {
    * members, the default is the topics for which the group has committed offsets.
    */
   readonly topics?: readonly string[]
+}
+
+export interface IdleWaitOptions extends WaitOptions {
+  /**
+   * The groups to wait for. Writes and transactions then count only in the topics that these groups read. The default
+   * is every group that has members.
+   */
+  readonly groups?: readonly string[] | undefined
+  /** For how many milliseconds nothing may be written after the last commit. The default is 100. */
+  readonly quietMs?: number | undefined
+}
+
+export interface ClearOptions extends WaitOptions {
+  /** The topics to empty. The default is all but those of the broker, such as `_schemas`. */
+  readonly topics?: readonly string[] | undefined
+}
+
+export interface ResetOptions {
+  /** If true, all nodes of a cluster are healed and started first, and the reset waits for full ISRs. */
+  readonly nodes?: boolean | undefined
 }
 
 export type MessageTest = (message: StoredMessage) => unknown
@@ -239,8 +259,8 @@ export interface TestControls {
   ): Promise<DecodedMessage<Value>[]>
   waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
   /**
-   * Resolves when every member of a group has received its partition assignment. By default, it rejects after 10
-   * seconds.
+   * Resolves when every member of a group has its partitions and its positions, so that it gets a record that is
+   * written next. A member that does not fetch is given 2 seconds. By default, it rejects after 10 seconds.
    */
   waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
   /**
@@ -249,6 +269,11 @@ export interface TestControls {
    */
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /**
+   * Resolves when, at one moment, every group with members has committed all records of its topics, no transaction is
+   * open, and nothing has been written for a short time. By default it rejects after 10 seconds.
+   */
+  waitForIdle(options?: IdleWaitOptions): Promise<void>
+  /**
    * Resolves when a partition has the given leader and ISR, and all live brokers know it. By default it rejects after 10
    * seconds.
    */
@@ -256,10 +281,17 @@ export interface TestControls {
   /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
+   * Removes the records of topics while an application keeps running. Topics, schemas, members and producers stay, and
+   * offsets go on counting. Also ends the faults and empties `activity`. It waits for open transactions.
+   */
+  clear(options?: ClearOptions): Promise<void>
+  /**
    * Deletes topics, schemas, groups, open transactions and injected faults, and then recreates the schemas, topics and
    * initial records that were passed as options at startup. Also sets the broker's clock back to the real time.
    */
   reset(): Promise<void>
+  /** With `nodes`, also brings back the nodes that a test has left down or isolated. */
+  reset(options: ResetOptions): Promise<void>
   /**
    * Takes a snapshot of the topics, schemas, committed records and group offsets, so that `restore` can return to this
    * state. The snapshot is kept in memory, and its size limit is 256 MiB. Rejects if a transaction is open.
@@ -294,8 +326,9 @@ export interface RunningNode {
   /** Stops the node cleanly, after it has handed over leadership. */
   stop(): Promise<void>
   /**
-   * Restarts the node after `kill` or `stop`, and resolves once the node is serving clients. Rejects if the node is
-   * already running.
+   * Restarts the node after `kill` or `stop`, and resolves once it serves clients and is in the ISRs that it can
+   * join. While no majority of the controllers runs, it resolves at once, and the start that completes the majority waits
+   * for this node too. Rejects if the node is already running.
    */
   start(): Promise<void>
   /** Cuts this node's connections to all other nodes. Clients can still reach this node. */
@@ -307,6 +340,6 @@ export interface RunningNode {
    * it leaves the ISR after `replica.lag.time.max.ms`, which `clock.advance` shortens.
    */
   stall(): Promise<void>
-  /** Lets the broker fetch again after `stall`. So do a restart, `reset` and `restore`. */
+  /** Lets the broker fetch again after `stall`. So do a restart, `clear`, `reset` and `restore`. */
   release(): Promise<void>
 }

@@ -1,7 +1,11 @@
+import type { Positions } from '../../api/activity/positions.ts'
+import { GROUP_METADATA_TOPIC } from '../../api/internal-topics.ts'
+import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../../replica/partition.ts'
+import type { GroupInfo } from '../client/group-types.ts'
 import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
-import { type DescribedGroup, findGroup, findOffsets, groupIdsOf } from '../initial-data/local-cluster/groups.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { findGroup, findGroups, findOffsets, groupsWithMembers } from '../initial-data/local-cluster/groups.ts'
+import { checkNames, checkOptionNames, WaitTimeout } from '../initial-data/local-cluster/waits.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
 import { committedBatches } from './messages.ts'
 import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
@@ -9,31 +13,72 @@ import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
 /** The number of bytes to read in order to find the first batch after an offset. */
 const PEEK_BYTES = 4096
 
-/** Resolves when every member of a group has received its partition assignment. */
-export async function waitForGroup(view: ClusterView, groupId: string, options: GroupWaitOptions = {}) {
+/** Bounds the wait for positions also for a member that joins again and again. */
+const POSITIONS_WITHIN_MS = 3500
+const NO_COORDINATOR = 'it has no coordinator'
+
+/** Resolves when every member of a group has its partitions, and a position in each unless it does not fetch. */
+export async function waitForGroup(
+  view: ClusterView,
+  clock: Clock,
+  positions: Positions,
+  groupId: string,
+  options: GroupWaitOptions = {},
+): Promise<GroupState> {
   checkOptionNames(options, ['timeoutMs', 'members'])
   const { members = 1 } = options
   let last: GroupState = { groupId, state: 'Dead', members: [] }
   let cause: string | undefined
+  let assignedMs: number | undefined
   const look = async () => {
     const group = await findGroup(view, groupId)
     const { state, members: joined } = group ?? last
-    last = { groupId, state, members: joined }
-    if (state === 'Dead') cause = await describeMissing(view, groupId)
+    last = { groupId, state, members: joined.map(({ memberId, clientId }) => ({ memberId, clientId })) }
+    if (lacksCoordinator(view, group)) cause = NO_COORDINATOR
+    else if (state === 'Dead') cause = await describeMissing(view, groupId)
     else cause = missingInput(view, group) ?? (await shareGroupDelay(view, groupId))
-    return state === 'Stable' && joined.length >= members && cause === undefined ? last : undefined
+    const isAssigned = state === 'Stable' && joined.length >= members && cause === undefined
+    assignedMs = isAssigned ? (assignedMs ?? clock.monotonicMs()) : undefined
+    if (assignedMs === undefined) return undefined
+    if (clock.monotonicMs() - assignedMs > POSITIONS_WITHIN_MS) return last
+    cause = await missingPosition(view, positions, group!)
+    return cause === undefined ? last : undefined
   }
   const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
-  return view.waits.until(look, () => [state(), withRefusal(view, cause)], options, { groupId })
+  try {
+    return await view.waits.until(look, () => [state(), withRefusal(view, cause)], options, { groupId })
+  } catch (error) {
+    // A paused member never fetches, which must not fail a wait with a short time limit.
+    if (error instanceof WaitTimeout && assignedMs !== undefined) return last
+    throw error
+  }
+}
+
+/** Until the first group joins, no coordinator exists, and none is missing. */
+const lacksCoordinator = (view: ClusterView, answer: object | undefined): boolean =>
+  answer === undefined && view.findTopic(GROUP_METADATA_TOPIC) !== undefined
+
+/** The position of a share group is on the broker, and `shareGroupDelay` waits for it. */
+async function missingPosition(view: ClusterView, positions: Positions, group: GroupInfo): Promise<string | undefined> {
+  if (group.type === 'share') return undefined
+  const missing = positions.missingIn(group, [])
+  if (missing !== undefined) return missing
+  const groupIds = await groupsWithMembers(view)
+  if (groupIds === undefined) return 'a coordinator is loading its groups'
+  const others = await Promise.all(groupIds.filter((id) => id !== group.groupId).map((id) => findGroup(view, id)))
+  return positions.missingIn(
+    group,
+    others.flatMap((other) => (other && other.type !== 'share' ? other : [])),
+  )
 }
 
 async function describeMissing(view: ClusterView, groupId: string): Promise<string> {
-  const others = (await Promise.all(view.brokers.map(groupIdsOf))).flat().filter((id) => id !== groupId)
+  const others = ((await findGroups(view)) ?? []).map((group) => group.groupId).filter((id) => id !== groupId)
   return `no consumer has joined it${others.length === 0 ? '' : `; the groups are ${others.join(', ')}`}`
 }
 
 /** If a streams group is waiting for a topic that does not exist, returns a message that says so. */
-function missingInput(view: ClusterView, group: DescribedGroup | undefined): string | undefined {
+function missingInput(view: ClusterView, group: GroupInfo | undefined): string | undefined {
   const missing = group?.state === 'NotReady' && group.topics.find((name) => view.findTopic(name) === undefined)
   return missing ? view.describeMissing(missing) : undefined
 }
@@ -42,11 +87,12 @@ function missingInput(view: ClusterView, group: DescribedGroup | undefined): str
 export async function waitForNoLag(view: ClusterView, groupId: string, options: LagWaitOptions = {}) {
   checkOptionNames(options, ['timeoutMs', 'topics'])
   const { topics } = options
-  if (topics !== undefined && !(Array.isArray(topics) && topics.length > 0))
-    throw new TypeError("topics must be a list of names, such as ['orders']")
+  checkNames('topics', topics, 'orders')
   let cause = ''
   const look = async () => {
-    const found = await offsetsOrLag(view, groupId, topics)
+    const found = view.hasEndingTransaction
+      ? 'a transaction has not ended'
+      : await offsetsOrLag(view, groupId, await findGroup(view, groupId), topics)
     if (typeof found !== 'string') return found
     cause = found
     return undefined
@@ -60,13 +106,15 @@ export async function waitForNoLag(view: ClusterView, groupId: string, options: 
  * Returns a group's committed offsets if the group has caught up. Otherwise returns a message that says why not, for
  * example by naming the first partition with lag.
  */
-async function offsetsOrLag(
+export async function offsetsOrLag(
   view: ClusterView,
   groupId: string,
-  wanted: readonly string[] | undefined,
+  group: GroupInfo | undefined,
+  wanted?: readonly string[],
 ): Promise<CommittedOffset[] | string> {
-  if (view.hasEndingTransaction) return 'a transaction has not ended'
-  const [group, committed] = await Promise.all([findGroup(view, groupId), offsetsOf(view, groupId)])
+  const found = await offsetsOf(view, groupId)
+  if (lacksCoordinator(view, group && found)) return NO_COORDINATOR
+  const committed = found ?? []
   // The members' subscriptions are known only once the rebalance has ended.
   if (wanted === undefined && group?.members.length && group.state !== 'Stable') {
     return missingInput(view, group) ?? `it is ${group.state}`
@@ -83,9 +131,9 @@ async function offsetsOrLag(
   return offsets.sort((one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition)
 }
 
-async function offsetsOf(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
+async function offsetsOf(view: ClusterView, groupId: string): Promise<CommittedOffset[] | undefined> {
   if (isShareGroup(view, groupId)) return shareOffsets(view, groupId)
-  return (await findOffsets(view, groupId)).map(({ topic, partition, offset }) => ({ topic, partition, offset }))
+  return (await findOffsets(view, groupId))?.map(({ topic, partition, offset }) => ({ topic, partition, offset }))
 }
 
 async function lagIn(view: ClusterView, topic: string, offsets: readonly CommittedOffset[]) {

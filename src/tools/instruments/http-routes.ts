@@ -130,7 +130,7 @@ async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
 const NODE_ACTIONS = [
   ['kill', 'Ends a node of a cluster as kill -9 does.'],
   ['stop', 'Stops a node of a cluster after it has handed over its leadership.'],
-  ['start', 'Starts a node of a cluster again, and returns when it serves clients.'],
+  ['start', 'Starts a node of a cluster again, and returns when it serves clients and is in sync.'],
   ['isolate', 'Cuts the connections between a node of a cluster and the other nodes.'],
   ['heal', 'Ends the isolation of a node.'],
   ['stall', 'Makes a broker of a cluster stop fetching as a follower, while it stays alive.'],
@@ -245,13 +245,26 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     },
   }),
   command({
+    command: 'clear',
+    method: 'POST',
+    path: '/clear',
+    doc: 'Removes the records of topics while their clients keep running, ends the faults, and forgets what clients did.',
+    fields: { topics: optional('string', 'Topics, separated by commas; default: all.'), timeoutMs: TIMEOUT },
+    returns: ref('Nothing'),
+    run: async ({ controls }, { topics, ...wait }) => {
+      await controls.clear({ ...wait, topics: topics?.split(',') })
+      return {}
+    },
+  }),
+  command({
     command: 'reset',
     method: 'POST',
     path: '/reset',
     doc: 'Deletes topics, groups, open transactions and faults, creates the topics of the start again with their seeds, and sets the clock to the real time.',
+    fields: { nodes: optional('boolean', 'First heals and starts all nodes of a cluster, and waits for full ISRs.') },
     returns: ref('Nothing'),
-    run: async ({ controls }) => {
-      await controls.reset()
+    run: async ({ controls }, options) => {
+      await controls.reset(options)
       return {}
     },
   }),
@@ -268,7 +281,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     command: 'wait-for-group',
     method: 'GET',
     path: '/groups/{group}',
-    doc: 'Returns a group when all its members have their partitions.',
+    doc: 'Returns a group when all its members have their partitions and their positions.',
     fields: { members: optional('integer', 'Number of members to wait for; default 1.'), timeoutMs: TIMEOUT },
     returns: ref('Group'),
     run: ({ controls }, options, { group }) => controls.waitForGroup(group, options),
@@ -285,6 +298,22 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     returns: list(ref('CommittedOffset')),
     run: ({ controls }, { topics, ...wait }, { group }) =>
       controls.waitForNoLag(group, { ...wait, ...(topics && { topics: topics.split(',') }) }),
+  }),
+  command({
+    command: 'wait-for-idle',
+    method: 'GET',
+    path: '/idle',
+    doc: 'Returns when all groups have committed all records, no transaction is open, and nothing is being written.',
+    fields: {
+      groups: optional('string', 'Groups, separated by commas; default: all that have members.'),
+      quietMs: optional('integer', 'Milliseconds without writes after the last commit; default 100.'),
+      timeoutMs: TIMEOUT,
+    },
+    returns: ref('Nothing'),
+    run: async ({ controls }, { groups, ...wait }) => {
+      await controls.waitForIdle({ ...wait, groups: groups?.split(',') })
+      return {}
+    },
   }),
   command({
     command: 'wait-for-partition',

@@ -1,3 +1,5 @@
+import { ComingWrites } from '../../api/activity/coming-writes.ts'
+import { Positions } from '../../api/activity/positions.ts'
 import { InjectedFaults } from '../../api/faults/faults.ts'
 import { EarlyAcks } from '../../api/observer/early-acks.ts'
 import { AdjustableTime, ClockShift, REAL_TIME } from '../../base/adjustable-time.ts'
@@ -9,14 +11,17 @@ import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
 import { moveLeader, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
-import { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
+import { ClusterView, type FaultyNodes } from '../initial-data/local-cluster/cluster-view.ts'
 import { produce } from '../initial-data/local-cluster/produce.ts'
+import { CAUGHT_UP_WITHIN_MS, coordinatorsReady, lateBroker } from '../initial-data/local-cluster/readiness.ts'
 import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import type { HttpChaos } from './chaos-routes.ts'
-import type { RunningNode, TestControls } from './controls.ts'
+import { ClearedOffsets, topicsToClear } from './clear.ts'
+import type { ClearOptions, ResetOptions, RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
+import { waitForIdle } from './idle-wait.ts'
 import { messagePages, messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { waitForPartition } from './partition-waits.ts'
@@ -24,6 +29,9 @@ import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
+const CREATED_WITHIN_MS = 1000
+/** A follower that takes longer is worth a finding. */
+const FINDINGS_WAIT_MS = 3000
 
 export interface InstrumentsOptions {
   /**
@@ -40,6 +48,7 @@ export interface InstrumentsOptions {
   nodes(): readonly NodeComponents[]
   /** Returns all nodes of an in-process cluster, so that the HTTP API can stop and start them. */
   members?(): readonly RunningNode[]
+  readonly faultyNodes?: FaultyNodes
   /**
    * Controls the chaos runs (tests that inject failures) of an in-process cluster. `chaos.reset` ends the current run,
    * and is called before the cluster is reset.
@@ -62,6 +71,9 @@ export class Instruments {
   readonly #view: ClusterView
   readonly #faults: InjectedFaults
   readonly #activity: ActivityLog
+  readonly #positions: Positions
+  readonly #cleared: ClearedOffsets
+  readonly #comingWrites = new ComingWrites()
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
@@ -74,7 +86,9 @@ export class Instruments {
     const waits = new Waits(system.timers, (text, history = []) => {
       for (const line of [`a test is still waiting: ${text}`, ...history]) logger.warn(line)
     })
-    this.#view = new ClusterView(nodes, waits)
+    this.#view = new ClusterView(nodes, waits, options.faultyNodes)
+    this.#positions = new Positions(system.clock)
+    this.#cleared = new ClearedOffsets(this.#view)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
       wait: (hit, progress, waitOptions) => {
@@ -104,6 +118,7 @@ export class Instruments {
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
     for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
     this.#times.set(system, [time, groupTime])
+    this.#positions.forgetFetches()
     const context: Controlled = {
       controls: this.controls,
       messagePages: (...args) => messagePages(this.#view, this.#activity.requestLog, ...args),
@@ -117,6 +132,8 @@ export class Instruments {
       requests: this.#activity.requestLog,
       earlyAcks: this.#earlyAcks,
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
+      clearedOffsetOf: this.#cleared.of,
+      listeners: [this.#positions, this.#comingWrites],
       listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
       onJournal: this.#activity.journals.add,
@@ -157,22 +174,33 @@ export class Instruments {
       faults: this.#faults,
       clock: testClock(view, { wallMs: () => this.#wallMs, advance: (...args) => this.#advance(...args) }),
       activity: this.#activity.activity,
-      findings: async (options) =>
-        (await import('./findings.ts')).findingsOf(view, this.#system, this.#options.members !== undefined, options),
+      findings: async (options) => {
+        if (this.#faults.isEmpty) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view))
+        return (await import('./findings.ts')).findingsOf(
+          view,
+          this.#system,
+          this.#options.members !== undefined,
+          options,
+        )
+      },
       produce: (name, records) => produce(view, name, records, clock.wallMs(), this.#wallMs),
       messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
         waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
-      waitForGroup: (...args) => waitForGroup(view, ...args),
+      waitForGroup: (...args) => waitForGroup(view, clock, this.#positions, ...args),
+      waitForIdle: (options = {}) => waitForIdle(view, clock, this.#comingWrites, options),
       waitForNoLag: (...args) => waitForNoLag(view, ...args),
       waitForPartition: (...args) => waitForPartition(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),
-      reset: () => this.#inTurn(() => this.#reset()),
+      clear: (options = {}) => this.#inTurn(() => this.#clear(options)),
+      // Other keys are not refused, since `beforeEach(broker.reset)` passes the context of the test runner.
+      reset: (options: ResetOptions = {}) => this.#inTurn(() => this.#reset(options?.nodes === true)),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
       restore: (name = DEFAULT_SNAPSHOT) =>
         this.#inTurn(async () => {
           await this.#endDisruptions()
-          return snapshots.restore(name)
+          snapshots.ensureExists(name)
+          await this.#replaceData(() => snapshots.restore(name))
         }),
     }
   }
@@ -187,21 +215,52 @@ export class Instruments {
     while (clock.wallMs() === realMs) await endOfTurn(timers)
   }
 
-  async #reset(): Promise<void> {
-    const { topics, schemas = [], backup } = this.#options.initialData()
+  async #clear(options: ClearOptions): Promise<void> {
+    const topics = topicsToClear(this.#view, options)
     await this.#endDisruptions()
-    this.#shift.steps = REAL_TIME
-    await replaceTopics(this.#view, topics)
-    await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
+    await this.#cleared.clear(topics, options)
     this.#activity.clear()
   }
 
-  /** Queues the calls to `reset`, `snapshot` and `restore`, so that only one of them runs at a time. */
+  async #reset(withNodes: boolean): Promise<void> {
+    const { topics, schemas = [], backup } = this.#options.initialData()
+    await this.#endDisruptions()
+    if (withNodes) await this.#view.faultyNodes?.repair()
+    await this.#replaceData(async () => {
+      this.#shift.steps = REAL_TIME
+      await replaceTopics(this.#view, topics)
+      await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
+      this.#activity.clear()
+    })
+  }
+
+  /** Runs `replace` when the cluster has settled, and while the requests of clients wait. */
+  async #replaceData(replace: () => Promise<void>): Promise<void> {
+    const view = this.#view
+    const { pause } = this.#faults
+    const faulty = view.faultyNodes?.describe()
+    const hint = faulty && `${faulty}; reset({ nodes: true }) heals and starts all nodes`
+    if (hint) this.#options.logger.warn(hint)
+    try {
+      await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => lateBroker(view))
+      // A single node may be part of a cluster whose other coordinators it cannot see.
+      await (view.faultyNodes ? coordinatorsReady(view) : view.brokers[0]!.settled())
+      await pause.during(async () => {
+        await view.waits.atMost(CREATED_WITHIN_MS, () => !pause.mayCreateTopics)
+        await replace()
+      })
+    } catch (error) {
+      if (hint && error instanceof Error) error.message += ` (${hint})`
+      throw error
+    }
+  }
+
+  /** Queues the calls to `clear`, `reset`, `snapshot` and `restore`, so that only one of them runs at a time. */
   #inTurn(change: () => Promise<void>): Promise<void> {
     if (this.#options.initialData().backup?.restore === undefined) return this.#changes.run('all', change)
     return Promise.reject(
       new RangeError(
-        'a restored cluster has no resets and snapshots: they would delete its records from tiered storage',
+        'a restored cluster has no resets and snapshots, and cannot be cleared: that would delete its records from tiered storage',
       ),
     )
   }

@@ -173,7 +173,8 @@ class TopicReader<Result> {
   }
 }
 
-function heldBack({ topic, index, log, highWatermark, lastStableOffset }: Partition): string | undefined {
+/** Says why consumers cannot read to the end of a partition, if they cannot. */
+export function heldBack({ topic, index, log, highWatermark, lastStableOffset }: Partition): string | undefined {
   if (lastStableOffset < highWatermark)
     return `an open transaction holds back the records of ${topic}-${index} from offset ${lastStableOffset}`
   if (highWatermark < log.logEndOffset)

@@ -8,8 +8,9 @@ import { hasSucceeded } from '../client/outcomes.ts'
 import { creationOf, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
 import { fillPartition } from '../initial-data/local-cluster/fill-partition.ts'
-import { findOffsets, groupIdsOf } from '../initial-data/local-cluster/groups.ts'
+import { findGroups, findOffsets } from '../initial-data/local-cluster/groups.ts'
 import { connectionTo } from '../initial-data/local-cluster/local-connection.ts'
+import { coordinatorsReady, missingCoordinator } from '../initial-data/local-cluster/readiness.ts'
 import { committedBatches } from './messages.ts'
 import { restoreShareProgress, type ShareProgress, shareProgress } from './share-groups.ts'
 
@@ -60,6 +61,7 @@ export class Snapshots {
    */
   async take(name: string): Promise<void> {
     const view = this.#view
+    await coordinatorsReady(view)
     await view.transactionsEnded()
     const { steps } = this.#shift
     const { image } = view
@@ -70,13 +72,23 @@ export class Snapshots {
       for (const { partition } of await view.leadersOf(topic)) partitions.push(await this.#copy(partition, taken))
       topics.push({ topic: creationOf(topic, image), partitions })
     }
+    const progress = () => ['the groups are not copied', missingCoordinator(view)] as const
+    this.#known.set(name, { topics, steps, ...(await view.waits.until(() => this.#copyGroups(), progress)) })
+  }
+
+  /** Returns undefined if a coordinator does not answer. */
+  async #copyGroups(): Promise<Pick<Snapshot, 'groups' | 'shareGroups'> | undefined> {
+    const view = this.#view
+    const listed = missingCoordinator(view) === undefined ? await findGroups(view) : undefined
     const groups = new Map<string, readonly CommittedOffset[]>()
     const shareGroups = new Map<string, readonly ShareProgress[]>()
-    for (const groupId of (await Promise.all(view.brokers.map(groupIdsOf))).flat()) {
-      groups.set(groupId, await findOffsets(view, groupId))
+    for (const { groupId, type } of listed ?? []) {
+      const offsets = type === 'share' ? [] : await findOffsets(view, groupId)
+      if (offsets === undefined) return undefined
+      groups.set(groupId, offsets)
       shareGroups.set(groupId, await shareProgress(view, groupId))
     }
-    this.#known.set(name, { topics, groups, shareGroups, steps })
+    return listed && missingCoordinator(view) === undefined ? { groups, shareGroups } : undefined
   }
 
   /** Copies the committed batches of a partition, and adds their size to `taken`, the running size of the snapshot. */
@@ -94,16 +106,16 @@ export class Snapshots {
     return { index, logStartOffset: log.logStartOffset, batches: copied }
   }
 
-  /**
-   * Replaces all topics and groups by those of a snapshot. If there is no snapshot with this name, throws a RangeError
-   * that lists the existing snapshots.
-   */
+  /** @throws RangeError that lists the existing snapshots */
+  ensureExists(name: string): void {
+    if (this.#known.has(name)) return
+    throw new RangeError(`there is no snapshot ${name}: ${[...this.#known.keys()].join(', ') || 'none was taken'}`)
+  }
+
+  /** Replaces all topics and groups by those of a snapshot. */
   async restore(name: string): Promise<void> {
-    const snapshot = this.#known.get(name)
-    if (snapshot === undefined) {
-      const known = [...this.#known.keys()].join(', ') || 'none was taken'
-      throw new RangeError(`there is no snapshot ${name}: ${known}`)
-    }
+    this.ensureExists(name)
+    const snapshot = this.#known.get(name)!
     this.#shift.steps = snapshot.steps
     await replaceTopics(
       this.#view,
@@ -128,7 +140,7 @@ export class Snapshots {
     const existing = offsets.filter(({ topic }) => this.#view.findTopic(topic) !== undefined)
     if (existing.length === 0) return
     const commit = async () => {
-      const commits = this.#view.brokers.map((broker) => commitOffsets(connectionTo(broker), groupId, existing))
+      const commits = this.#view.coordinators.map((broker) => commitOffsets(connectionTo(broker), groupId, existing))
       return (await Promise.all(commits)).flat().some(hasSucceeded) ? true : undefined
     }
     await this.#view.waits.until(commit, () => `the offsets of group ${groupId} could not be committed`)

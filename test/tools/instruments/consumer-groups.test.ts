@@ -53,7 +53,7 @@ t.test('a group that uses the new consumer protocol (KIP-848)', async (t) => {
   await t.test(
     'is seen as stable by waitForGroup(), and appears in the output of `odradek groups` and in the metrics',
     async (t) => {
-      const group = await broker.waitForGroup(groupId, { members: 1 })
+      const group = await broker.waitForGroup(groupId, { members: 1, timeoutMs: 1 })
       t.match(group, { state: 'Stable', members: [{ memberId: 'member-1' }] })
       t.equal((await broker.waitForNoLag(groupId)).length, 1)
       t.match(await odradek('groups', 'list'), /readers/)

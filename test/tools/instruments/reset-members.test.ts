@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { startBroker } from '../../../src/index.ts'
 import { Wire } from '../../api/harness.ts'
 import { joinOf } from '../../api/streams-commands.ts'
+import { eventually } from '../../until.ts'
 
 t.test('broker.reset() deletes the committed offsets of groups even while their members keep rejoining', async (t) => {
   const broker = await startBroker({ topics: { orders: { partitions: 1, seed: ['a'] } } })
@@ -29,7 +30,8 @@ t.test('broker.reset() deletes the committed offsets of groups even while their 
     await broker.stop()
   })
   for (const groupId of ['consumer', 'streams'] as const) {
-    await broker.waitForGroup(groupId)
+    // These members never fetch, so a longer limit would only delay the test.
+    await eventually(() => broker.waitForGroup(groupId, { timeoutMs: 1 }), Boolean)
     const { memberEpoch } = await joins[groupId]()
     const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }] }]
     const commit = { groupId, memberId: 'a', generationIdOrMemberEpoch: memberEpoch, topics }

@@ -8,6 +8,7 @@ import { deleteTopics } from '../../client/topics.ts'
 import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
 import { deleteAllGroups } from './groups.ts'
 import { connectionTo } from './local-connection.ts'
+import { CAUGHT_UP_WITHIN_MS, lateFollower } from './readiness.ts'
 
 /** The time limit for a request to the controller, and for the resulting metadata change to reach all nodes. */
 const WITHIN_MS = 5000
@@ -16,13 +17,13 @@ const MARKERS_WITHIN_MS = 1000
 /** Deletes all topics, groups and open transactions, and creates the given topics. */
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
-  await Promise.all(view.brokers.map(abortTransactions))
+  await Promise.all(view.coordinators.map(abortTransactions))
   // Wait for the abort markers to be written before recreating the topics, or a late marker could land in a new topic.
   // Use a timeout, because a marker for a leaderless partition may never be written.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   const { broker } = await view.brokerAtController()
   for (const { registry } of view.nodes()) registry?.expectDeletion()
-  await Promise.all([deleteAllTopics(view, broker), ...view.brokers.map(deleteAllGroups)])
+  await Promise.all([deleteAllTopics(view, broker), ...view.coordinators.map(deleteAllGroups)])
   await broker.createTopics(topics)
   const { offset } = view.image
   const isNew = (image: MetadataImage) =>
@@ -54,9 +55,12 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
   const partitionIn = ({ topics }: MetadataImage) => topics.byName.get(topic)?.partitions.get(index)
   // Wait for the target node to join the ISR. A node that has just started is still catching up, and cannot be elected
   // leader.
-  const isCatchingUp = () =>
-    view.image.cluster.brokers.get(nodeId)?.fenced === false && !partitionIn(view.image)?.isr.includes(nodeId)
-  await view.waits.atMost(WITHIN_MS, () => !isCatchingUp())
+  await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => {
+    const partition = partitionIn(view.image)
+    const pair = view.connectedBrokers.filter((broker) => [nodeId, partition?.leader].includes(broker.nodeId))
+    if (pair.length > 1 && view.image.cluster.brokers.get(nodeId)?.fenced) return `broker ${nodeId} is fenced`
+    return partition && lateFollower(pair, topic, partition)
+  })
   const replicas = [nodeId, ...current.replicas.filter((id) => id !== nodeId)]
   const what = `${topic}-${index} could not move to node ${nodeId}`
   const controller = connectionTo((await view.brokerAtController()).broker)
@@ -65,6 +69,10 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
   for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
     if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
   await applied(view, (image) => partitionIn(image)?.leader === nodeId)
+  // The new leader knows its high watermark once its followers have fetched, which a stalled one does not.
+  await view.waits.patiently(WITHIN_MS, () =>
+    view.stalledBrokers.length > 0 || view.findLeader(topic, index) ? undefined : `${topic}-${index} has no leader`,
+  )
 }
 
 /**
@@ -74,6 +82,7 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
 export async function applied(view: ClusterView, hasChange: (image: MetadataImage) => boolean): Promise<void> {
   await Promise.all(
     view.nodes().map(async ({ watch, broker }) => {
+      if (broker && view.faultyNodes?.isIsolated(broker.nodeId)) return
       await watch.until(hasChange, WITHIN_MS)
       await broker?.settled()
     }),

@@ -16,6 +16,17 @@ export interface Leader {
   readonly partition: Partition
 }
 
+/** The nodes of a cluster in this process that a test has taken down or cut off. */
+export interface FaultyNodes {
+  isIsolated(nodeId: number): boolean
+  /** Returns whether a majority of the controllers runs and is connected. */
+  hasQuorum(): boolean
+  /** Returns undefined if there are none. */
+  describe(): string | undefined
+  /** Heals and starts all of them, and waits for full ISRs. */
+  repair(): Promise<void>
+}
+
 type BrokerNode = NodeComponents & { readonly broker: BrokerPart }
 
 const isBrokerNode = (node: NodeComponents): node is BrokerNode => node.broker !== undefined
@@ -25,8 +36,11 @@ export class ClusterView {
   readonly waits: Waits
   /** Returns the running nodes. */
   readonly nodes: () => readonly NodeComponents[]
+  /** Undefined for a single node. */
+  readonly faultyNodes: FaultyNodes | undefined
 
-  constructor(nodes: () => readonly NodeComponents[], waits: Waits) {
+  constructor(nodes: () => readonly NodeComponents[], waits: Waits, faultyNodes?: FaultyNodes) {
+    this.faultyNodes = faultyNodes
     this.nodes = nodes
     this.waits = waits
   }
@@ -36,6 +50,18 @@ export class ClusterView {
     const brokers = this.nodes().flatMap(({ broker }) => broker ?? [])
     if (brokers.length === 0) throw new Error('no broker is running')
     return brokers
+  }
+
+  /** The running brokers that are not isolated. */
+  get connectedBrokers(): BrokerPart[] {
+    return this.nodes().flatMap(({ broker }) => (broker && !this.faultyNodes?.isIsolated(broker.nodeId) ? broker : []))
+  }
+
+  /** The running brokers, without those that cannot learn that others have taken over their groups and transactions. */
+  get coordinators(): BrokerPart[] {
+    return this.brokers.filter(
+      ({ nodeId }) => !(this.faultyNodes?.isIsolated(nodeId) && this.image.cluster.brokers.get(nodeId)?.fenced),
+    )
   }
 
   get hasBroker(): boolean {
@@ -128,7 +154,7 @@ export class ClusterView {
   leaderOf(topic: string, index: number): Promise<Leader> {
     return this.waits.until(
       () => this.findLeader(topic, index),
-      () => `${topic}-${index} has no leader`,
+      () => [`${topic}-${index} has no leader`, this.faultyNodes?.describe()],
     )
   }
 
@@ -158,6 +184,8 @@ export class ClusterView {
   brokerAtController(): Promise<BrokerNode> {
     const look = () => {
       const active = this.findController()
+      if (active && this.faultyNodes?.isIsolated(active.quorum.leader.id) && this.faultyNodes.hasQuorum())
+        return undefined
       if (active === undefined || isBrokerNode(active)) return active
       return this.liveBrokerNodes.find(({ quorum }) => quorum.answeringLeaderId === active.quorum.leader.id)
     }
@@ -168,7 +196,7 @@ export class ClusterView {
 
   /** Whether any transaction has been committed or aborted, but still lacks its marker in some partitions. */
   get hasEndingTransaction(): boolean {
-    return this.brokers.some((broker) => transactionsOf(broker, ['PrepareCommit', 'PrepareAbort']).length > 0)
+    return this.coordinators.some((broker) => transactionsOf(broker, ['PrepareCommit', 'PrepareAbort']).length > 0)
   }
 
   async transactionsEnded(): Promise<void> {

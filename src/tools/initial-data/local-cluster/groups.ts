@@ -3,11 +3,11 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { BrokerPart } from '../../../node/broker/broker-part.ts'
 import { type CommittedOffset, committedOffsets } from '../../client/group-offsets.ts'
-import { deleteGroups, tryDescribeGroup, tryListGroups } from '../../client/groups.ts'
+import type { GroupInfo } from '../../client/group-types.ts'
+import { deleteGroups, type ListedGroup, listGroupsAt, tryDescribeGroup, tryListGroups } from '../../client/groups.ts'
 import { hasSucceeded } from '../../client/outcomes.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import { connectionTo } from './local-connection.ts'
-import type { GroupState } from './types.ts'
 
 const RESET = 'the broker was reset'
 /**
@@ -17,37 +17,39 @@ const RESET = 'the broker was reset'
  */
 const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
 
-export interface DescribedGroup extends GroupState {
-  /** The topics that the members subscribe to. */
-  readonly topics: readonly string[]
+/** Returns the coordinator's description of a group, or undefined if the group currently has no coordinator. */
+export async function findGroup(view: ClusterView, groupId: string): Promise<GroupInfo | undefined> {
+  const answers = await Promise.all(view.coordinators.map((broker) => tryDescribeGroup(connectionTo(broker), groupId)))
+  return answers.find(hasSucceeded)
 }
 
-/** Returns the coordinator's description of a group, or undefined if the group currently has no coordinator. */
-export async function findGroup(view: ClusterView, groupId: string): Promise<DescribedGroup | undefined> {
-  const answers = await Promise.all(view.brokers.map((broker) => tryDescribeGroup(connectionTo(broker), groupId)))
-  const group = answers.find(hasSucceeded)
-  if (group === undefined) return undefined
-  const members = group.members.map(({ memberId, clientId }) => ({ memberId, clientId }))
-  return { groupId, state: group.state, members, topics: group.topics }
+/** Returns the groups that the running brokers coordinate, or undefined while one of them is loading. */
+export async function findGroups(view: ClusterView): Promise<ListedGroup[] | undefined> {
+  const answers = await Promise.all(view.coordinators.map((broker) => tryListGroups(connectionTo(broker))))
+  return answers.some(({ errorCode }) => errorCode) ? undefined : answers.flatMap(({ groups }) => groups)
+}
+
+export async function groupsWithMembers(view: ClusterView): Promise<string[] | undefined> {
+  return (await findGroups(view))?.flatMap(({ groupId, state }) => (['Empty', 'Dead'].includes(state) ? [] : groupId))
 }
 
 /**
- * Returns the ids of the groups that a broker coordinates. Groups that the coordinator is still loading are left out.
+ * Returns the committed offsets of a group, or undefined if it currently has no coordinator. Offsets for topics that no
+ * longer exist are left out.
  */
-export async function groupIdsOf(broker: BrokerPart): Promise<string[]> {
-  return (await tryListGroups(connectionTo(broker))).groups.map(({ groupId }) => groupId)
-}
-
-/** Returns the committed offsets of a group. Offsets for topics that no longer exist are left out. */
-export async function findOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
-  const answers = await Promise.all(view.brokers.map((broker) => committedOffsets(connectionTo(broker), [groupId])))
-  const { offsets = [] } = answers.flat().find(hasSucceeded) ?? {}
-  return offsets.filter(({ topic }) => view.findTopic(topic) !== undefined)
+export async function findOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[] | undefined> {
+  const answers = await Promise.all(
+    view.coordinators.map((broker) => committedOffsets(connectionTo(broker), [groupId])),
+  )
+  return answers
+    .flat()
+    .find(hasSucceeded)
+    ?.offsets.filter(({ topic }) => view.findTopic(topic) !== undefined)
 }
 
 /** Deletes the groups that a broker coordinates. */
 export async function deleteAllGroups(broker: BrokerPart): Promise<void> {
-  const groupIds = await groupIdsOf(broker)
+  const groupIds = (await listGroupsAt(connectionTo(broker))).map(({ groupId }) => groupId)
   if (groupIds.length === 0) return
   await Promise.all(groupIds.map((groupId) => removeMembersAt(broker, groupId, RESET)))
   for (const { groupId, errorCode } of await deleteGroups(connectionTo(broker), groupIds))

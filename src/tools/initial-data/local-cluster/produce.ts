@@ -16,6 +16,7 @@ import type { ClusterView, Leader } from './cluster-view.ts'
 import { encodedRecords } from './framed-records.ts'
 import { checkedRecords, inSteps, listOfRecords } from './given-records.ts'
 import { connectionTo } from './local-connection.ts'
+import { CAUGHT_UP_WITHIN_MS, lateFollower } from './readiness.ts'
 import type { ProducedRecord } from './types.ts'
 
 class RefusedWrite extends ExpectedError {}
@@ -204,6 +205,7 @@ async function append(view: ClusterView, topic: TopicImage, index: number, { byt
     const { logEndOffset } = leader.partition.log
     const answer = await sendToLeader(view, topic, leader, bytes)
     if (answer?.errorCode === ErrorCode.NONE) return answer.baseOffset
+    if (answer?.errorCode === ErrorCode.NOT_ENOUGH_REPLICAS && (await regainsMinIsr(view, leader))) continue
     if (answer !== undefined) {
       const detail = answer.errorMessage ? ` (${answer.errorMessage})` : ''
       throw new RefusedWrite(`${place}: ${name} answered ${errorName(answer.errorCode)}${detail}`)
@@ -212,6 +214,16 @@ async function append(view: ClusterView, topic: TopicImage, index: number, { byt
     if (log.logEndOffset > logEndOffset && log.epochOf(logEndOffset) <= leaderEpoch)
       throw new Error(`${place}: the leader of ${name} changed during the write, which may have been stored`)
   }
+}
+
+/** Waits for the followers that are catching up, and returns whether enough replicas are in sync then. */
+async function regainsMinIsr(view: ClusterView, { partition }: Leader): Promise<boolean> {
+  const { topic, index } = partition
+  await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => {
+    const known = view.findTopic(topic)?.partitions.get(index)
+    return known && !partition.hasEnoughInSync ? lateFollower(view.connectedBrokers, topic, known) : undefined
+  })
+  return partition.hasEnoughInSync
 }
 
 /** Resolves with the leader's response, or with undefined when another broker has replaced the leader. */

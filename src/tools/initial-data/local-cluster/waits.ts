@@ -10,8 +10,17 @@ export class WaitTimeout extends ExpectedError {
 
 /** Refuses unknown options, so that a misspelt one is not ignored. */
 export function checkOptionNames(options: object, known: readonly string[]): void {
+  if (typeof options === 'string' || (Array.isArray(options) && options.length > 0))
+    throw new TypeError(`the options are an object with any of ${known.join(', ')}`)
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known.join(', ')}`)
+}
+
+/** Refuses an option that is given, but is no list of names. */
+export function checkNames(option: string, names: unknown, example: string): void {
+  if (names === undefined) return
+  if (!(Array.isArray(names) && names.length > 0 && names.every((name) => typeof name === 'string')))
+    throw new TypeError(`${option} must be a list of names, such as ['${example}']`)
 }
 
 export const DEFAULT_TIMEOUT_MS = 10_000
@@ -21,6 +30,8 @@ export const DEFAULT_TIMEOUT_MS = 10_000
  */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
+/** A wait that has looked this often, as for a client's commit interval, goes on at a slower pace. */
+const SLOW = { afterLooks: 50, lookAgainMs: 20 }
 
 /**
  * Describes how far a wait such as `waitForMessages` has got, and optionally why it is stuck. The text goes into
@@ -66,23 +77,46 @@ export class Waits {
     progress: Progress,
     options: WaitOptions = {},
     subject?: Subject,
+    defaultMs = this.#untilMs,
   ) {
     let hasEnded = false
     const poll = async (): Promise<T> => {
-      for (;;) {
+      for (let looks = 0; ; looks++) {
         const found = await look()
         if (found !== undefined || hasEnded) return found as T
-        await pause(this.#timers, LOOK_AGAIN_MS)
+        await pause(this.#timers, looks < SLOW.afterLooks ? LOOK_AGAIN_MS : SLOW.lookAgainMs)
       }
     }
     // Always check the condition at least once, even if the timeout is very short.
     const first = await look()
     if (first !== undefined) return first as T
     try {
-      return await this.for(poll(), progress, options, this.#untilMs, subject)
+      return await this.for(poll(), progress, options, defaultMs, subject)
     } finally {
       hasEnded = true
     }
+  }
+
+  /** Waits until `obstacle` returns undefined. A warning or a timeout has `state` and the last obstacle. */
+  async untilNo(
+    obstacle: () => string | undefined | Promise<string | undefined>,
+    state: string,
+    options: WaitOptions = {},
+    defaultMs = this.#untilMs,
+  ): Promise<void> {
+    let cause: string | undefined
+    const look = async (): Promise<true | undefined> => {
+      cause = await obstacle()
+      return cause === undefined || undefined
+    }
+    await this.until(look, () => [state, cause], options, undefined, defaultMs)
+  }
+
+  /** Like `untilNo`, for a cluster that a test may keep from settling on purpose: it warns, but does not time out. */
+  async patiently(limitMs: number, obstacle: () => string | undefined): Promise<void> {
+    await this.untilNo(obstacle, 'the cluster has not settled', {}, limitMs).catch((error) => {
+      if (!(error instanceof WaitTimeout)) throw error
+    })
   }
 
   /** Resolves when a condition holds, or at the latest after `limitMs`. A timeout does not cause a rejection. */

@@ -1,0 +1,147 @@
+import type { FetchRequest } from '../../../protocol/api/01-fetch.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { BoundedMap } from '../../base/bounded.ts'
+import type { RequestHeader } from '../../base/request.ts'
+import type { Clock } from '../../base/time.ts'
+import type { Cursor, Facts, Link, Member } from '../witness/facts.ts'
+
+/** A member that has not fetched by then is paused, or does not poll. Test runners give a test 5 seconds. */
+const FETCHES_WITHIN_MS = 2000
+const MAX_TRACKED = 10_000
+
+interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+interface Group {
+  readonly groupId: string
+  readonly members: readonly { readonly memberId: string; readonly partitions: readonly TopicPartition[] }[]
+}
+
+const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+
+interface Assignment {
+  readonly clientId: string
+  readonly atMs: number
+  /** When the member first asked for its committed offsets. */
+  lookedUpMs?: number
+}
+
+/** The last Fetch of a connection, with the partitions that its session implies. */
+interface LastFetch {
+  atMs: number
+  readonly cursors: Set<Cursor>
+}
+
+/** The members with one client id that are assigned one partition, each in another group. */
+interface Claims {
+  /** Those for which no connection fetches. */
+  unserved: number
+  lastAssignedMs: number
+}
+
+/**
+ * Knows whether the members of a group have their positions, which their first Fetch shows. A Fetch names no group,
+ * and services often share the default client id, so it counts the connections that read a partition.
+ */
+export class Positions implements Facts {
+  readonly #clock: Clock
+  /** By group id and member id. */
+  readonly #assignments = new BoundedMap<string, Map<string, Assignment>>(MAX_TRACKED)
+  readonly #fetches = new BoundedMap<Link, LastFetch>(MAX_TRACKED)
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  assigned({ clientId }: Link, { groupId, memberId }: Member): void {
+    const members = this.#assignments.get(groupId) ?? new BoundedMap<string, Assignment>(MAX_TRACKED)
+    this.#assignments.set(groupId, members.set(memberId, { clientId, atMs: this.#clock.monotonicMs() }))
+  }
+
+  /** A classic group is Stable with the SyncGroup of its leader, which may come before that of this member. */
+  heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
+    if (step === 'join' && isAccepted) this.assigned(link, member)
+  }
+
+  left(_link: Link, { groupId, memberId }: Member): void {
+    this.#assignments.get(groupId)?.delete(memberId)
+  }
+
+  lookedUp({ clientId }: Link, groupId: string): void {
+    for (const assignment of this.#assignments.get(groupId)?.values() ?? [])
+      if (assignment.clientId === clientId) assignment.lookedUpMs ??= this.#clock.monotonicMs()
+  }
+
+  requested(link: Link, { apiKey }: RequestHeader, request: unknown): void {
+    const last = apiKey === API_KEY.FETCH ? this.#fetches.get(link) : undefined
+    if (last === undefined) return
+    last.atMs = this.#clock.monotonicMs()
+    const { sessionEpoch, forgottenTopicsData } = request as FetchRequest
+    if (sessionEpoch <= 0) last.cursors.clear()
+    if (forgottenTopicsData.length === 0) return
+    const forgotten = new Map(forgottenTopicsData.map((one) => [one.topic || one.topicId, new Set(one.partitions)]))
+    for (const cursor of last.cursors)
+      if ((forgotten.get(cursor.topicId) ?? forgotten.get(cursor.topic))?.has(cursor.index)) last.cursors.delete(cursor)
+  }
+
+  fetching(link: Link, cursor: Cursor): void {
+    if (!this.#fetches.has(link)) this.#fetches.set(link, { atMs: this.#clock.monotonicMs(), cursors: new Set() })
+    this.#fetches.get(link)!.cursors.add(cursor)
+  }
+
+  /** After OFFSET_OUT_OF_RANGE the client looks for a new position. */
+  fetchFailed(link: Link, cursor: Cursor): void {
+    this.#fetches.get(link)?.cursors.delete(cursor)
+  }
+
+  disconnected(link: Link): void {
+    this.#fetches.delete(link)
+  }
+
+  /** Drops the connections of killed nodes, which never close and would keep the whole node in memory. */
+  forgetFetches(): void {
+    this.#fetches.clear()
+  }
+
+  /**
+   * Names a partition of `group` whose member has not fetched since its assignment, and may still do so.
+   * @param others the other groups
+   */
+  missingIn(group: Group, others: readonly Group[]): string | undefined {
+    const claims = this.#claimsOf([group, ...others])
+    const nowMs = this.#clock.monotonicMs()
+    for (const { memberId, partitions } of group.members) {
+      const assignment = this.#assignments.get(group.groupId)?.get(memberId)
+      if (assignment === undefined || nowMs - (assignment.lookedUpMs ?? assignment.atMs) > FETCHES_WITHIN_MS) continue
+      const missing = partitions
+        .map(partitionKey)
+        .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)
+      if (missing !== undefined) return `member ${memberId} has not fetched from ${missing} yet`
+    }
+    return undefined
+  }
+
+  #claimsOf(groups: readonly Group[]): Map<string, Claims> {
+    const all = new Map<string, Claims>()
+    const members = groups.flatMap(({ groupId, members }) => members.map((member) => ({ groupId, ...member })))
+    for (const { groupId, memberId, partitions } of members) {
+      const assignment = this.#assignments.get(groupId)?.get(memberId)
+      if (assignment === undefined) continue
+      for (const partition of partitions) {
+        const key = `${partitionKey(partition)} ${assignment.clientId}`
+        const { unserved = 0, lastAssignedMs = 0 } = all.get(key) ?? {}
+        all.set(key, { unserved: unserved + 1, lastAssignedMs: Math.max(lastAssignedMs, assignment.atMs) })
+      }
+    }
+    for (const [{ clientId }, { atMs, cursors }] of this.#fetches) {
+      for (const { topic, index } of cursors) {
+        const claims = all.get(`${partitionKey({ topic, partition: index })} ${clientId}`)
+        // An older Fetch may be that of the partition's former owner.
+        if (claims !== undefined && atMs >= claims.lastAssignedMs) claims.unserved--
+      }
+    }
+    return all
+  }
+}

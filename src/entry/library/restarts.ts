@@ -1,0 +1,84 @@
+import type { Logger } from '../../base/logger.ts'
+import { endOfTurn, type Timers } from '../../base/time.ts'
+import type { ClusterView, FaultyNodes } from '../../tools/initial-data/local-cluster/cluster-view.ts'
+import { CAUGHT_UP_WITHIN_MS, lateBroker } from '../../tools/initial-data/local-cluster/readiness.ts'
+import type { ClusterMember } from './cluster-member.ts'
+import type { NodeLinks } from './node-links.ts'
+
+/** Leaves time for the recovery of large logs. */
+const STARTED_WITHIN_MS = 60_000
+
+interface RestartsOptions {
+  readonly links: NodeLinks
+  readonly timers: Timers
+  readonly warnings: Logger
+  nodes(): readonly ClusterMember[]
+  view(): ClusterView
+}
+
+/** Knows which nodes a test has taken down or cut off, and brings them back. */
+export class Restarts implements FaultyNodes {
+  readonly #options: RestartsOptions
+  /** The starts that have not ended, with the ids of their nodes. */
+  readonly #pending = new Map<Promise<void>, number>()
+
+  constructor(options: RestartsOptions) {
+    this.#options = options
+  }
+
+  isIsolated(nodeId: number): boolean {
+    return this.#options.links.isIsolated(nodeId)
+  }
+
+  hasQuorum(): boolean {
+    return this.#isMajority(({ id, isRunning }) => isRunning && !this.isIsolated(id))
+  }
+
+  describe(): string | undefined {
+    const faulty = this.#options.nodes().filter(({ id, isRunning }) => !isRunning || this.isIsolated(id))
+    return faulty.map(({ id, isRunning }) => `node ${id} is ${isRunning ? 'isolated' : 'down'}`).join(', ') || undefined
+  }
+
+  /**
+   * Starts a node, and waits until it is in sync. No node can serve before a majority of the controllers runs, which
+   * the test may start next. So the start that completes the majority waits for the earlier ones.
+   */
+  async start(node: ClusterMember): Promise<void> {
+    const starting = this.#begin(node)
+    // The test may start other nodes in the same turn.
+    await Promise.race([starting, endOfTurn(this.#options.timers)])
+    if (!this.#isMajority(({ isRunning }) => isRunning)) {
+      starting.catch((error) => this.#options.warnings.warn(`node ${node.id} has not started: ${error.message}`))
+      return
+    }
+    const others = [...this.#pending].flatMap(([start, id]) => (this.isIsolated(id) ? [] : start))
+    await this.#started(Promise.all([starting, Promise.allSettled(others)]))
+    const view = this.#options.view()
+    await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => (node.isRunning ? lateBroker(view) : undefined))
+  }
+
+  async repair(): Promise<void> {
+    const { links, nodes, view } = this.#options
+    for (const { id } of nodes()) links.heal(id)
+    await Promise.all(nodes().map(({ stopping }) => stopping))
+    for (const node of nodes()) if (!node.isRunning) void this.#begin(node)
+    await this.#started(Promise.all(this.#pending.keys()))
+    await view().waits.untilNo(() => lateBroker(view()), 'the ISRs are not full', {}, STARTED_WITHIN_MS)
+  }
+
+  #begin(node: ClusterMember): Promise<void> {
+    const starting: Promise<void> = node.start().finally(() => this.#pending.delete(starting))
+    this.#pending.set(starting, node.id)
+    return starting
+  }
+
+  #started(starts: Promise<unknown>): Promise<unknown> {
+    const progress = () => [`node ${[...this.#pending.values()].join(', ')} has not started`, this.describe()] as const
+    return this.#options.view().waits.for(starts, progress, {}, STARTED_WITHIN_MS)
+  }
+
+  #isMajority(counts: (node: ClusterMember) => boolean): boolean {
+    const voters = this.#options.nodes().filter(({ roles }) => roles.includes('controller'))
+    return 2 * voters.filter(counts).length > voters.length
+  }
+}

@@ -1,0 +1,60 @@
+// Tells what a cluster still has to do after a node has gone or returned. Undefined means that nothing is left.
+import { INTERNAL_TOPICS } from '../../../api/internal-topics.ts'
+import type { PartitionImage } from '../../../metadata/image.ts'
+import type { BrokerPart } from '../../../node/broker/broker-part.ts'
+import type { ClusterView } from './cluster-view.ts'
+
+/** A follower that is throttled, or whose fetches a test fails, may never catch up. */
+export const CAUGHT_UP_WITHIN_MS = 10_000
+
+/** Names a broker that can join an ISR and has not, or that does not know the present ISRs. */
+export function lateBroker(view: ClusterView): string | undefined {
+  if (!view.faultyNodes?.hasQuorum()) return undefined
+  if (view.findController() === undefined) return 'there is no active controller'
+  const { image, connectedBrokers } = view
+  for (const { nodeId, publisher } of connectedBrokers) {
+    if (image.cluster.brokers.get(nodeId)?.fenced !== false) return `broker ${nodeId} is fenced`
+    if (publisher.appliedOffset < image.offset) return `broker ${nodeId} lacks the newest metadata`
+  }
+  for (const { name, partitions } of image.topics.byName.values()) {
+    for (const partition of partitions.values()) {
+      const late = lateFollower(connectedBrokers, name, partition)
+      if (late !== undefined) return late
+    }
+  }
+  return undefined
+}
+
+/** Names one of `brokers` that is catching up with another one in this partition. */
+export function lateFollower(
+  brokers: readonly BrokerPart[],
+  topic: string,
+  { index, leader }: PartitionImage,
+): string | undefined {
+  const led = brokers.find(({ nodeId }) => nodeId === leader)?.replicas.partition(topic, index)
+  if (!led?.isLeader) return undefined
+  const late = brokers.find(({ nodeId, replicas }) => {
+    if (led.leaderState!.remote(nodeId) === undefined || replicas.fetchers?.isStalled) return false
+    // A follower joins the ISR before it learns of the log start. As the leader it would serve deleted records.
+    const startOffset = replicas.partition(topic, index)?.log.logStartOffset ?? 0
+    return !led.isr.includes(nodeId) || startOffset < led.log.logStartOffset
+  })
+  return late && `broker ${late.nodeId} is not in sync for ${topic}-${index}`
+}
+
+/** Names a coordinator that cannot answer, so that a list of groups or transactions would be incomplete. */
+export function missingCoordinator(view: ClusterView): string | undefined {
+  const { image, connectedBrokers } = view
+  for (const { name } of INTERNAL_TOPICS) {
+    for (const index of image.topics.byName.get(name)?.partitions.keys() ?? []) {
+      const broker = view.findLeader(name, index)?.broker
+      if (broker === undefined || !connectedBrokers.includes(broker)) return `${name}-${index} has no leader`
+      if (broker.elections.isLoading || broker.publisher.appliedOffset < image.offset)
+        return `the coordinators of broker ${broker.nodeId} are loading`
+    }
+  }
+  return undefined
+}
+
+export const coordinatorsReady = (view: ClusterView): Promise<void> =>
+  view.waits.untilNo(() => missingCoordinator(view), 'not all groups and transactions have a coordinator')
