@@ -3,6 +3,7 @@ package odradektest
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // A Group is a group of consumers with its members.
@@ -21,7 +22,7 @@ type Finding struct {
 // An Entry is a request, a client, a verdict or the like, with the fields that /openapi.json describes.
 type Entry = map[string]any
 
-// WaitForGroup returns a group when it has this number of members, and each member has its partitions.
+// WaitForGroup returns a group when it has this number of members, and each member has its partitions and positions.
 func (b *Broker) WaitForGroup(t testing.TB, group string, members int) Group {
 	t.Helper()
 	return call[Group](t, b, "GET /groups/{group}", b.waiting(fields{"group": group, "members": members}))
@@ -32,6 +33,19 @@ func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Of
 	t.Helper()
 	input := fields{"group": group, "topics": strings.Join(topics, ",")}
 	return call[[]Offset](t, b, "GET /groups/{group}/lag", b.waiting(input))
+}
+
+// WaitForIdle returns when these groups, or else all groups with members, have committed all records, no transaction is
+// open, and nothing has been written for 100 ms.
+func (b *Broker) WaitForIdle(t testing.TB, groups ...string) {
+	t.Helper()
+	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ",")}))
+}
+
+// WaitForIdleLasting is WaitForIdle with another time without writes.
+func (b *Broker) WaitForIdleLasting(t testing.TB, quiet time.Duration, groups ...string) {
+	t.Helper()
+	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "quietMs": quiet.Milliseconds()}))
 }
 
 // Findings returns the findings, apart from the kinds to ignore.

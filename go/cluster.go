@@ -35,8 +35,8 @@ func (b *Broker) StopNode(t testing.TB, id int) {
 	call[any](t, b, "POST /nodes/{id}/stop", fields{"id": id})
 }
 
-// StartNode starts a node again with its data and its port. It returns when the node serves clients, which needs a
-// majority of the controllers.
+// StartNode starts a node again with its data and its port. It returns when the node is in sync, or at once while no
+// majority of the controllers runs.
 func (b *Broker) StartNode(t testing.TB, id int) {
 	t.Helper()
 	call[any](t, b, "POST /nodes/{id}/start", fields{"id": id})

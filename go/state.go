@@ -2,6 +2,7 @@ package odradektest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -24,10 +25,22 @@ func (b *Broker) AdvanceClockKeepingSessions(t testing.TB, by time.Duration) {
 	call[any](t, b, "POST /clock", fields{"advance": milliseconds(by), "keepSessions": true})
 }
 
+// Clear removes the records of these topics, or else of all topics, while their clients keep running. It also ends the faults.
+func (b *Broker) Clear(t testing.TB, topics ...string) {
+	t.Helper()
+	call[any](t, b, "POST /clear", b.waiting(fields{"topics": strings.Join(topics, ",")}))
+}
+
 // Reset deletes topics, schemas, groups, open transactions and faults, and creates the topics of the start again.
 func (b *Broker) Reset(t testing.TB) {
 	t.Helper()
 	call[any](t, b, "POST /reset", nil)
+}
+
+// ResetWithNodes heals and starts all nodes of a cluster, waits for full ISRs, and then does what Reset does.
+func (b *Broker) ResetWithNodes(t testing.TB) {
+	t.Helper()
+	call[any](t, b, "POST /reset", fields{"nodes": true})
 }
 
 // Snapshot keeps topics, schemas, committed records and group offsets in memory.

@@ -123,6 +123,10 @@ def test_groups_and_activity_are_shown(odradek_broker):
     assert "joined" in activity.events(group_id="a/b c", kind="assigned", with_tools=True)[0]["text"]
     assert "shop" in [client["client_id"] for client in activity.clients()]
     assert ([one["topic"] for one in activity.producers()], activity.transactions()) == (["orders"], [])
+    odradek_broker.produce("orders", ["unread"])
+    odradek_broker.clear(topics=["orders"])
+    odradek_broker.wait_for_idle(groups=["a/b c"], quiet=0.001)
+    assert odradek_broker.messages("orders") == []
     consumer.close()
     producer.flush()
 
@@ -163,6 +167,8 @@ def test_a_cluster_keeps_records_through_failures(odradek_cluster):
     send(odradek_cluster, b"after")
     assert [message.value for message in odradek_cluster.wait_for_messages("orders", 2)] == [b"before", b"after"]
     odradek_cluster.node(1).start()
+    odradek_cluster.node(1).heal()
+    odradek_cluster.faults.clear()
     odradek_cluster.node(1).stop()
     odradek_cluster.node(2).isolate()
     odradek_cluster.node(3).kill()

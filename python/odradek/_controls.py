@@ -18,6 +18,10 @@ def _ms(seconds: float | None) -> int | None:
     return None if seconds is None else round(seconds * 1000)
 
 
+def _names(names: str | Iterable[str] | None) -> str | None:
+    return names if names is None or isinstance(names, str) else ",".join(names)
+
+
 def _duration_text(duration: str | float | timedelta | None) -> str | None:
     if isinstance(duration, timedelta):
         duration = duration.total_seconds()
@@ -90,7 +94,7 @@ class Clock:
 
 
 class Activity:
-    """What clients did since the last reset."""
+    """What clients did since the last clear or reset."""
 
     def __init__(self, http: Http) -> None:
         self._http = http
@@ -174,15 +178,23 @@ class Controls:
             sleep(POLL_SECONDS)
 
     def wait_for_group(self, group_id: str, *, members: int = 1, timeout: float | None = None) -> Fields:
-        """Returns a group when each member has its partitions."""
+        """Returns a group when each member has its partitions and its positions."""
         return self._http.get("groups", group_id, members=members, timeout_ms=_ms(timeout))
 
     def wait_for_no_lag(
         self, group_id: str, *, topics: str | Iterable[str] = (), timeout: float | None = None
     ) -> list[Fields]:
         """Returns the offsets of a group when it has committed all records of its topics, or of `topics`."""
-        names = topics if isinstance(topics, str) else ",".join(topics)
-        return self._http.get("groups", group_id, "lag", topics=names or None, timeout_ms=_ms(timeout))
+        return self._http.get("groups", group_id, "lag", topics=_names(topics) or None, timeout_ms=_ms(timeout))
+
+    def wait_for_idle(
+        self, *, groups: str | Iterable[str] | None = None, quiet: float | None = None, timeout: float | None = None
+    ) -> None:
+        """Waits until all groups with members, or `groups`, have committed all records, and no transaction is open.
+
+        Then nothing may be written for `quiet` seconds, by default 0.1.
+        """
+        self._http.get("idle", groups=_names(groups), quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
 
     def wait_for_partition(
         self,
@@ -199,7 +211,7 @@ class Controls:
 
     def findings(self, *, ignore: Iterable[str] = ()) -> list[Fields]:
         """Returns what goes wrong, with the evidence and what to change."""
-        return self._http.get("findings", ignore=ignore if isinstance(ignore, str) else ",".join(ignore))
+        return self._http.get("findings", ignore=_names(ignore))
 
     def move_leader(self, topic: str, partition: int, node_id: int) -> None:
         self._http.post("topics", topic, "leader", partition=partition, node_id=node_id)
@@ -250,9 +262,16 @@ class Controls:
             raise TypeError("records must be a list: put a single record in brackets")
         self._http.post("processed", records=[dict(record) for record in records])
 
-    def reset(self) -> None:
-        """Deletes topics, groups, open transactions and faults, and creates the topics of the start again."""
-        self._http.post("reset")
+    def clear(self, *, topics: str | Iterable[str] | None = None, timeout: float | None = None) -> None:
+        """Removes the records of all topics, or of `topics`, while their clients keep running. Also ends the faults."""
+        self._http.post("clear", topics=_names(topics), timeout_ms=_ms(timeout))
+
+    def reset(self, *, nodes: bool = False) -> None:
+        """Deletes topics, groups, open transactions and faults, and creates the topics of the start again.
+
+        With `nodes`, it first heals and starts all nodes of a cluster.
+        """
+        self._http.post("reset", nodes=nodes or None)
 
     def snapshot(self, name: str = "default") -> None:
         """Keeps topics, committed records and group offsets in memory."""

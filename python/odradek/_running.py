@@ -64,7 +64,7 @@ class Node:
         self._http.post("nodes", self.id, "stop")
 
     def start(self) -> None:
-        """Starts the node again on its data and its port."""
+        """Starts the node again on its data and its port, and waits until it is in sync."""
         self._http.post("nodes", self.id, "start")
 
     def isolate(self) -> None:

@@ -1,7 +1,6 @@
 """Fixtures that pytest finds by itself. Tests with equal options share a process, which is reset between them."""
 
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from copy import deepcopy
 from pathlib import Path
@@ -9,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ._running import Broker, Cluster, Node, start_broker, start_cluster
+from ._running import Broker, Cluster, start_broker, start_cluster
 
 Options = dict[str, Any]
 
@@ -35,7 +34,7 @@ class _Shared:
     def for_test(self, options: Options) -> Broker:
         if self._running is not None and self._running.is_running and options == self._options:
             try:
-                _make_fresh(self._running)
+                self._running.reset(nodes=True)
             except BaseException:
                 # Only this test fails: the next test gets a new process.
                 self.stop()
@@ -49,18 +48,6 @@ class _Shared:
     def stop(self) -> None:
         if self._running is not None:
             self._running.stop()
-
-
-def _make_fresh(running: Broker) -> None:
-    nodes = running.nodes if isinstance(running, Cluster) else []
-    # A fault could keep a node from rejoining.
-    running.faults.clear()
-    for node in nodes:
-        node.heal()
-    # A start returns only when a majority of the nodes is back.
-    with ThreadPoolExecutor(max(len(nodes), 1)) as pool:
-        list(pool.map(Node.start, [node for node in nodes if not node.is_running]))
-    running.reset()
 
 
 @pytest.fixture(scope="session")

@@ -128,6 +128,13 @@ func TestGroupCatchesUp(t *testing.T) {
 	equal(t, broker.Events(t, odradektest.EventFilter{Group: "billing/eu", Kind: "assigned"})[0]["cause"], "joined")
 	equal(t, broker.GroupEvents(t, "billing/eu")[0]["event"], "join")
 	equal(t, broker.Findings(t, "twin-topic"), []odradektest.Finding{})
+	broker.WaitForIdle(t)
+	broker.Produce(t, "orders", odradektest.Record{Value: []byte("unread")})
+	broker.Clear(t, "orders")
+	broker.WaitForIdleLasting(t, time.Millisecond, "billing/eu")
+	equal(t, len(broker.Messages(t, "orders")), 0)
+	broker.ResetWithNodes(t)
+	equal(t, broker.Produce(t, "orders", odradektest.Record{Value: []byte("new")})[0].Offset, 0)
 }
 
 func TestClusterSurvivesAKill(t *testing.T) {

@@ -89,6 +89,10 @@ class ControlsTest {
             assertEquals("joined", broker.events(null, "billing/eu $1", null, "assigned", false).get(0).get("cause"));
             assertEquals("join", broker.groupEvents("billing/eu $1").get(0).get("event"));
             assertEquals(List.of(), broker.findings("twin-topic"));
+            broker.produce("orders", "unread");
+            broker.clear("orders");
+            broker.waitForIdle(Duration.ofMillis(1), "billing/eu $1");
+            assertEquals(List.of(), broker.messages("orders"));
         }
     }
 

@@ -2,12 +2,10 @@ package odradek.junit;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -111,7 +109,7 @@ public final class Broker implements AutoCloseable {
         return read(topic, "decoded", count).list(Json::fields);
     }
 
-    /** Returns a group when it has this number of members, and each member has its partitions. */
+    /** Returns a group when it has this number of members, and each member has its partitions and positions. */
     public Map<String, Object> waitForGroup(String groupId, int members) {
         return waiting(http.route("GET /groups/{group}", groupId).with("members", members)).fields();
     }
@@ -120,6 +118,19 @@ public final class Broker implements AutoCloseable {
     public List<Offset> waitForNoLag(String groupId, String... topics) {
         return waiting(http.route("GET /groups/{group}/lag", groupId).with("topics", joined(topics)))
                 .list(found -> new Offset(found.text("topic"), found.integer("partition"), found.number("offset")));
+    }
+
+    /**
+     * Returns when these groups, or else all groups with members, have committed all records, no transaction is open, and
+     * nothing has been written for 100 ms.
+     */
+    public void waitForIdle(String... groups) {
+        waiting(http.route("GET /idle").with("groups", joined(groups)));
+    }
+
+    /** Like {@link #waitForIdle(String...)}, with another time without writes. */
+    public void waitForIdle(Duration quiet, String... groups) {
+        waiting(http.route("GET /idle").with("groups", joined(groups)).with("quietMs", quiet.toMillis()));
     }
 
     /** The leader of a partition, or -1 if it has none, and its replicas. */
@@ -210,9 +221,19 @@ public final class Broker implements AutoCloseable {
         http.route("POST /clock").with("advance", duration.toMillis() + "ms").with("keepSessions", true).send();
     }
 
+    /** Removes the records of these topics, or else of all topics, while their clients keep running. Also ends the faults. */
+    public void clear(String... topics) {
+        waiting(http.route("POST /clear").with("topics", joined(topics)));
+    }
+
     /** Deletes topics, schemas, groups, open transactions and faults, and creates the topics of the start again. */
     public void reset() {
         http.route("POST /reset").send();
+    }
+
+    /** Heals and starts all nodes of a cluster, waits for full ISRs, and then does what {@link #reset} does. */
+    public void resetWithNodes() {
+        http.route("POST /reset").with("nodes", true).send();
     }
 
     /** Keeps topics, schemas, committed records and group offsets in memory. */
@@ -317,11 +338,7 @@ public final class Broker implements AutoCloseable {
         if (nodes().size() == 1) return;
         nodes().forEach(Node::heal);
         nodes().forEach(Node::release);
-        // A start returns only when a majority of the nodes is back, so each start needs a thread of its own.
-        var starts = new ArrayList<CompletableFuture<Void>>();
-        for (var node : nodes())
-            if (!node.isRunning()) starts.add(CompletableFuture.runAsync(node::start, task -> new Thread(task).start()));
-        starts.forEach(CompletableFuture::join);
+        for (var node : nodes()) if (!node.isRunning()) node.start();
     }
 
     private Json read(String topic, String format, Integer count) {

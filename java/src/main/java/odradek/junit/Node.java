@@ -36,7 +36,7 @@ public final class Node {
         http.route("POST /nodes/{id}/stop", id).send();
     }
 
-    /** Starts the node again with its data and its port, and returns when it serves clients. */
+    /** Starts the node again with its data and its port, and returns when it is in sync. */
     public void start() {
         http.route("POST /nodes/{id}/start", id).send();
     }

@@ -75,6 +75,12 @@ public @interface Odradek {
     boolean reset() default true;
 
     /**
+     * Whether each test begins with {@link Broker#clear}, in place of a reset. It suits Spring tests, since running
+     * listeners do not notice it. It also removes the records of {@link #seeds}.
+     */
+    boolean clear() default false;
+
+    /**
      * The system property that gets the broker's address. A Spring test context gets this property too, and always
      * {@code spring.kafka.bootstrap-servers}.
      */

@@ -33,8 +33,10 @@ final class OdradekExtension
         // After EmbeddedKafkaBroker.destroy() the remaining tests run without a broker.
         if (broker.isClosed) return;
         fixture.publishAddress();
-        broker.recover();
-        if (fixture.options.resets() && !usesSpring(context)) broker.reset();
+        var clears = fixture.options.annotation().clear();
+        if (!clears && fixture.options.resets() && !usesSpring(context)) broker.resetWithNodes();
+        else broker.recover();
+        if (clears) broker.clear();
     }
 
     @Override
