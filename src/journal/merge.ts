@@ -1,4 +1,5 @@
 import type { Entry, JournalPage } from '../../protocol/journal.ts'
+import { groupBy } from '../base/group-by.ts'
 import type { ClusterEvent } from './events.ts'
 
 /** An entry stops growing after this pause, or at this age. */
@@ -94,7 +95,11 @@ export class JournalMerge {
     const times = sources.filter(({ isReachable }) => isReachable).map(({ nowMs }) => nowMs)
     const limitMs = isLast || times.length < 2 ? Number.POSITIVE_INFINITY : Math.min(...times)
     const lists = sources.map((source) => {
-      const isDue = (item: Item, at: number) => at < source.held || item.atMs < limitMs
+      const isOld = (item: Item, at: number) => at < source.held || item.atMs < limitMs
+      const isRead = readBy(
+        source.items.filter((item, at) => isOld(item, at) && 'lastMs' in item && item.lastMs >= limitMs),
+      )
+      const isDue = (item: Item, at: number) => isOld(item, at) || isRead(item)
       const due = source.items.filter(isDue)
       source.items = source.items.filter((item, at) => !isDue(item, at))
       source.held = source.items.length
@@ -116,6 +121,16 @@ export class JournalMerge {
     }
     return this.#sources.get(nodeId)!
   }
+}
+
+/** Returns a test for the writes whose records one of `runs` has read. They must not wait while that read goes ahead. */
+function readBy(runs: readonly Item[]): (item: Item) => boolean {
+  const reads = groupBy(
+    runs.filter((run) => run.kind === 'received'),
+    ({ topic, partition }) => `${topic} ${partition}`,
+  )
+  return (item) =>
+    item.kind === 'wrote' && (reads.get(`${item.topic} ${item.partition}`) ?? []).some(({ end }) => item.start < end)
 }
 
 /** A run counts from its beginning, and a commit from its last change. */

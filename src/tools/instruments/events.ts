@@ -4,6 +4,7 @@ import { Account } from '../../journal/account.ts'
 import { fits } from '../../journal/events.ts'
 import { lineOf } from '../../journal/line.ts'
 import { JournalMerge } from '../../journal/merge.ts'
+import { writesFirst } from '../../journal/order.ts'
 import { EVENT_KINDS, textOf } from '../../journal/text.ts'
 import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
 import type { EventSelection, SeenEvent } from './controls.ts'
@@ -21,8 +22,7 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))
   const merge = new JournalMerge()
   for (const { nodeId, pages } of journals) for (const page of pages) merge.add(nodeId, page)
-  return new Account()
-    .tell(merge.take(true))
+  return [...writesFirst(new Account().tell(merge.take(true)))]
     .filter((event) => (kind ?? event.kind) === event.kind && fits(event, { topics, groupIds, clientIds, withTools }))
     .map((event) => ({ ...event, text: textOf(event) }))
 }

@@ -3,8 +3,10 @@ import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import { count, printable } from '../../../base/words.ts'
 import { DOCTOR_CLIENT_ID } from '../../../clients/identity.ts'
 import { type ClusterEvent, fits } from '../../../journal/events.ts'
-import { lineOf } from '../../../journal/line.ts'
-import { textOf } from '../../../journal/text.ts'
+import { lineOf, timeOf } from '../../../journal/line.ts'
+import { writesFirst } from '../../../journal/order.ts'
+import { EVENT_KINDS, textOf } from '../../../journal/text.ts'
+import { isTraffic } from '../../../journal/traffic.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { JournalReader, journalHolders } from '../../../tools/client/journal.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
@@ -15,6 +17,8 @@ import { warn } from '../common/progress.ts'
 import { isOutputClosed, writeOut } from '../common/standard-output.ts'
 import { withClient } from '../common/with-client.ts'
 import { contentsJson, contentsText, decodeOptions, registryFor } from './contents.ts'
+import { type Entry, TrafficFold } from './fold.ts'
+import type { Summary } from './summary.ts'
 import type { Written } from './written.ts'
 
 const POLL_MS = 500
@@ -27,10 +31,19 @@ const names = (describe: string) =>
 
 const watchOptions = (yargs: Argv) =>
   yargs
-    .options(bootstrapServer)
+    .positional('topics', { type: 'string', array: true, default: [], describe: 'the same as --topic' })
     .option('topic', names('only the events of this topic'))
     .option('group', names('only the events of this group'))
     .option('client', names('only the events of this client id'))
+    .option('kind', {
+      ...names('only the events of this kind; "changes" is all but the traffic'),
+      choices: ['changes', 'traffic', ...EVENT_KINDS],
+    })
+    .option('all', {
+      type: 'boolean',
+      default: false,
+      describe: 'print each event, and no summaries of steady traffic; --records, --exit and --json imply it',
+    })
     .option('records', {
       type: 'boolean',
       default: false,
@@ -44,11 +57,20 @@ const watchOptions = (yargs: Argv) =>
     .option('exit', { type: 'boolean', default: false, describe: 'print the past, and exit' })
     .option('json', { type: 'boolean', default: false, describe: 'print each event as a line of JSON' })
     .options(decodeOptions)
+    .options({
+      ...bootstrapServer,
+      timeout: {
+        ...bootstrapServer.timeout,
+        describe: `time limit for an answer: milliseconds, or a duration [default: ${TIMEOUT_MS / 1000}s]`,
+      },
+    })
 
 type Arguments = ArgumentsOf<typeof watchOptions>
 
+const topicsOf = ({ topics, topic }: Arguments): string[] => [...topics, ...topic]
+
 export const watchCommand = command(
-  'watch',
+  'watch [topics..]',
   'print what happens in a cluster: who writes, joins, receives and commits',
   watchOptions,
   async (args) => {
@@ -59,23 +81,27 @@ export const watchCommand = command(
 )
 
 async function watch(client: Client, args: Arguments): Promise<void> {
-  const { exit, last = exit ? Number.POSITIVE_INFINITY : LAST_EVENTS } = args
+  const { exit } = args
+  const fold = args.all || args.records || args.json || exit ? undefined : new TrafficFold()
   const reader = new JournalReader(client, client.system.clock)
   const topics = await client.topics(null)
   const nodeIds = journalHolders(client, topics)
   const past = await reader.read(exit, nodeIds)
   const missing = past.filter((event) => event.kind === 'gap').filter(({ cause }) => cause === 'unreachable')
   if (reader.sinceMs.size === 0) throw new CommandError(printable(`No journal can be read: ${missing[0]?.message}`))
-  for (const topic of args.topic)
+  for (const topic of topicsOf(args))
     if (!topics.some(({ name }) => name === topic)) warn(printable(`there is no topic ${topic} at present`))
-  await print(client, past, args, last)
+  const chosenPast = chosen(past, args)
+  await print(client, lastOf(fold?.past(chosenPast) ?? chosenPast, args), past, args)
   if (exit && missing.length > 0) process.exitCode = EXIT_NOT_CHECKED
   while (!exit && !isOutputClosed()) {
     await client.pause(POLL_MS)
     await learnBrokers(client)
     // A broker that has left the cluster is asked too, so that its gap is told.
     for (const nodeId of client.brokers.keys()) nodeIds.add(nodeId)
-    await print(client, await reader.read(false, nodeIds), args)
+    const all = await reader.read(false, nodeIds)
+    const events = chosen(all, args)
+    await print(client, fold?.next(events, client.system.clock.monotonicMs()) ?? events, all, args)
   }
 }
 
@@ -87,20 +113,46 @@ async function learnBrokers(client: Client): Promise<void> {
   })
 }
 
-/** Prints the `last` events that fit the filters. A gap is never left out. */
-async function print(client: Client, all: readonly ClusterEvent[], args: Arguments, last = all.length): Promise<void> {
-  const filter = { topics: args.topic, groupIds: args.group, clientIds: args.client, withTools: args.tools }
-  const fitting = all.filter((event) => fits(event, filter))
-  const events = fitting.filter(({ kind }, at) => kind === 'gap' || at >= fitting.length - last)
-  if (events.length < fitting.length && args.last === undefined)
-    warn(`${count(fitting.length - events.length, 'earlier event')} left out; --last N or --exit shows more`)
+/** Returns the events that fit the filters. A gap is never left out. */
+function chosen(all: readonly ClusterEvent[], args: Arguments): ClusterEvent[] {
+  const filter = { topics: topicsOf(args), groupIds: args.group, clientIds: args.client, withTools: args.tools }
+  const kinds = new Set<string>(['gap', ...(args.kind.length > 0 ? args.kind : EVENT_KINDS)])
+  const hasKind = (event: ClusterEvent) => kinds.has(event.kind) || kinds.has(isTraffic(event) ? 'traffic' : 'changes')
+  return [...writesFirst(all)].filter((event) => hasKind(event) && fits(event, filter))
+}
+
+function lastOf(past: readonly Entry[], { exit, last }: Arguments): Entry[] {
+  const first = past.length - (last ?? (exit ? past.length : LAST_EVENTS))
+  const kept = past.filter(({ kind }, at) => kind === 'gap' || at >= first)
+  if (kept.length < past.length && last === undefined)
+    warn(`${count(past.length - kept.length, 'earlier event')} left out; --last N or --exit shows more`)
+  return kept
+}
+
+/** @param all the events from which `entries` were chosen */
+async function print(
+  client: Client,
+  entries: readonly Entry[],
+  all: readonly ClusterEvent[],
+  args: Arguments,
+): Promise<void> {
   const writtenBy = args.records && (await import('./written.ts')).recordsOfWrites(client, all, await registryFor(args))
-  for (const event of events) {
-    if (isOutputClosed()) return
-    const written = writtenBy && event.kind === 'wrote' && !event.isDuplicate ? await writtenBy(event) : undefined
-    const text = args.json ? jsonOf(event, written) : linesOf(event, written, client.system.clock.wallMs())
-    await writeOut(Buffer.from(`${text}\n`))
+  const nowMs = client.system.clock.wallMs()
+  const textFor = async (entry: Entry) => {
+    if (entry.kind === 'summary') return summaryLine(entry, nowMs)
+    const written = writtenBy && entry.kind === 'wrote' && !entry.isDuplicate ? await writtenBy(entry) : undefined
+    return args.json ? jsonOf(entry, written) : linesOf(entry, written, nowMs)
   }
+  for (const entry of entries) {
+    if (isOutputClosed()) return
+    await writeOut(Buffer.from(`${await textFor(entry)}\n`))
+  }
+}
+
+/** A terminal shows it faint, so that the events stand out. */
+function summaryLine({ atMs, text }: Summary, nowMs: number): string {
+  const line = `${timeOf(atMs, nowMs)}  ${printable(text)}`
+  return process.stdout.isTTY && process.stdout.hasColors() ? `\u001b[2m${line}\u001b[22m` : line
 }
 
 function jsonOf(event: ClusterEvent, written: Written | undefined): string {

@@ -21,6 +21,10 @@ t.test('watch prints the past, filtered by topic, group and client', async (t) =
   t.same((await past('--group', 'billing')).lines, ofGroup)
   t.same((await past('--group', 'billing', '--last', '1')).lines, ofGroup.slice(-1))
   t.same((await past('--topic', 'other', '--client', 'odradek')).lines, ['odradek wrote 1 record to other-0, offset 0'])
+  t.same((await past('other', '--kind', 'wrote')).lines, ['odradek wrote 1 record to other-0, offset 0'])
+  t.same((await past('--group', 'billing', '--kind', 'changes')).lines, ofGroup.slice(0, 2))
+  t.same((await past('--group', 'billing', '--kind', 'traffic', '--kind', 'began')).lines, ofGroup.slice(1))
+  t.match(await past('--kind', 'typo'), { code: 1, stderr: /wrote/ })
   t.match(await past('--topic', 'typo'), { code: 0, stdout: /^$/, stderr: 'there is no topic typo at present' })
   t.match((await past('--tools')).stdout, /odradek-doctor connected/)
   t.match(await past('--last', '-1'), { code: 1, stderr: /--last must be at least 0/ })
@@ -28,6 +32,18 @@ t.test('watch prints the past, filtered by topic, group and client', async (t) =
     (await past('--json', '--topic', 'orders')).lines.map((line) => JSON.parse(line)),
     JSON.parse(JSON.stringify(await broker.activity.events({ topic: 'orders' }))),
   )
+})
+
+t.test('watch folds steady traffic, unless it is to print all', async (t) => {
+  const { broker } = await start(t, { orders: 6 })
+  await broker.produce(
+    'orders',
+    [0, 1, 2, 3, 4, 5].map((partition) => ({ value: 'v', partition })),
+  )
+  const [folded, all] = [follow(t, broker), follow(t, broker, '--all')]
+  await folded.sees(': odradek wrote 4 records')
+  for (const partition of [0, 1, 2, 3, 4, 5]) await all.sees(`to orders-${partition}`)
+  t.equal(folded.program.stdout.match(/wrote/g)?.length, 3)
 })
 
 t.test('client ids, keys and values stay text, and only their start is shown', async (t) => {
