@@ -1,4 +1,5 @@
 import { groupBy } from '../../base/group-by.ts'
+import { printable } from '../../base/words.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../tools/client/acls.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
 import {
@@ -104,8 +105,8 @@ const byText = (one: Entry, other: Entry): number => (entryText(one) < entryText
 
 /** Prints the ACLs of a resource exactly as kafka-acls does, spaces included. */
 function show(verb: string, resource: string, entries: readonly Entry[]): void {
-  const lines = entries.map((entry) => `\t${entryText(entry)}`).join('\n')
-  process.stdout.write(`${verb} ACLs for resource \`${resource}\`: \n ${lines} \n\n`)
+  const lines = entries.map((entry) => `\t${printable(entryText(entry))}`).join('\n')
+  process.stdout.write(`${verb} ACLs for resource \`${printable(resource)}\`: \n ${lines} \n\n`)
 }
 
 /** Implements `odradek acls list|add|remove`, which has the same options and output as Kafka's kafka-acls. */

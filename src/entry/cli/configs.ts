@@ -1,3 +1,4 @@
+import { printable } from '../../base/words.ts'
 import { RESOURCE } from '../../metadata/image.ts'
 import type { Client } from '../../tools/client/client.ts'
 import { alterConfigs, CONFIG_SOURCE, type Config, describeConfigs } from '../../tools/client/configs.ts'
@@ -77,12 +78,12 @@ async function describeEntity(client: Client, entity: Entity, name: string, all:
     name === ''
       ? 'Default configs for brokers in the cluster'
       : `${all ? 'All' : 'Dynamic'} configs for ${entity} ${name}`
-  return `${head} are:\n${rows.join('')}`
+  return `${printable(head)} are:\n${rows.join('')}`
 }
 
 function row({ name, value, isSensitive, synonyms }: Config): string {
   const places = synonyms.map(({ source, name, value }) => `${SOURCE_NAMES.get(source) ?? source}:${name}=${value}`)
-  return `  ${name}=${value} sensitive=${isSensitive} synonyms={${places.join(', ')}}\n`
+  return `  ${printable(`${name}=${value} sensitive=${isSensitive} synonyms={${places.join(', ')}}`)}\n`
 }
 
 async function alter({

@@ -1,4 +1,5 @@
 import { createSystem } from '../../../base/system/create-system.ts'
+import { printable } from '../../../base/words.ts'
 import type { ClientSecurity } from '../../../net/connector.ts'
 import { readPropertiesFile } from '../../../node/config/config.ts'
 import { clientSecurity } from '../../../node/connectors.ts'
@@ -101,7 +102,7 @@ export function tabbedTable(header: readonly string[], rows: Rows): string {
 }
 
 function padded(header: readonly string[], rows: Rows): string[][] {
-  const cells = [header, ...rows.map((row) => row.map(String))]
+  const cells = [header, ...rows.map((row) => row.map((cell) => printable(String(cell))))]
   const widths = header.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
   return cells.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)))
 }

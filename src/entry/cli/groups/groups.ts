@@ -1,3 +1,4 @@
+import { printable } from '../../../base/words.ts'
 import { type DescribedGroup, describedGroup } from '../../../tools/client/group-lag.ts'
 import { deleteGroups, listGroups } from '../../../tools/client/groups.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
@@ -44,7 +45,7 @@ const COLUMNS = [
 
 function groupText({ group, state, members, partitions }: DescribedGroup): string {
   const rows = partitions.map((row) => [group, ...Object.values(row).map((value) => value ?? '-')])
-  return `Group ${group}: ${state}, ${members} members\n${rows.length > 0 ? table(COLUMNS, rows) : ''}`
+  return `Group ${printable(group)}: ${state}, ${members} members\n${rows.length > 0 ? table(COLUMNS, rows) : ''}`
 }
 
 async function remove({ bootstrapServer, groups }: ArgumentsOf<typeof groupNames>): Promise<void> {

@@ -63,7 +63,8 @@ export async function reset(client: Client, line: CommandLine, groups: readonly 
     changes.push(inHashOrder(plan.changes, partitionHash))
   }
   const rows = changes.flat()
-  if (line.has('export')) return print(offsetsCsv(rows, { withGroup: line.all('group').length !== 1 }))
+  if (line.has('export'))
+    return void process.stdout.write(`${offsetsCsv(rows, { withGroup: line.all('group').length !== 1 })}\n`)
   const row = columns([widest(groups), widest(rows.map(({ topic }) => topic)), 10])
   print('')
   if (groups.length > 0) print(row(['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET']))

@@ -1,4 +1,5 @@
 import { inHashOrder, javaHash } from '../../../base/hash.ts'
+import { printable } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
 import { deleteOffsets } from '../../../tools/client/group-offsets.ts'
@@ -107,7 +108,7 @@ async function list(client: Client, line: CommandLine): Promise<void> {
   const types = chosen(line.text('type'), TYPES, 'types', 'types')
   const groups = await consumerGroups(client)
   const shown = line.given(['type', 'state'])
-  if (shown.length === 0) return print(...groups.map(({ groupId }) => groupId))
+  if (shown.length === 0) return print(...groups.map(({ groupId }) => printable(groupId)))
   const rows = groups
     .map(({ groupId, type, state }) => ({ groupId, type: pascalCase(type), state }))
     .filter(({ type, state }) => types.includes(type) && states.includes(state))

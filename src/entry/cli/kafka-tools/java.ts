@@ -1,7 +1,9 @@
 // This file imitates the Java behaviour that is visible in the output of Apache Kafka's tools, such as exception names
 // and the format of numbers.
+
 import { ErrorCode, errorMessage, errorName } from '../../../../protocol/errors.ts'
 import { JavaPattern } from '../../../base/patterns/java-pattern.ts'
+import { printable } from '../../../base/words.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
 import { CommandError } from '../common/command-error.ts'
 
@@ -71,7 +73,7 @@ export function topicMatcher(text: string): (topic: string) => boolean {
 export const columns =
   (widths: readonly number[]) =>
   (cells: readonly (string | number)[]): string =>
-    cells.map((cell, index) => String(cell).padEnd(widths[index] ?? 0)).join(' ')
+    cells.map((cell, index) => printable(String(cell)).padEnd(widths[index] ?? 0)).join(' ')
 
 /** Formats a positive number as Java's Double.toString does, for example as `1024.0` or `1.0E7`. */
 export function doubleText(value: number): string {
@@ -81,4 +83,4 @@ export function doubleText(value: number): string {
 
 /** Returns the width for a table column: the length of its longest cell, but no less than `least`. */
 export const widest = (cells: readonly (string | number)[], least = 15): number =>
-  cells.reduce<number>((width, cell) => Math.max(width, String(cell).length), least)
+  cells.reduce<number>((width, cell) => Math.max(width, printable(String(cell)).length), least)

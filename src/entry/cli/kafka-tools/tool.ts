@@ -1,4 +1,5 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
+import { printable } from '../../../base/words.ts'
 import { CommandLine, type Syntax, UsageError } from './command-line.ts'
 
 /** The release of Apache Kafka whose command-line tools are imitated here. */
@@ -15,12 +16,15 @@ export interface Tool extends Syntax {
   run(line: CommandLine): Promise<boolean>
 }
 
+/** Keeps the tabs and line ends, with which the tools lay out their output. */
+const escaped = (text: string): string => text.replace(/[^\t\n]+/g, printable)
+
 export function print(...lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''))
+  process.stdout.write(lines.map((line) => `${escaped(line)}\n`).join(''))
 }
 
 export function printError(line: string): void {
-  process.stderr.write(`${line}\n`)
+  process.stderr.write(`${escaped(line)}\n`)
 }
 
 /**
