@@ -4,24 +4,35 @@ import { count, listed } from '../../../base/words.ts'
 import { isLookingGroup } from '../../../clients/identity.ts'
 import type { ClusterEvent } from '../../../journal/events.ts'
 import { textOf } from '../../../journal/text.ts'
+import { partitionKey } from '../../../tools/client/topic-partitions.ts'
 
-const MAX_LINES = 10
-const MAX_TOPICS = 1000
-/** A group that keeps beginning partitions gets its line after this many rounds. */
+const MAX_LINES = 15
+const MAX_TOLD = 1000
+/** While events keep coming, their lines appear after this many rounds. */
 const MAX_ROUNDS = 4
 
 type Began = ClusterEvent<'began'>
-type Told = Began | ClusterEvent<'topic-created'>
+type Created = ClusterEvent<'topic-created'>
 
 /** A seek of a running consumer is no start, and may happen for each record. */
-const isStart = ({ groupIds, reason, was, commit }: Began): boolean =>
+export const isStart = ({ groupIds, reason, was, commit }: Began): boolean =>
   !groupIds.every(isLookingGroup) && reason !== 'continued' && (was === undefined || commit !== undefined)
 
-/** Words the created topics and the starts of groups. An event waits one round, since more of it may follow. */
+/**
+ * Words the new topics of each client, the start of each group, and members without a subscription. The lines wait for
+ * a round without such events, since more of a start may follow.
+ */
 export class EventLines {
   readonly #readyMs: number
-  readonly #waiting = new Map<string, { readonly events: Told[]; rounds: number; isNew: boolean }>()
-  readonly #toldTopicIds = new BoundedMap<string, true>(MAX_TOPICS)
+  /** By topic id. A second event of a topic adds the client that has asked for it. */
+  readonly #topics = new Map<string, Created>()
+  /** By member id. */
+  readonly #unsubscribed = new Map<string, ClusterEvent<'assigned'>>()
+  /** By partition and groups. After a rebalance within one start, a partition counts with its first reader. */
+  readonly #starts = new Map<string, Began>()
+  readonly #toldIds = new BoundedMap<string, true>(MAX_TOLD)
+  #rounds = 0
+  #sizeAtLastRound = 0
 
   /** @param readyMs topics from before this time are those of the start's options */
   constructor(readyMs: number) {
@@ -29,37 +40,56 @@ export class EventLines {
   }
 
   get isWaiting(): boolean {
-    return this.#waiting.size > 0
+    return this.#size > 0
+  }
+
+  get #size(): number {
+    return this.#topics.size + this.#unsubscribed.size + this.#starts.size
   }
 
   add(event: ClusterEvent): void {
-    if (event.kind === 'began' && isStart(event)) this.#hold(JSON.stringify([event.topic, event.groupIds]), event)
-    else if (event.kind === 'topic-created' && event.atMs > this.#readyMs && !this.#toldTopicIds.has(event.topicId))
-      this.#hold(event.topicId, event)
+    if (event.kind === 'began' && isStart(event)) {
+      const key = JSON.stringify([partitionKey(event), event.groupIds])
+      if (!this.#starts.has(key)) this.#starts.set(key, event)
+    } else if (event.kind === 'topic-created' && event.atMs > this.#readyMs && !this.#toldIds.has(event.topicId)) {
+      this.#topics.set(event.topicId, event)
+    } else if (event.kind === 'assigned' && !this.#toldIds.has(event.memberId)) {
+      if (event.subscription?.topics.length === 0 && event.assignment.length === 0)
+        this.#unsubscribed.set(event.memberId, event)
+      else this.#unsubscribed.delete(event.memberId)
+    }
   }
 
-  /** Ends a round, and returns the lines that are complete, or all of them. */
+  /** Ends a round, and returns the lines if they are complete, or in any case. */
   take(isAll = false): string[] {
-    const lines: string[] = []
-    for (const [key, one] of this.#waiting) {
-      const waits = !isAll && one.isNew && ++one.rounds < MAX_ROUNDS
-      one.isNew = false
-      if (waits) continue
-      this.#waiting.delete(key)
-      const last = one.events.at(-1)!
-      if (last.kind === 'topic-created') this.#toldTopicIds.set(key, true)
-      lines.push(last.kind === 'began' ? startText(one.events as Began[]) : textOf(last))
-    }
+    const waits = !isAll && this.#size > this.#sizeAtLastRound && ++this.#rounds < MAX_ROUNDS
+    this.#sizeAtLastRound = waits ? this.#size : 0
+    if (waits) return []
+    this.#rounds = 0
+    const lines = [
+      ...Array.from(groupBy([...this.#topics.values()], ({ clientId }) => clientId).values(), topicsText),
+      ...new Set(Array.from(this.#unsubscribed.values(), textOf)),
+      ...Array.from(
+        groupBy([...this.#starts.values()], ({ groupIds }) => JSON.stringify(groupIds)).values(),
+        startText,
+      ),
+    ]
+    for (const id of [...this.#topics.keys(), ...this.#unsubscribed.keys()]) this.#toldIds.set(id, true)
+    for (const events of [this.#topics, this.#unsubscribed, this.#starts]) events.clear()
     if (lines.length <= MAX_LINES + 1) return lines
-    const rest = `${lines.length - MAX_LINES} more topics and starts of groups are left out; odradek watch lists them`
+    const rest = `${lines.length - MAX_LINES} more lines on topics and groups are left out; odradek watch has them`
     return [...lines.slice(0, MAX_LINES), rest]
   }
+}
 
-  #hold(key: string, event: Told): void {
-    const one = this.#waiting.get(key) ?? { events: [], rounds: 0, isNew: true }
-    this.#waiting.set(key, Object.assign(one, { isNew: true }))
-    one.events.push(event)
-  }
+function topicsText(events: readonly Created[]): string {
+  if (events.length === 1) return textOf(events[0]!)
+  const { clientId, partitions } = events[0]!
+  const size = events.every((one) => one.partitions === partitions)
+    ? ` with ${count(partitions, 'partition')} each`
+    : ''
+  const cause = clientId === undefined ? '' : `, because ${clientId || 'a client without an id'} asked for them`
+  return `${count(events.length, 'topic')} were created${size}${cause}: ${listed(events.map(({ topic }) => topic))}`
 }
 
 function whyOf({ reason, commit }: Began): string {
@@ -69,18 +99,19 @@ function whyOf({ reason, commit }: Began): string {
   return `the ${reason}${commit === undefined ? '' : ', since it has no commit'}`
 }
 
-/** After a rebalance within one start, a partition counts with its first reader. */
-function startText(all: readonly Began[]): string {
-  const starts = [...groupBy(all, ({ partition }) => partition).values()].map(([first]) => first!)
+const topicsIn = (starts: readonly Began[]): string => listed(starts.map(({ topic }) => topic).sort())
+
+function startText(starts: Began[]): string {
   if (starts.length === 1) return textOf(starts[0]!)
   starts.sort((one, other) => one.partition - other.partition)
-  const { groupIds, topic } = starts[0]!
+  const { groupIds } = starts[0]!
   const clauses = Array.from(
     groupBy(starts, whyOf),
     ([why, alike]) =>
-      `${alike.length === 1 ? `${topic}-${alike[0]!.partition}` : `${topic} (${alike.length} partitions)`} at ${why}`,
+      `${alike.length === 1 ? partitionKey(alike[0]!) : `${topicsIn(alike)} (${alike.length} partitions)`} at ${why}`,
   )
-  const skipped = starts.reduce((sum, one) => sum + (one.skipped ? one.skipped.end - one.skipped.start : 0), 0)
-  const loss = skipped > 0 ? `. It will not get ${count(skipped, 'record')}` : ''
+  const skipping = starts.filter(({ skipped }) => skipped)
+  const offsets = skipping.reduce((sum, { skipped }) => sum + skipped!.end - skipped!.start, 0)
+  const loss = offsets > 0 ? `. It will not get ${count(offsets, 'offset')} of ${topicsIn(skipping)}` : ''
   return `${groupIds.length > 1 ? 'one of ' : ''}${listed(groupIds)} began ${clauses.join('; ')}${loss}`
 }

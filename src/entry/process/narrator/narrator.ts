@@ -1,11 +1,12 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import { printable } from '../../../base/words.ts'
 import { fits } from '../../../journal/events.ts'
+import { TRAFFIC_KINDS } from '../../../journal/traffic.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { Chronicle } from '../../../tools/findings/chronicle.ts'
 import { examine } from '../../../tools/findings/examine.ts'
 import { listen, type Stage } from './attend.ts'
-import { EventLines } from './event-lines.ts'
+import { EventLines, isStart } from './event-lines.ts'
 import { FindingLines } from './finding-lines.ts'
 import { lull, SAMPLE_MS } from './lull.ts'
 import { Pace } from './pace.ts'
@@ -14,9 +15,11 @@ import { clientOf } from './stage-client.ts'
 const ROUND_MS = 500
 /** Findings also appear by the passing of time, the last of them 15 minutes after its cause. */
 const EXAMINE = { leastMs: 1000, mostMs: 60_000, untilMs: 17 * 60_000 }
+/** A start that skips records gets the two examinations that a finding needs, from a larger share of a core. */
+const URGENT = { examinations: 2, share: 0.05 }
 /** A working application causes these all the time. They are news only after a pause. */
 const TRAFFIC = {
-  kinds: new Set(['wrote', 'received', 'committed', 'acknowledged', 'transaction', 'looked-up']),
+  kinds: new Set([...TRAFFIC_KINDS, 'looked-up']),
   pauseMs: 5000,
 }
 
@@ -25,12 +28,13 @@ export class Narrator {
   readonly findings = new FindingLines()
   readonly #stage: Stage
   readonly #events: EventLines
-  readonly #paces = { read: new Pace(), examine: new Pace() }
+  readonly #paces = { read: new Pace(), examine: new Pace(), urgent: new Pace(URGENT.share) }
   #source: { readonly client: Client; readonly chronicle: Chronicle } | undefined
   #hasNews = true
   #newsMs = performance.now()
   #trafficMs = this.#newsMs
   #examinedMs = 0
+  #urgentLeft = 0
   #wake = () => {}
 
   constructor(stage: Stage, readyMs: number) {
@@ -48,7 +52,7 @@ export class Narrator {
         if (!(error instanceof ExpectedError)) throw error
       }
       await this.#rest()
-      await lull()
+      if (this.#urgentLeft === 0) await lull()
     }
   }
 
@@ -58,12 +62,16 @@ export class Narrator {
     // The controls may have started a broker again.
     listen(this.#stage, this.#noted)
     const isDue = performance.now() >= this.#examineMs
-    if (isDue) this.#examinedMs = performance.now()
+    const pace = this.#examinePace
+    if (isDue) {
+      this.#examinedMs = performance.now()
+      this.#urgentLeft = Math.max(0, this.#urgentLeft - 1)
+    }
     const { client, chronicle } = this.#connect()
     await this.#paces.read.run(() => client.topics([]).then(() => chronicle.update()))
     for (const line of this.#events.take()) logger.info(printable(line))
     if (!isDue) return
-    const report = await this.#paces.examine.run(() => examine(client, { chronicle, omitsLogged: true }))
+    const report = await pace.run(() => examine(client, { chronicle, omitsLogged: true }))
     const lines = end.hasBegun ? [] : this.findings.take(report, performance.now())
     // A start comes before the finding that it has caused.
     if (lines.length > 0) for (const line of this.#events.take(true)) logger.info(printable(line))
@@ -76,6 +84,7 @@ export class Narrator {
     const chronicle = new Chronicle(client, (events) => {
       for (const event of events) {
         this.#events.add(event)
+        if (event.kind === 'began' && event.skipped && isStart(event)) this.#urgentLeft = URGENT.examinations
         if (this.#stage.hasOthers && fits(event, {})) this.#noted(event.kind)
       }
     })
@@ -98,9 +107,13 @@ export class Narrator {
   /** The time of the next examination. The pauses grow with the time since the last news. */
   get #examineMs(): number {
     if (this.#examinedMs - Math.max(this.#newsMs, this.#trafficMs) > EXAMINE.untilMs) return Number.POSITIVE_INFINITY
-    const quietMs = this.findings.isWaiting ? 0 : this.#examinedMs - this.#newsMs
+    const quietMs = this.findings.isWaiting || this.#urgentLeft > 0 ? 0 : this.#examinedMs - this.#newsMs
     const pauseMs = Math.min(Math.max(quietMs, EXAMINE.leastMs), EXAMINE.mostMs)
-    return Math.max(this.#examinedMs + pauseMs, this.#paces.examine.dueMs)
+    return Math.max(this.#examinedMs + pauseMs, this.#examinePace.dueMs)
+  }
+
+  get #examinePace(): Pace {
+    return this.#urgentLeft > 0 ? this.#paces.urgent : this.#paces.examine
   }
 
   /**
@@ -108,6 +121,7 @@ export class Narrator {
    * it asks them in each round.
    */
   async #rest(): Promise<void> {
+    if (this.#urgentLeft > 0) return sleep(Math.max(ROUND_MS, this.#examineMs - performance.now())).over
     await sleep(Math.max(ROUND_MS, this.#paces.read.dueMs - performance.now()) - SAMPLE_MS).over
     if (this.#hasNews || this.#events.isWaiting || this.#stage.hasOthers) return
     const { over, wake } = sleep(this.#examineMs - performance.now() - SAMPLE_MS)

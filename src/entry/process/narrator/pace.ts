@@ -8,10 +8,15 @@ const MAX_WAIT_MS = 120_000
 export class Pace {
   /** The time at which the cost of all runs is made up for. */
   #evenMs = 0
+  readonly #share: number
+
+  constructor(share = SHARE) {
+    this.#share = share
+  }
 
   /** The earliest time of the next run, on the scale of `performance.now()`. */
   get dueMs(): number {
-    return this.#evenMs - CREDIT_MS / SHARE
+    return this.#evenMs - CREDIT_MS / this.#share
   }
 
   async run<Result>(task: () => Promise<Result>): Promise<Result> {
@@ -21,8 +26,8 @@ export class Pace {
     } finally {
       const { user, system } = process.cpuUsage(before)
       const nowMs = performance.now()
-      const evenMs = Math.max(this.#evenMs, nowMs) + (user + system) / 1000 / SHARE
-      this.#evenMs = Math.min(evenMs, nowMs + CREDIT_MS / SHARE + MAX_WAIT_MS)
+      const evenMs = Math.max(this.#evenMs, nowMs) + (user + system) / 1000 / this.#share
+      this.#evenMs = Math.min(evenMs, nowMs + CREDIT_MS / this.#share + MAX_WAIT_MS)
     }
   }
 }
