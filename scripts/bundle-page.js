@@ -17,7 +17,9 @@ export async function bundlePage() {
     minify: true,
     // These options repeat tsconfig.json, since the Docker image is built without that file.
     tsconfigRaw: { compilerOptions: { jsx: 'react-jsx', jsxImportSource: 'preact' } },
-    banner: { js: '/* Includes Preact, (c) Jason Miller, and dagre, (c) Chris Pettitt. Both have the MIT License. */' },
+    banner: {
+      js: '/* Includes Preact, (c) Jason Miller; dagre, (c) Chris Pettitt; and Panzoom, (c) Timmy Willison. All have the MIT License. */',
+    },
     logLevel: 'warning',
     metafile: true,
   })

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 const PACKAGE_FOLDER = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/
-const LICENSE_FILE = /^(licen[cs]e|notice|copying)/i
+const LICENSE_FILE = /^((mit-)?licen[cs]e|notice|copying)/i
 const COMMENT = /(?:^\/\/.*\n)+|^\/\*[\s\S]*?\*\//gm
 /** The words with which the MIT, BSD and Apache licences begin. */
 const GRANT = /Permission is hereby granted|Redistribution and use|Licensed under/

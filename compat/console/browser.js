@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
 
-const TIMEOUT_MS = 30_000
+export const TIMEOUT_MS = 30_000
 const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update']
 
 export const DESKTOP = { width: 1280, height: 800 }
+export const LAPTOP = { width: 1440, height: 900 }
 export const PHONE = { width: 375, height: 740 }
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 

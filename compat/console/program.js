@@ -17,12 +17,15 @@ export async function startProgram(...args) {
         if (/^console: \S+\n/m.test(said)) resolve()
       })
   })
+  const readyLength = said.length
   const printed = (name) => new RegExp(`^${name}: (\\S+)`, 'm').exec(said)?.[1]
   return {
     url: printed('console'),
     bootstrap: printed('bootstrap'),
     controlsUrl: printed('controls')?.split(',')[0],
     registryUrl: printed('schema registry')?.split(',')[0],
+    /** Returns what it has printed since it was ready. */
+    log: () => said.slice(readyLength),
     stop: () => child.kill() && once(child, 'exit'),
   }
 }

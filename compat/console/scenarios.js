@@ -11,6 +11,7 @@ import { startCluster, startProgram } from './program.js'
 import { recordScenarios } from './records.js'
 import { replication } from './replication.js'
 import { MARKUP, register, Shop } from './shop.js'
+import { usualSize } from './usual-size.js'
 
 const MAX_PAGE_BYTES = 300_000
 
@@ -236,6 +237,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
 })
 
 flow(tab)
+usualSize(tab)
 replication(tab)
 chaos(tab)
 outage({ tab, ...cluster })

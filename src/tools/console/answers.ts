@@ -413,6 +413,7 @@ export type Requests = TypeOf<typeof Requests>
 const total = doc(count, 'A running count of records, whose growth is the rate.')
 
 export const Flow = object({
+  atMs: doc(integer, 'When the records were counted.'),
   epoch: doc(integer, 'Changes when the counts from the journal begin anew.'),
   topics: list(object({ name: text, partitions: integer, total })),
   groups: list(

@@ -28,6 +28,17 @@ async function newestTimestamps(client: Client, partitions: readonly LedPartitio
   return newest
 }
 
+/** Returns the newest timestamp of each topic that may have had a record. One that is unknown counts as 0. */
+export async function lastWrites(client: Client, partitions: readonly LedPartition[]): Promise<Map<string, number>> {
+  const newest = await newestTimestamps(client, partitions)
+  const times = new Map<string, number>()
+  for (const one of partitions) {
+    const { end, timestamp = 0 } = newest.get(partitionKey(one)) ?? {}
+    if (end !== 0) times.set(one.topic, Math.max(times.get(one.topic) ?? 0, timestamp))
+  }
+  return times
+}
+
 /** Returns, for each topic, the time of its most recent write and its retention settings. */
 export async function topicUses(client: Client): Promise<TopicUse[]> {
   const partitions = ledPartitions(await client.topics(null))

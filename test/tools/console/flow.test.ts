@@ -11,11 +11,12 @@ type Pairs = readonly (readonly [id: string, topic: string])[]
 function flowWith(writes: Pairs, reads: Pairs, members: (groupId: string) => string[]): Flow {
   const figures = { total: 0, counts: 'received', lag: 0, isUncommitted: false } as const
   return {
+    atMs: 0,
     epoch: 1,
     topics: [...new Set([...writes, ...reads].map(([, name]) => name))].map((name) => ({
       name,
       partitions: 1,
-      total: 0,
+      total: name.startsWith('idle') ? 0 : 1,
     })),
     groups: [...new Set(reads.map(([id]) => id))].map((id) => ({
       id,
@@ -44,32 +45,87 @@ t.test('a client is drawn inside its group, unless the group has others or the i
   ])
 })
 
+const labelsOf = (flow: Flow) => graphOf(flow).boxes.map(({ kind, label }) => `${kind} ${label}`)
+
+t.test('the clients and groups of a service are one box, also if it writes its own retries', async (t) => {
+  const writes: Pairs = [
+    ['pay-client', 'out'],
+    ['pay-server', 'out'],
+    ['pay-server', 'retry'],
+  ]
+  const reads: Pairs = [
+    ['pay-server', 'in'],
+    ['pay-client', 'retry'],
+  ]
+  const flow = flowWith(writes, reads, (id) => [id])
+  t.same(labelsOf(flow), ['group pay', 'topic in', 'topic out', 'topic retry'])
+  t.same(
+    graphOf(flow).arrows.map(({ uses }) => uses.length),
+    [2, 1, 1, 1],
+  )
+  const thread = (name: string) => `app-0f8fad5b-d9cb-469f-a165-70867728950e-StreamThread-${name}`
+  t.same(
+    labelsOf(
+      flowWith([[thread('1-producer'), 'out']], [['app', 'in']], () => ['1-consumer', '2-consumer'].map(thread)),
+    ),
+    ['group app', 'topic in', 'topic out'],
+  )
+})
+
+t.test('a producer and a consumer of one topic stay two boxes, however alike their ids are', async (t) => {
+  t.same(labelsOf(flowWith([['a-producer', 'in']], [['g', 'in']], () => ['a-consumer'])), [
+    'client a-producer',
+    'group g',
+    'topic in',
+  ])
+})
+
+t.test("a group's empty topics are one box, and a single one keeps its name", async (t) => {
+  const reads: Pairs = [
+    ['g', 'idle-1'],
+    ['g', 'idle-2'],
+    ['g', 'users'],
+    ['h', 'idle-3'],
+  ]
+  t.same(labelsOf(flowWith([], reads, (id) => [id])), [
+    'empty 2 empty topics',
+    'group g',
+    'group h',
+    'topic idle-3',
+    'topic users',
+  ])
+})
+
 t.test('any flow, also with circles and odd names, gets the same layout each time, without overlaps', async (t) => {
-  const name = fc.constantFrom('', 'a', 'b', '__proto__', 'constructor')
+  const name = fc.constantFrom('', 'a', 'a-client', 'a.reply', 'idle', 'idle2', '__proto__', 'constructor')
   const pairs = fc.uniqueArray(fc.tuple(name, name), { minLength: 1, maxLength: 6, selector: String })
-  const property = fc.property(pairs, pairs, (writes, reads) => {
+  const property = fc.property(pairs, pairs, fc.constantFrom(300, 1200), (writes, reads, width) => {
     const graph = graphOf(flowWith(writes, reads, (id) => [id]))
-    const [layout, again] = [layoutOf(graph, () => 100), layoutOf(graph, () => 100)]
+    const [layout, again] = [
+      layoutOf(graph, () => 100, { width, height: 700 }),
+      layoutOf(graph, () => 100, { width, height: 700 }),
+    ]
     const places = [...layout.boxes.values()]
     const areApart = places.every((one, at) =>
       places.slice(at + 1).every(({ x, y }) => Math.abs(x - one.x) > 100 || Math.abs(y - one.y) > BOX_HEIGHT),
     )
     const lines = JSON.stringify([...layout.arrows])
-    return areApart && !/NaN|null/.test(lines) && lines === JSON.stringify([...again.arrows])
+    const areInside = places.every(({ x, y }) => x > 50 && x < layout.width - 50 && y > 0 && y < layout.height)
+    return areApart && areInside && !/NaN|null/.test(lines) && lines === JSON.stringify([...again.arrows])
   })
   t.doesNotThrow(() => fc.assert(property, { numRuns: 20 }))
 })
 
-t.test('a part of a large cluster prefers topics in use, and gives each of them an arrow', async (t) => {
+t.test('a part of a large cluster prefers busy topics, and gives each of them an arrow', async (t) => {
   const topics = Array.from({ length: 5000 }, (_, at) => `t${at}`)
-  const arrows = [...topics.map((id) => ({ topic: 't4000', id })), { topic: 't4999', id: 'last' }]
-  const all = partOf(topics, arrows, Boolean, Boolean)
-  t.same(all.topics.slice(0, 3), ['t4000', 't4999', 't0'])
-  t.same(
-    [all.topics.length, all.arrows.length, all.matching],
-    [MOST.topics, MOST.arrows, { topics: 5000, arrows: 5001 }],
-  )
-  t.ok(all.arrows.includes(arrows.at(-1)!))
+  const read = (id: string, topic: string) => ({ role: 'group', id, topic }) as const
+  const arrows = [...topics.map((id) => read(id, 't4000')), ...topics.slice(1000).map((topic) => read('all', topic))]
+  const part = partOf(topics, arrows, (topic) => (['t0', 't4000', 't4999'].includes(topic) ? 1000 : 1e9))
+  t.same([part.topics[0], ...part.topics.slice(-2)], ['t1000', 't4000', 't4999'])
+  t.same([part.topics.length, part.arrows.length], [MOST.topics, MOST.arrows])
+  t.ok(part.arrows.includes(arrows.at(-1)!))
+  const mostlyEmpty = partOf(topics, arrows.slice(5000), (topic) => (topic === 't4999' ? 1e9 : undefined))
+  t.same([mostlyEmpty.topics[0], mostlyEmpty.arrows.length], ['t4999', 1 + MOST.folded])
 })
 
 t.test('a rate follows the last seconds, and skips a total that has begun anew', async (t) => {
@@ -80,4 +136,5 @@ t.test('a rate follows the last seconds, and skips a total that has begun anew',
   }
   t.same([rateAt(1, 1, 500), rateAt(3, 1, 520), rateAt(5, 2, 9000), rateAt(7, 2, 9060)], [null, 10, 10, 20])
   t.same([rateAt(9, 2, 0), rateAt(20, 2, 0), rateAt(21, 2, null)], [20, 0, null])
+  t.same([rateAt(22, 2, 0), rateAt(22.25, 2, 1), rateAt(25, 2, 6)], [null, null, 2], 'a moment gives no rate')
 })

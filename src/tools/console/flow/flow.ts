@@ -1,7 +1,7 @@
 // Gathers who writes and reads which topic. The journal adds to what the protocol and the list of clients tell.
 
 import { CONSOLE_CLIENT_ID } from '../../../clients/identity.ts'
-import type { Client } from '../../client/client.ts'
+import type { Client, TopicMetadata } from '../../client/client.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { seenClients } from '../../client/observations.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
@@ -12,17 +12,22 @@ import { allGroups } from '../groups.ts'
 import { partitionsOf, withLag } from '../lag.ts'
 import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
+import { lastWrites } from '../topic-use.ts'
 import { type Count, JournalTail, keyOf } from './journal-tail.ts'
-import { partOf } from './part.ts'
+import { MOST, partOf } from './part.ts'
+import { serviceName } from './service-name.ts'
 
 const ROLES: readonly Count['role'][] = ['writer', 'group', 'reader']
 
-/** Asks for offsets only in the part that it returns. */
 export async function flowOf(client: Client, matches: (name: string) => boolean): Promise<Flow> {
   const tail = await JournalTail.of(client)
+  // Another request may read on while this one waits.
+  const [counts, countedMs] = [[...tail.counts.values()], client.system.clock.wallMs()]
   const clients = await seenClients(client)
-  const { items: found, unchecked: problems } = await allGroups(client)
   const topics = new Map((await client.topics(null)).flatMap((one) => (isInternal(one) ? [] : [[one.name, one]])))
+  // Without a filter this takes longest. It precedes the commits, since each delay after them adds to the lag.
+  const agesOfAll = matches('') ? await agesOf(client, [...topics.values()]) : undefined
+  const { items: found, unchecked: problems } = await allGroups(client)
   const clientIds = new Map(
     found.map(({ groupId, members }) => {
       const ids = members.length > 0 ? members.map(({ clientId }) => clientId) : [tail.lastMembers.get(groupId) ?? []]
@@ -37,7 +42,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
     ...found.flatMap((group) =>
       partitionsOf(group).map(({ topic }): Count => ({ role: 'group', id: group.groupId, topic, total })),
     ),
-    ...[...tail.counts.values()]
+    ...counts
       .filter(({ role, id }) => role !== 'group' || clientIds.has(id))
       .map((count) => (tail.hasTraffic ? count : { ...count, total })),
   ]
@@ -45,9 +50,20 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
     (one, other) => ROLES.indexOf(one.role) - ROLES.indexOf(other.role) || byName(one.id, other.id),
   )
   // The name of a group also finds what its members write.
-  const members = new Set([...clientIds].flatMap(([id, ids]) => (matches(id) ? ids : [])))
-  const part = partOf([...topics.keys()].sort(), arrows, matches, ({ role, id }) =>
-    role === 'group' ? matches(id) || clientIds.get(id)!.some(matches) : matches(id) || members.has(id),
+  const members = new Set([...clientIds].flatMap(([id, ids]) => (matches(id) ? ids.map(serviceName) : [])))
+  const isWanted = ({ role, id }: Count) =>
+    matches(id) || (role === 'group' ? clientIds.get(id)!.some(matches) : members.has(serviceName(id)))
+  const fitting = arrows.filter((arrow) => topics.has(arrow.topic) && (matches(arrow.topic) || isWanted(arrow)))
+  const used = new Set(fitting.map(({ topic }) => topic))
+  const names = [...topics.keys()].filter((name) => used.has(name) || matches(name)).sort()
+  const part = partOf(
+    names,
+    fitting,
+    agesOfAll ??
+      (await agesOf(
+        client,
+        names.map((name) => topics.get(name)!),
+      )),
   )
   const groupIds = new Set(part.arrows.flatMap(({ role, id }) => (role === 'group' ? id : [])))
   const shown = found
@@ -57,6 +73,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
   const led = part.topics.map((name) => ledPartitions([topics.get(name)!]))
   const ends = await knownOffsets(client, led.flat(), OFFSET_OF.LATEST)
   return {
+    atMs: tail.hasTraffic ? countedMs : client.system.clock.wallMs(),
     epoch: tail.epoch,
     topics: part.topics.map((name, at) => ({
       name,
@@ -76,9 +93,16 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
       if (arrow.role === 'writer') return []
       return readOf(arrow, arrow.role === 'group' ? groups.find(({ id }) => id === arrow.id) : undefined)
     }),
-    matching: part.matching,
+    matching: { topics: names.length, arrows: fitting.length },
     unchecked: [...problems, ...ends.problems, ...clients.unchecked.map((why) => `Writers may be missing. ${why}`)],
   }
+}
+
+/** The ages matter only if there are too many topics to show. */
+async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
+  if (topics.length <= MOST.topics) return () => 0
+  const [times, nowMs] = [await lastWrites(client, ledPartitions(topics)), client.system.clock.wallMs()]
+  return (topic: string) => (times.has(topic) ? nowMs - times.get(topic)! : undefined)
 }
 
 function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['reads'][number] {
@@ -86,7 +110,8 @@ function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['re
   if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false }
   const partitions = group.partitions.filter((one) => one.topic === topic)
   const hasPlace = partitions.some(({ committed }) => committed !== null)
-  const isUncommitted = group.uncommittedTopics.includes(topic) || (!hasPlace && !group.isLagMissing)
+  const isEmpty = partitions.length > 0 && partitions.every(({ end }) => end === 0)
+  const isUncommitted = group.uncommittedTopics.includes(topic) || (!hasPlace && !isEmpty && !group.isLagMissing)
   // A partition without a commit has no records, unless the topic is uncommitted.
   const lags = partitions.map(({ lag, end }) => lag ?? (end === null ? null : 0))
   return {
@@ -96,7 +121,7 @@ function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['re
       total: hasPlace ? sum(partitions.map(({ committed }) => committed ?? 0)) : null,
     }),
     by: 'group',
-    lag: hasPlace && !isUncommitted ? sum(lags) : null,
+    lag: (hasPlace || isEmpty) && !isUncommitted ? sum(lags) : null,
     isUncommitted,
   }
 }

@@ -1,19 +1,19 @@
 import { BoundedMap, pushBounded } from '../../../base/bounded.ts'
-import { type ClusterEvent, type EventKind, fits, groupIdsOf, topicsOf } from '../../../journal/events.ts'
+import { type ClusterEvent, fits, groupIdsOf, topicsOf } from '../../../journal/events.ts'
+import { writesFirst } from '../../../journal/order.ts'
 import { textOf } from '../../../journal/text.ts'
+import { isTraffic } from '../../../journal/traffic.ts'
 import type { Client } from '../../client/client.ts'
 import { JournalReader } from '../../client/journal.ts'
 import type { Journal } from '../answers.ts'
 
 const MAX_EVENTS = 2000
 const MAX_COUNTS = 20_000
-/** These kinds have a list of their own, so that they do not displace the others. */
-const TRAFFIC: readonly EventKind[] = ['wrote', 'received', 'committed', 'acknowledged', 'transaction']
 
 const SHOWN_KINDS = {
   all: () => true,
-  changes: (kind: EventKind) => !TRAFFIC.includes(kind),
-  refusals: (kind: EventKind) => kind === 'refused' || kind === 'gap',
+  changes: (event: ClusterEvent) => !isTraffic(event),
+  refusals: ({ kind }: ClusterEvent) => kind === 'refused' || kind === 'gap',
 }
 
 /** The records that have passed between a topic and a writer, a group, or a reader outside of groups. */
@@ -41,6 +41,7 @@ export class JournalTail {
   /** The client id of each group's latest member. */
   readonly lastMembers = new BoundedMap<string, string>(MAX_COUNTS)
   readonly #reader: JournalReader
+  /** Traffic has a list of its own, so that it does not displace the other events. */
   readonly #events = { traffic: [] as Numbered[], others: [] as Numbered[] }
   readonly #gaps = new Map<string, ClusterEvent<'gap'>>()
   #number = 0
@@ -87,7 +88,7 @@ export class JournalTail {
     const first = Math.max(...lists.map((list) => (list.length === MAX_EVENTS ? list[0]!.number : 0)))
     const found = lists
       .flat()
-      .filter(({ number, event }) => number >= first && SHOWN_KINDS[kinds](event.kind))
+      .filter(({ number, event }) => number >= first && SHOWN_KINDS[kinds](event))
       .filter(({ event }) => event.kind === 'gap' || namesOf(event).some(matches) || isWrittenBy(members, event))
       .sort((one, other) => other.number - one.number)
     const noTraffic = this.#gaps.get('no traffic')
@@ -101,12 +102,12 @@ export class JournalTail {
 
   async #read(): Promise<void> {
     // The first look takes the newest events too. Later ones let them wait for their causes on other brokers.
-    for (const event of await this.#reader.read(this.#number === 0)) {
+    for (const event of writesFirst(await this.#reader.read(this.#number === 0))) {
       if (!fits(event, {})) continue
       this.#count(event)
       if (event.kind === 'gap') this.#gaps.set(event.cause, event)
       if (event.kind === 'gap' && event.cause === 'no traffic') continue
-      const list = this.#events[TRAFFIC.includes(event.kind) ? 'traffic' : 'others']
+      const list = this.#events[isTraffic(event) ? 'traffic' : 'others']
       pushBounded(list, { number: ++this.#number, event }, MAX_EVENTS)
     }
   }

@@ -1,32 +1,59 @@
 import { groupBy } from '../../../base/group-by.ts'
+import type { Count } from './journal-tail.ts'
 
-/** A picture with more is unreadable, and its layout would block the browser. */
-export const MOST = { topics: 30, arrows: 90 }
+/** A picture with more is unreadable, and its layout would block the browser. `folded` limits only the answer's size. */
+export const MOST = { topics: 30, arrows: 90, folded: 500 }
+/** Topics within one of these ages keep the order of their names, so that traffic does not change the choice. */
+const AGES_MS = [60_000, 3_600_000, Number.POSITIVE_INFINITY]
+
+type Arrow = Omit<Count, 'total'>
 
 /**
- * Chooses what the picture shows: the topics that match with all their arrows, and the arrows of the clients and groups
- * that match. Topics with arrows come first. The choice rests on names alone, so it stays the same under traffic.
+ * Chooses what the picture shows. Topics with arrows come first, and of them those with the newest records. The empty
+ * topics that only groups read are one box for each group, and take only one place.
  *
  * @param topics in the order of their names
- * @param isWanted whether the client or group of an arrow matches
+ * @param ageOf returns the age of a topic's newest record in milliseconds, or undefined if it has never had one
  */
-export function partOf<Arrow extends { readonly topic: string }>(
+export function partOf<One extends Arrow>(
   topics: readonly string[],
-  arrows: readonly Arrow[],
-  matches: (name: string) => boolean,
-  isWanted: (arrow: Arrow) => boolean,
-) {
-  const fitting = arrows.filter((arrow) => matches(arrow.topic) || isWanted(arrow))
-  const byTopic = groupBy(fitting, ({ topic }) => topic)
-  const used = topics.filter((topic) => byTopic.has(topic))
-  const matching = [...used, ...topics.filter((topic) => !byTopic.has(topic) && matches(topic))]
-  const shown = matching.slice(0, MOST.topics)
-  // The topics take turns, so that one with hundreds of groups leaves room for the arrows of the others.
-  const turns = shown.flatMap((topic) => (byTopic.get(topic) ?? []).map((arrow, turn) => ({ arrow, turn })))
-  const first = turns.sort((one, other) => one.turn - other.turn).slice(0, MOST.arrows)
+  arrows: readonly One[],
+  ageOf: (topic: string) => number | undefined,
+): { topics: string[]; arrows: One[] } {
+  const byTopic = groupBy(arrows, ({ topic }) => topic)
+  const rankOf = (topic: string) => {
+    const ageMs = ageOf(topic)
+    return ageMs === undefined ? AGES_MS.length : AGES_MS.findIndex((mostMs) => ageMs <= mostMs)
+  }
+  const useOf = (topic: string) => {
+    if (!byTopic.has(topic)) return 'unused'
+    return ageOf(topic) === undefined && byTopic.get(topic)!.every(({ role }) => role === 'group') ? 'empty' : 'used'
+  }
+  const byUse = groupBy(
+    topics.toSorted((one, other) => rankOf(one) - rankOf(other)),
+    useOf,
+  )
+  const used = (byUse.get('used') ?? []).slice(0, MOST.topics).sort()
+  const ofEmpty = (byUse.get('empty') ?? []).flatMap((topic) => byTopic.get(topic)!)
+  const folds = [...groupBy(ofEmpty, ({ id }) => id).values()].slice(0, MOST.topics - used.length)
+  const unused = (byUse.get('unused') ?? []).slice(0, MOST.topics - used.length - folds.length).sort()
+  const folded = inTurns(folds, MOST.folded)
   return {
-    topics: shown,
-    arrows: first.map(({ arrow }) => arrow),
-    matching: { topics: matching.length, arrows: used.reduce((total, topic) => total + byTopic.get(topic)!.length, 0) },
+    topics: [...used, ...new Set(folded.map(({ topic }) => topic)), ...unused],
+    arrows: [
+      ...inTurns(
+        used.map((topic) => byTopic.get(topic)!),
+        MOST.arrows - folds.length,
+      ),
+      ...folded,
+    ],
   }
 }
+
+/** The lists take turns, so that a topic with hundreds of groups leaves room for the arrows of the others. */
+const inTurns = <Item>(lists: readonly (readonly Item[])[], most: number): Item[] =>
+  lists
+    .flatMap((list) => list.map((item, turn) => ({ item, turn })))
+    .sort((one, other) => one.turn - other.turn)
+    .slice(0, most)
+    .map(({ item }) => item)

@@ -2,19 +2,22 @@
 import { useState } from 'preact/hooks'
 import type { Flow } from '../../answers.ts'
 import { count, rate, short } from '../format.ts'
-import { type Arrow, type Box, boxKey, type Graph } from './graph.ts'
+import { type Box, boxKey } from './box.ts'
+import type { Graph, Use } from './graph.ts'
 import { Rates } from './rates.ts'
 
-export type RateOf = (part: Arrow | Box) => number | null
+export type RateOf = (part: Use | Box) => number | null
 
 /** The rate of an arrow begins anew if it changes from counting what is received to counting commits. */
-const seriesOf = (part: Arrow | Box): string => part.key + (('read' in part && part.read?.counts) || '')
+const seriesOf = (part: Use | Box): string => part.key + (('read' in part && part.read?.counts) || '')
 
-export function useRates({ epoch, topics }: Flow, { arrows }: Graph, atMs: number): RateOf {
+export function useRates({ atMs, epoch, topics }: Flow, { arrows }: Graph): RateOf {
   const [rates] = useState(() => new Rates())
   rates.add(atMs, epoch, [
     ...topics.map(({ name, total }) => [boxKey('topic', name), total] as const),
-    ...arrows.map((arrow) => [seriesOf(arrow), (arrow.write ?? arrow.read)?.total ?? null] as const),
+    ...arrows
+      .flatMap(({ uses }) => uses)
+      .map((use) => [seriesOf(use), (use.write ?? use.read)?.total ?? null] as const),
   ])
   return (part) => rates.of(seriesOf(part))
 }

@@ -1,21 +1,24 @@
 // Turns the answer of the route /api/flow into boxes and arrows.
+import { groupBy } from '../../../../base/group-by.ts'
 import type { Flow } from '../../answers.ts'
+import { type Box, boxKey } from './box.ts'
+import { servicesOf } from './services.ts'
 
-export interface Box {
+/** What one client or group does with one topic. */
+export interface Use {
   readonly key: string
-  readonly kind: 'client' | 'topic' | 'group'
-  readonly name: string
-  /** The client that is drawn inside a group. */
-  readonly clientId?: string | undefined
+  readonly topic: string
+  readonly write?: Flow['writes'][number]
+  readonly read?: Flow['reads'][number]
 }
 
 export interface Arrow {
   readonly key: string
   readonly from: string
   readonly to: string
-  /** An arrow from a group to one of its members has neither. */
-  readonly write?: Flow['writes'][number]
-  readonly read?: Flow['reads'][number]
+  /** A `member` arrow leads from a group to one of its clients, and has no uses. */
+  readonly kind: 'records' | 'empty' | 'member'
+  readonly uses: readonly Use[]
 }
 
 export interface Graph {
@@ -25,52 +28,43 @@ export interface Graph {
   readonly unused: readonly Box[]
 }
 
-export const boxKey = (kind: Box['kind'], name: string): string => `${kind} ${name}`
+const topicBox = (name: string): Box => ({ key: boxKey('topic', name), kind: 'topic', name, label: name })
 
-const arrow = (from: string, to: string): Arrow => ({ key: JSON.stringify([from, to]), from, to })
+function emptyBox({ name }: Box, uses: readonly Use[]): Box {
+  const topics = [...new Set(uses.map(({ topic }) => topic))]
+  if (topics.length === 1) return topicBox(topics[0]!)
+  return { key: boxKey('empty', name), kind: 'empty', name, label: `${topics.length} empty topics`, topics }
+}
 
-/**
- * A service that reads and writes is one box: its client is drawn inside its group, if the group has no other client id,
- * and no other group has this one. Other members get a box if they write, or read outside of the group.
- */
-export function graphOf({ topics, groups, writes, reads }: Flow): Graph {
-  const membersOf = new Map(groups.map(({ id, clientIds }) => [id, clientIds]))
-  // A client id that writes what its own group reads is mostly a library's default, which several programs share.
-  const isShared = (clientId: string) =>
-    writes.some(
-      (write) =>
-        write.clientId === clientId &&
-        reads.some(
-          ({ by, id, topic }) => by === 'group' && topic === write.topic && membersOf.get(id)!.includes(clientId),
-        ),
-    )
-  const groupsOf = (clientId: string) =>
-    isShared(clientId) ? [] : groups.filter(({ clientIds }) => clientIds.includes(clientId))
-  const inside = new Map(
-    groups.flatMap(({ id, clientIds }) =>
-      clientIds.length === 1 && groupsOf(clientIds[0]!).length === 1 ? [[clientIds[0]!, id]] : [],
-    ),
+export function graphOf(flow: Flow): Graph {
+  const { topics, writes, reads } = flow
+  const { ofGroup, ofClient, members } = servicesOf(flow)
+  const boxes = new Map<string, Box>()
+  const arrows = new Map<string, Arrow>()
+  const connect = (from: Box, to: Box, kind: Arrow['kind'], uses: readonly Use[]) => {
+    const key = JSON.stringify([from.key, to.key])
+    boxes.set(from.key, from).set(to.key, to)
+    arrows.set(key, { key, from: from.key, to: to.key, kind, uses: [...(arrows.get(key)?.uses ?? []), ...uses] })
+  }
+  for (const write of writes) {
+    const { clientId, topic } = write
+    connect(ofClient.get(clientId)!, topicBox(topic), 'records', [{ key: `write ${topic} ${clientId}`, topic, write }])
+  }
+  const empty = new Set(
+    topics.flatMap(({ name, total }) => (total === 0 && !boxes.has(boxKey('topic', name)) ? name : [])),
   )
-  const readers = reads.flatMap(({ by, id }) => (by === 'client' ? id : []))
-  const writers = writes.flatMap(({ clientId }) => (inside.has(clientId) ? [] : clientId))
-  const clients = [...new Set([...writers, ...readers])].sort()
+  for (const [reader, ofReader] of groupBy(reads, ({ by, id }) => (by === 'group' ? ofGroup : ofClient).get(id)!)) {
+    const uses = ofReader.map((read): Use => ({ key: `${read.by} ${read.topic} ${read.id}`, topic: read.topic, read }))
+    const idle = uses.filter(({ topic }) => reader.kind === 'group' && empty.has(topic))
+    for (const use of uses) if (!idle.includes(use)) connect(topicBox(use.topic), reader, 'records', [use])
+    if (idle.length > 0) connect(emptyBox(reader, idle), reader, 'empty', idle)
+  }
+  for (const [group, client] of members) connect(group, client, 'member', [])
   const used = new Set([...writes, ...reads].map(({ topic }) => topic))
-  const box = (kind: Box['kind'], name: string): Box => ({ key: boxKey(kind, name), kind, name })
-  const writerKey = (id: string) => (inside.has(id) ? boxKey('group', inside.get(id)!) : boxKey('client', id))
   return {
-    unused: topics.flatMap(({ name }) => (used.has(name) ? [] : box('topic', name))),
-    boxes: [
-      ...clients.map((id) => box('client', id)),
-      ...topics.flatMap(({ name }) => (used.has(name) ? box('topic', name) : [])),
-      ...groups.map(({ id, clientIds }) => ({
-        ...box('group', id),
-        clientId: clientIds.find((one) => inside.get(one) === id),
-      })),
-    ],
-    arrows: [
-      ...writes.map((write) => ({ ...arrow(writerKey(write.clientId), boxKey('topic', write.topic)), write })),
-      ...reads.map((read) => ({ ...arrow(boxKey('topic', read.topic), boxKey(read.by, read.id)), read })),
-      ...clients.flatMap((id) => groupsOf(id).map((group) => arrow(boxKey('group', group.id), boxKey('client', id)))),
-    ],
+    // The layout opens a circle where it first meets it, which is best at a client.
+    boxes: [...boxes.keys()].sort().map((key) => boxes.get(key)!),
+    arrows: [...arrows.values()],
+    unused: topics.flatMap(({ name }) => (used.has(name) ? [] : topicBox(name))),
   }
 }

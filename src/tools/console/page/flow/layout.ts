@@ -1,45 +1,40 @@
 import { Graph as DagreGraph, layout } from '@dagrejs/dagre'
-import type { Box, Graph } from './graph.ts'
+import type { Box } from './box.ts'
+import type { Arrow, Graph } from './graph.ts'
+import { HEAD_LENGTH, type Place, type Point, Rows, type Size } from './rows.ts'
 
 export const BOX_HEIGHT = 54
 /** All labels get the same room, so that a new figure moves nothing. */
 const LABEL = { width: 54, height: 36 }
-const SPACING = { rankdir: 'LR', ranksep: 40, nodesep: 30, edgesep: 14, marginx: 22, marginy: 26 } as const
+const SPACING = { rankdir: 'LR', ranksep: 40, nodesep: 20, edgesep: 14 } as const
 /** How far apart the arrows meet a side of a box, if there is room. */
 const PORT_STEP = 12
-const HEAD_LENGTH = 7
 /** A label moves this far towards the level part of its arrow, which leaves the curve more room. */
 const LABEL_SHIFT = 12
 
-interface Point {
-  readonly x: number
-  readonly y: number
-}
-
-export interface Place extends Point {
-  readonly width: number
-}
-
-export interface Layout {
-  readonly width: number
-  readonly height: number
-  /** The middles of the boxes. */
+export interface Layout extends Size {
+  /** In the order of the flow. */
   readonly boxes: ReadonlyMap<string, Place>
   readonly arrows: ReadonlyMap<string, { readonly line: string; readonly head: string; readonly label: Point }>
 }
 
-/** Places the boxes from left to right along the arrows. The same graph always gets the same layout. */
-export function layoutOf({ boxes, arrows }: Graph, widthOf: (box: Box) => number): Layout {
-  const graph = new DagreGraph().setGraph({ ...SPACING })
+/** Places the boxes along the arrows, in the rows that suit the frame. The same input always gets the same layout. */
+export function layoutOf({ boxes, arrows }: Graph, widthOf: (box: Box) => number, frame: Size): Layout {
+  const graph = new DagreGraph({ multigraph: true }).setGraph({ ...SPACING })
   // dagre keeps its nodes in plain objects, so it gets numbers instead of the users' names.
   const ids = new Map(boxes.map(({ key }, at) => [key, `n${at}`]))
   for (const box of boxes) graph.setNode(ids.get(box.key)!, { width: widthOf(box), height: BOX_HEIGHT })
-  for (const { from, to } of arrows) graph.setEdge(ids.get(from)!, ids.get(to)!, { ...LABEL, labelpos: 'c' })
+  const edgeOf = (arrow: Arrow, at: number) => {
+    const [from, to] = [ids.get(arrow.from)!, ids.get(arrow.to)!]
+    return { ...(isReply(arrow) ? { v: to, w: from } : { v: from, w: to }), name: `e${at}` }
+  }
+  for (const edge of arrows.map(edgeOf)) graph.setEdge(edge, { ...LABEL, labelpos: 'c' })
   layout(graph)
   const places = new Map<string, Place>(boxes.map(({ key }) => [key, graph.node(ids.get(key)!)]))
-  const routes = arrows.map(({ key, from, to }) => {
-    const { x, y, points } = graph.edge(ids.get(from)!, ids.get(to)!) as Point & { points: Point[] }
-    const bends = points.slice(1, -1)
+  const routes = arrows.map((arrow, at) => {
+    const { key, from, to } = arrow
+    const { x, y, points } = graph.edge(edgeOf(arrow, at)) as Point & { points: Point[] }
+    const bends = (isReply(arrow) ? points.toReversed() : points).slice(1, -1)
     const ends = [endAt(places.get(from)!, bends[0]!), endAt(places.get(to)!, bends.at(-1)!)] as const
     return { key, label: { x, y }, bends, ends }
   })
@@ -53,18 +48,29 @@ export function layoutOf({ boxes, arrows }: Graph, widthOf: (box: Box) => number
       y: place.y + step * (beside.indexOf(end) - (beside.length - 1) / 2),
     }
   }
-  const drawn = routes.map(({ key, label, bends, ends: [first, last] }) => {
+  const lines = routes.map(({ key, label, bends, ends: [first, last] }) => {
     const tip = portOf(last)
-    const base = tip.x + last.side * HEAD_LENGTH
-    const { points, middle } = levelAt(label, [portOf(first), ...bends, { x: base, y: tip.y }])
+    return { key, tip, ...levelAt(label, [portOf(first), ...bends, { x: tip.x + last.side * HEAD_LENGTH, y: tip.y }]) }
+  })
+  const rows = Rows.fitting({ boxes: [...places.values()], lines: lines.map(({ points }) => points) }, frame)
+  const drawn = lines.map(({ key, tip, points, middle }) => {
+    const [{ x, y }, base] = [rows.at(tip), rows.at(points.at(-1)!)]
     return [
       key,
-      { line: curveThrough(points), label: middle, head: `M${tip.x} ${tip.y}L${base} ${tip.y - 4}v8z` },
+      { line: rows.pathOf(points), label: rows.at(middle), head: `M${x} ${y}L${base.x} ${y - 4}v8z` },
     ] as const
   })
-  const { width = 0, height = 0 } = graph.graph()
-  return { width, height, boxes: places, arrows: new Map(drawn) }
+  const ordered = [...places].sort(([, one], [, other]) => one.x - other.x || one.y - other.y)
+  return {
+    width: rows.width,
+    height: rows.height,
+    boxes: new Map(ordered.map(([key, place]) => [key, { ...place, ...rows.at(place) }])),
+    arrows: new Map(drawn),
+  }
 }
+
+/** A reply of NestJS runs against the flow, which puts its topic beside that of the request. */
+const isReply = ({ uses }: Arrow): boolean => uses.length > 0 && uses.every(({ topic }) => topic.endsWith('.reply'))
 
 /** Where an arrow meets a box: at its left (-1) or right (1) side, and from which point it comes. */
 interface End {
@@ -85,14 +91,3 @@ function levelAt(label: Point, points: readonly Point[]): { points: Point[]; mid
   const edges = [-1, 1].map((side) => ({ x: x + side * direction * (LABEL.width / 2 - HEAD_LENGTH), y: label.y }))
   return { points: points.toSpliced(at, 1, ...edges), middle: { x, y: label.y } }
 }
-
-/** The curve is level at each point. */
-const curveThrough = (points: readonly Point[]): string =>
-  points
-    .map(({ x, y }, at) => {
-      const before = points[at - 1]
-      if (before === undefined) return `M${x} ${y}`
-      const middle = (before.x + x) / 2
-      return `C${middle} ${before.y} ${middle} ${y} ${x} ${y}`
-    })
-    .join('')

@@ -1,5 +1,9 @@
 /** Long enough for two commits of a client that commits every five seconds. */
 const WINDOW_MS = 10_000
+/** Over a shorter time, one record more or less would change a low rate by half. */
+const LEAST_MS = 2000
+/** A load that cannot be compared keeps a rate of this age, since loads may be 20 seconds apart. */
+const KEPT_MS = 30_000
 
 interface Series {
   readonly total: number
@@ -15,25 +19,25 @@ export class Rates {
   /** Totals of different epochs cannot be compared. The rates then rest on the loads before and after. */
   add(atMs: number, epoch: number, totals: readonly (readonly [key: string, total: number | null])[]): void {
     const last = this.#last
-    if (atMs <= last.atMs) return
+    if (atMs === last.atMs) return
     const series = new Map<string, Series>()
     for (const [key, total] of totals) {
       if (total === null) continue
       const before = this.#series.get(key)
       const steps = before?.steps ?? []
       const step = before && { endMs: atMs, ms: atMs - last.atMs, records: total - before.total }
-      const isComparable = step !== undefined && step.records >= 0 && epoch === last.epoch
-      const recent = steps.filter(({ endMs }) => endMs > atMs - WINDOW_MS)
+      const isComparable = step !== undefined && step.ms > 0 && step.records >= 0 && epoch === last.epoch
+      const recent = steps.filter(({ endMs }) => endMs > atMs - (isComparable ? WINDOW_MS : KEPT_MS))
       series.set(key, { total, steps: isComparable ? [...recent, step] : recent })
     }
     this.#series = series
     this.#last = { atMs, epoch }
   }
 
-  /** Returns null until two loads have had the key. */
+  /** Returns null until loads that are far enough apart have had the key. */
   of(key: string): number | null {
     const steps = this.#series.get(key)?.steps ?? []
     const total = (field: 'ms' | 'records') => steps.reduce((sum, step) => sum + step[field], 0)
-    return steps.length === 0 ? null : (1000 * total('records')) / total('ms')
+    return total('ms') < LEAST_MS ? null : (1000 * total('records')) / total('ms')
   }
 }

@@ -1,8 +1,9 @@
 import type { Flow } from '../../answers.ts'
 import { useAddress, withQuery } from '../address.ts'
 import { fresh, useLoad } from '../api.ts'
+import type { Box } from '../flow/box.ts'
 import { lagText, perSecond, type RateOf, useRates } from '../flow/figures.ts'
-import { type Arrow, type Box, type Graph, graphOf } from '../flow/graph.ts'
+import { type Graph, graphOf, type Use } from '../flow/graph.ts'
 import { JournalSection } from '../flow/journal.tsx'
 import { LINKS, Picture } from '../flow/picture.tsx'
 import { count, counted, rate } from '../format.ts'
@@ -22,9 +23,7 @@ export function FlowPage() {
         <Option name="table" label="As a table" />
         <span class="muted last">{loaded.data && extentOf(loaded.data)}</span>
       </div>
-      <Show loaded={loaded}>
-        {(flow) => <Overall flow={flow} atMs={loaded.atMs!} isCurrent={fresh(loaded) !== undefined} />}
-      </Show>
+      <Show loaded={loaded}>{(flow) => <Overall flow={flow} isCurrent={fresh(loaded) !== undefined} />}</Show>
       {!loaded.error?.isOutage && <JournalSection />}
     </>
   )
@@ -33,11 +32,11 @@ export function FlowPage() {
 const extentOf = ({ topics, groups }: Flow): string =>
   `${counted(topics.length, 'topic')}, ${counted(groups.length, 'group')}`
 
-function Overall({ flow, atMs, isCurrent }: { flow: Flow; atMs: number; isCurrent: boolean }) {
+function Overall({ flow, isCurrent }: { flow: Flow; isCurrent: boolean }) {
   const { q, table } = useAddress().query
   const { topics, writes, reads, matching, unchecked } = flow
   const graph = graphOf(flow)
-  const lastRateOf = useRates(flow, graph, atMs)
+  const lastRateOf = useRates(flow, graph)
   const rateOf: RateOf = (part) => (isCurrent ? lastRateOf(part) : null)
   const none = useEmptyText('topics', 'There is no topic yet. Clients appear here when they write or read.')
   const arrows = writes.length + reads.length
@@ -75,17 +74,14 @@ const Unused = ({ topics, rateOf }: { topics: readonly Box[]; rateOf: RateOf }) 
 )
 
 function ArrowTable({ graph, rateOf }: { graph: Graph; rateOf: RateOf }) {
-  const topicOf = ({ write, read }: Arrow) => (write ?? read)!.topic
   const linkTo = (kind: keyof typeof LINKS, name: string) => <a href={LINKS[kind](name)}>{named(name)}</a>
   return (
-    <Table<Arrow>
+    <Table<Use>
       label="Writers and readers"
-      rows={graph.arrows
-        .filter(({ write, read }) => write ?? read)
-        .sort((one, other) => topicOf(one).localeCompare(topicOf(other)))}
+      rows={graph.arrows.flatMap(({ uses }) => uses).sort((one, other) => one.topic.localeCompare(other.topic))}
       keyOf={({ key }) => key}
       columns={[
-        { name: 'Topic', style: 'name', cell: (arrow) => linkTo('topic', topicOf(arrow)) },
+        { name: 'Topic', style: 'name', cell: ({ topic }) => linkTo('topic', topic) },
         { name: 'Use', style: 'wrap muted', cell: ({ read }) => (read ? `read by ${read.by}` : 'written by client') },
         {
           name: 'Name',

@@ -8,6 +8,7 @@ type Role = keyof typeof ROLES
 
 /** The possible distances between the marks of the time axis, in seconds. */
 const STEPS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 21_600, 86_400]
+const LINE_STYLES = 5
 const MAX_MARKS = 7
 /** A time of day needs more room than a number of seconds. */
 const MAX_CLOCK_MARKS = 4
@@ -38,7 +39,7 @@ function marksOf({ durationMs, startMs }: Period): { atMs: number; text: string 
 
 export const TimelineLegend = ({ ofChaos }: { ofChaos?: boolean }) => (
   <ul class="timeline-legend" aria-label="Legend">
-    <li class="log-end">Log end of each replica</li>
+    <li class="log-end">Log end, in the colour of its broker</li>
     <li class="watermark">High watermark</li>
     {ofChaos && <li class="lost">Lost records</li>}
     {ofChaos && <li class="failure">Failure</li>}
@@ -49,6 +50,9 @@ export const TimelineLegend = ({ ofChaos }: { ofChaos?: boolean }) => (
     ))}
   </ul>
 )
+
+/** Returns the CSS classes of a replica's log end. */
+const lineOf = (place: number): string => `replica-line line-${place % LINE_STYLES}`
 
 function roleIn({ leader, isr, logEnds, down }: ChartSample, replica: number, place: number): Role {
   if (down?.includes(replica) ?? logEnds[place] === null) return 'down'
@@ -108,7 +112,7 @@ export function PartitionChart({ period, timeline }: { period: Period; timeline:
           ))}
           <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
             {replicas.map((replica, place) => (
-              <path key={replica} class="log-end" d={path(({ logEnds }) => logEnds[place])} />
+              <path key={replica} class={lineOf(place)} d={path(({ logEnds }) => logEnds[place])} />
             ))}
             <path class="watermark" d={path(({ highWatermark }) => highWatermark)} />
           </svg>
@@ -128,7 +132,9 @@ export function PartitionChart({ period, timeline }: { period: Period; timeline:
         {replicas.map((replica, place) => {
           const changes = changesOf(samples, (sample) => roleIn(sample, replica, place))
           return [
-            <span key="name">Broker {replica}</span>,
+            <span key="name" class={lineOf(place)}>
+              Broker {replica}
+            </span>,
             <div key="roles" class="roles">
               {changes.map((sample, index) => {
                 const role = roleIn(sample, replica, place)

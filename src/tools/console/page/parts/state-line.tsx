@@ -80,12 +80,15 @@ function remarksOfSilence(ids: readonly number[]): Remark[] {
   return [{ tone: 'warn', text, page: 'cluster' }]
 }
 
+/** A late answer proves no failure: the console yields to the clients of a busy broker. */
+function remarkWithoutState({ error, isLate }: Loaded<State>): Remark {
+  if (error) return { tone: 'bad', text: 'The cluster does not answer, so its state is unknown.', page: 'cluster' }
+  return { tone: 'idle', text: isLate ? 'Still checking the cluster…' : 'Checking the cluster…', page: 'cluster' }
+}
+
 function remarksOfState(loaded: Loaded<State>): Remark[] {
   const state = fresh(loaded)
-  if (state === undefined) {
-    if (!loaded.error && !loaded.isLate) return [{ tone: 'idle', text: 'Checking the cluster…', page: 'cluster' }]
-    return [{ tone: 'bad', text: 'The cluster does not answer, so its state is unknown.', page: 'cluster' }]
-  }
+  if (state === undefined) return [remarkWithoutState(loaded)]
   const { down, silent, troubles, unchecked } = state
   const remarks: Remark[] = []
   if (down.length > 0) {
