@@ -280,16 +280,14 @@ export class Compaction {
     return groups
   }
 
-  /** Returns the aborted transactions with records in [from, to). */
-  #aborted(from: number, to: number): AbortedTxn[] {
-    const found: AbortedTxn[] = []
+  /** Yields the aborted transactions with records in [from, to). */
+  *#aborted(from: number, to: number): Generator<AbortedTxn, void> {
     for (const segment of this.#log.segments.from(from)) {
       for (const transaction of segment.txnIndex.from(from)) {
-        if (transaction.firstOffset < to) found.push(transaction)
-        if (transaction.lastStableOffset >= to) return found
+        if (transaction.firstOffset < to) yield transaction
+        if (transaction.lastStableOffset >= to) return
       }
     }
-    return found
   }
 }
 

@@ -9,8 +9,11 @@ import type { AbortedTxn } from '../indexes/txn-index.ts'
  * passed in the order of their offsets.
  */
 export class TransactionTracker {
-  /** The aborted transactions that begin after the last batch seen so far, sorted by their first offset. */
-  readonly #later: AbortedTxn[]
+  readonly #unread: Iterator<AbortedTxn, void>
+  /** No transaction in `#unread` begins below this offset. */
+  #unreadFrom = 0
+  /** From `#next` on, the transactions read that begin after the last batch seen so far, sorted by their first offset. */
+  readonly #later: AbortedTxn[] = []
   #next = 0
   /**
    * Aborted transactions by producer id. An entry is added when compaction reaches the transaction's first offset, and
@@ -27,12 +30,13 @@ export class TransactionTracker {
   /**
    * Creates a tracker for the offset range that is being compacted.
    *
-   * @param aborted all aborted transactions with records in the range
+   * @param aborted all aborted transactions with records in the range, in the order of their markers. They are read
+   *   only as far as the batches need them.
    * @param onKept called for each aborted transaction whose abort marker must be kept, because the range still
    *   contains data batches of that transaction
    */
-  constructor(aborted: readonly AbortedTxn[], onKept: (transaction: AbortedTxn) => void = () => {}) {
-    this.#later = [...aborted].sort((one, other) => one.firstOffset - other.firstOffset)
+  constructor(aborted: Iterator<AbortedTxn, void>, onKept: (transaction: AbortedTxn) => void = () => {}) {
+    this.#unread = aborted
     this.#onKept = onKept
   }
 
@@ -41,7 +45,20 @@ export class TransactionTracker {
     return batch.isControl ? this.#isMarkerWithoutBatches(batch) : this.#isAborted(batch)
   }
 
+  #readUpTo(offset: number): void {
+    if (offset < this.#unreadFrom) return
+    this.#later.splice(0, this.#next)
+    this.#next = 0
+    while (this.#unreadFrom <= offset) {
+      const { done, value } = this.#unread.next()
+      this.#unreadFrom = done ? Number.POSITIVE_INFINITY : value.lastStableOffset
+      if (!done) this.#later.push(value)
+    }
+    this.#later.sort((one, other) => one.firstOffset - other.firstOffset)
+  }
+
   #advanceTo(offset: number): void {
+    this.#readUpTo(offset)
     for (let next = this.#later[this.#next]; next !== undefined && next.firstOffset <= offset; ) {
       if (!this.#aborted.has(next.producerId)) {
         this.#aborted.set(next.producerId, { transaction: next, hasBatches: false })

@@ -179,7 +179,9 @@ export class Survey {
   #hasSaneIndexes(segment: Segment): boolean {
     const { baseOffset, txnIndex } = segment
     if (!this.#files.has(baseOffset, OFFSET_INDEX_SUFFIX)) return false
-    if (this.#files.has(baseOffset, TXN_INDEX_SUFFIX) && !txnIndex.isSane(baseOffset)) return false
+    // The first read_committed fetch would otherwise look for the file of every segment, in one turn.
+    if (!this.#files.has(baseOffset, TXN_INDEX_SUFFIX)) txnIndex.clear()
+    else if (!txnIndex.isSane(baseOffset)) return false
     return this.txnChecksums.agrees(segment)
   }
 
