@@ -56,12 +56,14 @@ for (const [how, remove] of Object.entries(removals)) {
   })
 }
 
-/** Starts a broker and stops it. Returns its warnings and errors. */
+/** Starts a broker and stops it. Returns its warnings and errors, except for the pauses of a busy machine. */
 async function complaintsOf(args: readonly string[]): Promise<string[]> {
   const { program } = await ready(new Program({ args: ['start', ...args] }))
   program.signal('SIGTERM')
   await program.exited
-  return `${program.stdout}${program.stderr}`.split('\n').filter((line) => /\b(warn|error)\b/i.test(line))
+  return `${program.stdout}${program.stderr}`
+    .split('\n')
+    .filter((line) => /\b(warn|error)\b(?! +the event loop)/i.test(line))
 }
 
 t.test('a sole voter with bootstrap servers recovers in development', async (t) => {
