@@ -1,7 +1,8 @@
 // `npm run release`: makes what users install, from the files of this clone. Nothing is published or pushed.
 // dist/release gets the tarball, which needs no build and has no scripts, and the wheel for Python. The branch
 // `release` gets the files of the tarball. dist/wheel gets the wheel again with the version of the build: pip replaces
-// no wheel by one of the same version, and PyPI takes no version that names a commit.
+// no wheel by one of the same version, and PyPI takes no version that names a commit. dist/tarball gets the
+// tarball again with that version in its name, since Yarn 1 caches a file by its path.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -12,6 +13,7 @@ import { buildWheel } from './wheel.js'
 
 const OUT = resolve('dist/release')
 const BUILD_WHEEL = resolve('dist/wheel')
+const BUILD_TARBALL = resolve('dist/tarball')
 const STAGE = join(OUT, 'package')
 const BRANCH = 'refs/heads/release'
 
@@ -22,7 +24,9 @@ mkdirSync(OUT, { recursive: true })
 for (const name of readdirSync(OUT))
   if (/^(package|index|odradek-.*\.(tgz|whl))$/.test(name)) rmSync(join(OUT, name), { recursive: true })
 stage()
-console.log(pack())
+const tarball = pack()
+console.log(tarball)
+console.log(copyForYarn(tarball))
 console.log(buildWheel(OUT))
 rmSync(BUILD_WHEEL, { recursive: true, force: true })
 console.log(buildWheel(BUILD_WHEEL, builtVersion()))
@@ -48,6 +52,13 @@ function pack() {
     shell: process.platform === 'win32',
   })
   return join(OUT, name.trim())
+}
+
+function copyForYarn(file) {
+  const copy = join(BUILD_TARBALL, `odradek-${builtVersion()}.tgz`)
+  rmSync(BUILD_TARBALL, { recursive: true, force: true })
+  cpSync(file, copy)
+  return copy
 }
 
 /** Commits the staged files to the branch, without touching the index or the files of the clone. Returns the commit. */

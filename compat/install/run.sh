@@ -139,8 +139,7 @@ check 'npm-tarball: no package has an install script' has_no_scripts
 echo "# CPU seconds: npm run release $(cpu release), install of its tarball $(cpu npm-tarball), install of main $(cpu npm-main)"
 check 'the tarball takes at most a fifth of the CPU time of main' awk "BEGIN { exit !(5 * $(cpu npm-tarball) <= $(cpu npm-main)) }"
 
-managers=$tools/package-managers
-[ -d "$managers/node_modules" ] || check 'pnpm and yarn are installed' npm install --ignore-scripts --prefix "$managers" pnpm@10 yarn@1
+check 'pnpm and yarn are installed' install_managers
 declare -A commands=([pnpm]=$managers/node_modules/.bin/pnpm [yarn]=$managers/node_modules/.bin/yarn)
 # The registry is passed on explicitly, because yarn and Bun do not read all of npm's configuration files.
 registry=$(npm config get registry)

@@ -2,9 +2,20 @@
 # both builds share one compilation.
 source "$repository/compat/lib/jars.sh"
 
+managers=$tools/package-managers
+install_managers() { [ -d "$managers/node_modules" ] || npm install --ignore-scripts --prefix "$managers" pnpm@10 yarn@1; }
+
 with_npm() {
   bash -ec "$(grep -E '^(mkdir|npm install) .*third_party' "$repository/docs/getting-started.md" | sed "s|CLONE|$clone|")" >&2 &&
     node_modules/.bin/odradek --version
+}
+
+# The first build is installed under the name that all builds share, and the later one by the steps for an update.
+with_yarn() {
+  local steps="mkdir third_party && cp CLONE/dist/release/*.tgz third_party && yarn add --dev ./third_party/*.tgz"
+  [ ! -f yarn.lock ] || steps=$(grep '^yarn ' "$repository/docs/upgrading.md")
+  install_managers >&2 && PATH=$managers/node_modules/.bin:$PATH YARN_REGISTRY=$(npm config get registry) \
+    YARN_CACHE_FOLDER=$PWD/cache bash -ec "${steps//CLONE/$clone}" >&2 && node_modules/.bin/odradek --version
 }
 
 with_npx() {
@@ -47,6 +58,7 @@ gets_last_commit() {
 
 install_with_each() {
   check "npm installs the $1 commit" gets_last_commit npm with_npm
+  check "Yarn 1 installs the $1 commit" gets_last_commit yarn with_yarn
   check "npx runs the $1 commit" gets_last_commit npx with_npx
   check "pip installs the $1 commit" gets_last_commit pip with_pip
   check "Maven resolves the $1 commit" gets_last_commit maven with_maven with_maven_project
