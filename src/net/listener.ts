@@ -163,3 +163,8 @@ export function portProblem(
     return `no permission to listen on ${formatHostPort(address)}; use a port above 1023, or run as a user with more rights`
   return undefined
 }
+
+/** A broker cannot see a port mapping, after which a connection arrives at an address that its client may not reach. */
+export const PORT_MAPPING_ADVICE =
+  "Behind a port mapping, set odradek.advertise.connected.address.enable=false to advertise this machine's name, or set " +
+  'advertised.listeners'

@@ -2,6 +2,7 @@ import { LOGIN_ERROR, type LoginError, type LoginRefusal } from '../../protocol/
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
+import { isLoopback } from '../base/loopback.ts'
 import {
   type Handshake,
   type HostPort,
@@ -22,6 +23,7 @@ import {
   formatHostPort,
   isWildcard,
   type ListenerSpec,
+  PORT_MAPPING_ADVICE,
   portProblem,
   type SecurityProtocol,
   usesSasl,
@@ -30,6 +32,7 @@ import {
 
 /** The maximum number of attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20
+const MAX_ADVISED_HOSTS = 10
 /** The error codes with which binding fails if the machine lacks a loopback address, such as ::1 without IPv6. */
 const MISSING_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
 /** Maximum number of warnings about clients in one period, so that a client cannot fill the disk with log messages. */
@@ -130,6 +133,7 @@ export class NetServer {
    */
   readonly #waiting: { socket: Socket; listener: string }[] = []
   #throttle: AcceptThrottle | undefined
+  readonly #advisedHosts = new Set<string>()
   #serving = false
   #closing: (() => void) | undefined
   #idleTimer: Timer | undefined
@@ -249,6 +253,17 @@ export class NetServer {
     return this.#options.advertisesPerClient === true && isWildcard(host) && !advertised && !usesTls(securityProtocol)
   }
 
+  #advertiseOwnEnd(socket: Socket): void {
+    const [from, address] = [socket.remote.host, socket.local.host]
+    Object.assign(socket, { hostForPeer: address })
+    const hosts = this.#advisedHosts
+    if (isLoopback(from) || from === address || hosts.has(from) || hosts.size === MAX_ADVISED_HOSTS) return
+    hosts.add(from)
+    this.#options.logger.info(
+      `clients on ${from} are sent to ${address}, where their connections arrive. ${PORT_MAPPING_ADVICE}`,
+    )
+  }
+
   /** Binds both loopback addresses on one port: some clients resolve `localhost` to ::1, others to 127.0.0.1. */
   async #bindLoopback(spec: ListenerSpec): Promise<HostPort[]> {
     for (let tries = 1; ; tries++) {
@@ -279,7 +294,7 @@ export class NetServer {
       const listening = await network.listen(
         { host: address.host, port: address.port },
         (socket) => {
-          if (this.#isPerClient(spec)) Object.assign(socket, { hostForPeer: socket.local.host })
+          if (this.#isPerClient(spec)) this.#advertiseOwnEnd(socket)
           if (this.#throttle) this.#throttle.offer(socket, spec.name)
           else this.#accept(socket, spec.name)
         },

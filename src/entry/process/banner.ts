@@ -18,7 +18,9 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
     ...node.listeners.map(
       ({ name, bound, advertised, isPerClient }) =>
         `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}` +
-        (isPerClient ? ', or the address that a client connects to' : ''),
+        (isPerClient
+          ? ', or the address at which a connection arrives (odradek.advertise.connected.address.enable)'
+          : ''),
     ),
     dataLine(data),
     profileLine(node),
