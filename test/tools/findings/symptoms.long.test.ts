@@ -38,6 +38,34 @@ t.test('a producer that keeps asking for a missing topic is reported, until the 
   t.same(await kindsOf(broker), [])
 })
 
+t.test('the success of another client on the host hides no refusal', async (t) => {
+  const { broker } = await start(t, { orders: {} }, { config: { 'auto.create.topics.enable': false } })
+  const producer = await producerOf(t, impatient(broker))
+  for (let times = 0; times < 4; times++) {
+    await t.rejects(send(producer, 'payments'))
+    await t.rejects(producerOf(t, impatient(broker, { ssl: true })))
+  }
+  await broker.clock.advance('1m')
+  for (const clientId of ['other', 'shop']) {
+    await send(await producerOf(t, impatient(broker, { clientId })), 'orders')
+    t.match(await broker.findings(), [
+      { summary: 'Client shop keeps getting UNKNOWN_TOPIC_OR_PARTITION for topic payments.' },
+      { summary: /^A client on .* CONNECTION_CLOSED/, severity: 'warning' },
+    ])
+  }
+})
+
+t.test('a producer that refreshes a deleted topic a few times is no finding', async (t) => {
+  const { broker } = await start(t, { orders: {} }, { config: { 'auto.create.topics.enable': false } })
+  const wire = await Wire.open(broker.port)
+  t.teardown(() => wire.close())
+  const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batchOf(['v']) }] }]
+  await wire.send(API_KEY.PRODUCE, 9, { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData })
+  await runCommand(['topics', 'delete', 'orders', '-b', broker.bootstrapServers])
+  await every(broker, '10s', 4, () => wire.send(API_KEY.METADATA, 8, { topics: [{ name: 'orders' }] }))
+  t.same(await kindsOf(broker), [])
+})
+
 t.test('an error without a known remedy is reported while it lasts', async (t) => {
   const { broker } = await start(t, { orders: {} })
   const wire = await Wire.open(broker.port)
@@ -64,11 +92,12 @@ for (const [name, config, advice] of [
       const { broker } = await start(t, { orders: {} })
       await every(broker, '10s', 3, () => t.rejects(producerOf(t, impatient(broker, config))))
       await send(await producerOf(t, impatient(broker)), 'orders')
-      t.same(await kindsOf(broker), [], 'it may be the same client, corrected')
+      const severities = (await broker.findings()).map(({ severity }) => severity)
+      t.same(severities, name === 'TLS' ? ['warning'] : [], 'it may be the same client, corrected')
       await every(broker, '10s', 1, () => t.rejects(producerOf(t, impatient(broker, config))))
       await send(await producerOf(t, impatient(broker)), 'orders')
-      t.match(await onlyFinding(t, broker), { kind: 'client-refused', advice })
-      await broker.clock.advance('1m')
+      t.match(await onlyFinding(t, broker), { kind: 'client-refused', severity: 'error', advice })
+      await broker.clock.advance(name === 'TLS' ? '6m' : '1m')
       t.same(await kindsOf(broker), [])
     },
   )

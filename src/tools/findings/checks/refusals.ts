@@ -1,6 +1,7 @@
 import { type ClientEvidence, LOGIN, RETRY_PAUSE_MS, type Refusal } from '../../../../protocol/observations.ts'
 import { adviceFor, FENCED, isAnswer, REMEDIES } from '../../../../protocol/remedies.ts'
 import { groupBy } from '../../../base/group-by.ts'
+import { hostKey } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { aboutSubjects, count, duration, listed, sentence } from '../words.ts'
@@ -16,24 +17,29 @@ const SETUP_MS = 10_000
  * and at shorter intervals than those of a periodic metadata refresh.
  */
 const LASTING = { times: 10, forMs: 60_000, intervalMs: 120_000 }
+/** No success can be matched with a failed login that has no client id, so it is reported for at least this long. */
+const NAMELESS_MS = 5 * 60_000
+const MAY_BE_CURED = 'A client on that host has logged in since. If it is the same one, nothing is left to do.'
 
 type Refused = Refusal & { readonly client: ClientEvidence }
 
 /** Finds clients that keep failing: soon if no retry can cure the error, and with any other error once it lasts. */
 export function refusedClients(survey: Survey): Finding[] {
   const { clients, nowMs } = survey
-  const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
+  const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => hostKey(host))]
+  const mayBeCured = (one: Refused) => hasLoggedIn(one, byHost.get(hostKey(one.client.host))!, nowMs)
   const isProblem = (one: Refused): boolean => {
     const { client, api, error } = one
     const sameId = byId.get(client.clientId)!
-    if (api === LOGIN || error === 'ILLEGAL_SASL_STATE') return !hasLoggedIn(one, byHost.get(client.host)!, nowMs)
+    if (api === LOGIN || error === 'ILLEGAL_SASL_STATE')
+      return !mayBeCured(one) || (client.clientId === '' && nowMs - one.lastMs <= NAMELESS_MS)
     if (error === 'TOPIC_AUTHORIZATION_FAILED') return !hasUsedTopic(one, sameId)
     // A reader gets CORRUPT_MESSAGE from a damaged log, which is not its fault, and has a finding of its own.
     if (error === 'CORRUPT_MESSAGE') return api === 'Produce'
     // One takeover can fail a heartbeat, a commit and a leave of the former member.
     if (error === 'FENCED_INSTANCE_ID') return one.count >= MIN_REFUSALS
     if (Object.hasOwn(REMEDIES, error)) return true
-    if (!isLasting(one, nowMs) || !isHarmful(one, sameId, survey)) return false
+    if (!(isLasting(one, nowMs) || needsMissingTopic(one, sameId)) || !isHarmful(one, sameId, survey)) return false
     // A consumer whose commits fail still reads the topic.
     return one.groupId !== undefined || !hasUsedTopic(one, sameId)
   }
@@ -43,11 +49,14 @@ export function refusedClients(survey: Survey): Finding[] {
   const keyOf = ({ client, error, topic, transactionalId }: Refused) =>
     REMEDIES[error] === FENCED
       ? `${client.clientId} fenced ${transactionalId}`
-      : `${client.clientId || client.host} ${error} ${topic}`
-  return [...groupBy(refused, keyOf).values()].flatMap((series) => {
+      : `${client.clientId || hostKey(client.host)} ${error} ${topic}`
+  return [...groupBy(refused, keyOf).values()].flatMap((series): Finding | [] => {
     const times = series.reduce((sum, one) => sum + one.count, 0)
     const forMs = nowMs - series.reduce((first, { sinceMs }) => Math.min(first, sinceMs), nowMs)
-    return times >= MIN_REFUSALS && forMs >= SETUP_MS ? findingOf(series, times, nowMs) : []
+    if (times < MIN_REFUSALS || forMs < SETUP_MS) return []
+    const finding = findingOf(series, times, nowMs)
+    if (!series.every((one) => one.api === LOGIN && mayBeCured(one))) return finding
+    return { ...finding, severity: 'warning', evidence: [...finding.evidence, MAY_BE_CURED] }
   })
 }
 
@@ -71,6 +80,16 @@ const hasUsedTopic = ({ api, topic, lastMs }: Refused, sameId: readonly ClientEv
   sameId
     .flatMap(({ writes, reads }) => [...(api === 'Fetch' ? [] : writes), ...(api === 'Produce' ? [] : reads)])
     .some((use) => use.topic === topic && use.lastMs > lastMs)
+
+/** Only the topic's creation helps such a client. One that has used the topic merely refreshes it after its deletion. */
+const needsMissingTopic = (
+  { error, topic, mayCreate, pauseMs = 0 }: Refusal,
+  sameId: readonly ClientEvidence[],
+): boolean =>
+  error === 'UNKNOWN_TOPIC_OR_PARTITION' &&
+  mayCreate === true &&
+  pauseMs <= LASTING.intervalMs &&
+  !sameId.some(({ writes, reads }) => [...writes, ...reads].some((use) => use.topic === topic))
 
 function isLasting({ count: times, sinceMs, lastMs, pauseMs = 0 }: Refusal, nowMs: number): boolean {
   const intervalMs = Math.max(pauseMs, (lastMs - sinceMs) / times)
