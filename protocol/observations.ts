@@ -167,7 +167,13 @@ export interface ClientEvidence {
    * Set if the client seems unable to reach the brokers at their advertised addresses. Such a client asks for the
    * addresses several times within seconds, but never gets past bootstrapping.
    */
-  readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
+  readonly search?: {
+    readonly listener: string
+    readonly addresses: readonly string[]
+    /** Whether the client got the address at which its connection had arrived. */
+    readonly isPerClient?: boolean
+    readonly sinceMs: number
+  }
   /**
    * The topics that did not exist when the client asked for them. `sinceMs` is the time at which the client first asked
    * for the missing topic.

@@ -90,7 +90,7 @@ export interface Services {
   readonly requests?: RequestLog | undefined
   /** Records the history of clients and groups for diagnostics; undefined on a node that is only a controller. */
   readonly observer?: Observer | undefined
-  /** Tells the observer and the journal of the requests of clients; both are undefined where the observer is. */
+  /** Tells all that watch clients of their requests. It and the journal are undefined where the observer is. */
   readonly witness?: Witness | undefined
   readonly journal?: JournalRecorder | undefined
   /** Knows the library and the connections of each client; undefined on a node that is only a controller. */

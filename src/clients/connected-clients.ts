@@ -1,8 +1,8 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { BoundedMap } from '../base/bounded.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
-import { BREAKPOINTS_KEY, type Breakpoints } from './breakpoints.ts'
 import { type Closing, type Conversation, isEndOfProcess } from './closings.ts'
 import { LibraryClues } from './library.ts'
 import type { Link } from './link.ts'
@@ -11,6 +11,10 @@ import { SHORTCUT } from './shortcuts.ts'
 
 /** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
 const TOGETHER_MS = 250
+/** Before 3.0 it shows itself only on its first connection, and closes that before it uses the next. */
+const CLOSES_BOOTSTRAP: Library = 'kafka-python'
+const HANDOVER_MS = 30_000
+const MAX_HANDOVERS = 1000
 const HEARTBEATS: readonly number[] = [
   API_KEY.HEARTBEAT,
   API_KEY.CONSUMER_GROUP_HEARTBEAT,
@@ -21,7 +25,6 @@ const OF_CLASSIC_MEMBERS: readonly number[] = [API_KEY.JOIN_GROUP, API_KEY.SYNC_
 
 interface Config {
   readonly [SHORTCUT.EARLY_REMOVAL]: number
-  readonly [BREAKPOINTS_KEY]: Breakpoints
 }
 
 /** The connections from one host with one client id. They may belong to several processes. */
@@ -39,7 +42,9 @@ interface Client {
 
 interface Answer {
   readonly incoming: { readonly header: RequestHeader }
+  readonly request: unknown
   readonly response: unknown
+  readonly error: number
 }
 
 interface Tracked extends Conversation {
@@ -56,20 +61,20 @@ interface Tracked extends Conversation {
  * witness. The nodes of one process share one.
  */
 export class ConnectedClients {
-  /** The transactional ids of the open connections. It stays empty if `odradek.breakpoints` is off. */
+  /** The transactional ids that open connections have used with success. */
   readonly transactionalIds = new Presence<ClientConnection>()
   /** Silences are measured by the wall clock, since the clients' timeouts run on while the broker stands still. */
   readonly #clock: Clock
   readonly #judgesClosings: boolean
-  readonly #notesProducers: boolean
   readonly #clients = new Map<string, Client>()
   readonly #tracked = new WeakMap<object, Tracked>()
+  /** By client, the time until which a closed connection of CLOSES_BOOTSTRAP still tells the library. */
+  readonly #handovers = new BoundedMap<string, number>(MAX_HANDOVERS)
   #count = 0
 
   constructor(clock: Clock, config: Config) {
     this.#clock = clock
     this.#judgesClosings = config[SHORTCUT.EARLY_REMOVAL] >= 0
-    this.#notesProducers = config[BREAKPOINTS_KEY] !== 'off'
   }
 
   /** Sets the connection's `library`. */
@@ -78,10 +83,6 @@ export class ConnectedClients {
     if (tracked === undefined) return
     const { client, clues } = tracked
     if (this.#judgesClosings) noteRequest(tracked, header.apiKey, this.#clock.wallMs())
-    if (this.#notesProducers) {
-      const { transactionalId } = request as { transactionalId?: string | null }
-      if (transactionalId) this.transactionalIds.heard(transactionalId, connection)
-    }
     if (header.apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
     const before = clues.library
     clues.note(header, request, client.uses)
@@ -91,13 +92,14 @@ export class ConnectedClients {
     count(client, clues.library, 1)
   }
 
-  answered({ connection }: Link, { incoming, response }: Answer): void {
+  answered({ connection }: Link, { incoming, request, response, error }: Answer): void {
+    const transactionalId = (request as { transactionalId?: string | null } | undefined)?.transactionalId
+    if (transactionalId && error === ErrorCode.NONE) this.transactionalIds.heard(transactionalId, connection)
     if (!this.#judgesClosings || response === null || !OF_CLASSIC_MEMBERS.includes(incoming.header.apiKey)) return
     const tracked = this.#tracked.get(connection)
     if (tracked === undefined || !connection.isOpen) return
     tracked.lastActiveMs = this.#clock.wallMs()
-    const { errorCode } = response as { errorCode?: number }
-    tracked.mustRejoin = Boolean(errorCode) && errorCode !== ErrorCode.MEMBER_ID_REQUIRED
+    tracked.mustRejoin = error !== ErrorCode.NONE && error !== ErrorCode.MEMBER_ID_REQUIRED
   }
 
   /**
@@ -123,7 +125,7 @@ export class ConnectedClients {
 
   connected({ connection, client: key }: Link): void {
     if (!connection.isOpen || connection.whenClosed === undefined) return
-    const client = this.#clients.get(key) ?? newClient(key)
+    const client = this.#clients.get(key) ?? this.#newClient(key)
     const tracked: Tracked = {
       client,
       clues: new LibraryClues(),
@@ -149,6 +151,7 @@ export class ConnectedClients {
     const { client } = tracked
     client.open.delete(tracked)
     count(client, tracked.clues.library, -1)
+    if (tracked.clues.library === CLOSES_BOOTSTRAP) this.#handovers.set(client.key, this.#clock.wallMs() + HANDOVER_MS)
     if (client.open.size === 0) this.#clients.delete(client.key)
     if (!connection.isEndedByClient) return
     tracked.endMs = this.#clock.wallMs()
@@ -159,12 +162,14 @@ export class ConnectedClients {
     if (tracked.fetches) closing.fetchers++
     tracked.closing = client.closing = closing
   }
-}
 
-function newClient(key: string): Client {
-  const libraries: Client['libraries'] = new Map()
-  const uses = (library: Library) => (libraries.get(library) ?? 0) > 0
-  return { key, open: new Set(), libraries, uses, closing: undefined, createdTopic: undefined }
+  #newClient(key: string): Client {
+    const libraries: Client['libraries'] = new Map()
+    const uses = (library: Library): boolean =>
+      (libraries.get(library) ?? 0) > 0 ||
+      (library === CLOSES_BOOTSTRAP && this.#clock.wallMs() < (this.#handovers.get(key) ?? 0))
+    return { key, open: new Set(), libraries, uses, closing: undefined, createdTopic: undefined }
+  }
 }
 
 function noteRequest(talk: Conversation, apiKey: number, nowMs: number): void {

@@ -1,5 +1,6 @@
-// Tells a client's library from its requests. The client id is no clue, since users choose it.
+// Tells a client's library from its requests. A client id that a user may have chosen is no clue.
 import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import type { JoinGroupRequest } from '../../protocol/api/11-join-group.ts'
 import type { ApiVersionsRequest } from '../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Library, RequestHeader } from '../base/request.ts'
@@ -38,9 +39,15 @@ interface Signature {
   readonly versions: Readonly<Record<number, readonly number[]>>
   /** Whether the library sends ApiVersions only on its first connection. */
   readonly asksOnce?: true
+  /** The versions of the Metadata request that always follows its ApiVersions. */
+  readonly firstMetadata?: readonly number[]
+  /** Returns whether a request shows the library by itself, as it must after a restart of the broker. */
+  isOwn?(header: RequestHeader, request: unknown): boolean
   /** What its Fetch has in place of a session. */
   readonly sessionId?: number
 }
+
+const upTo = (last: number): number[] => Array.from({ length: last + 1 }, (_, version) => version)
 
 const FLEXIBLE: Signature['versions'] = {
   [METADATA]: [9, 10, 11, 12, 13],
@@ -54,16 +61,36 @@ const FLEXIBLE: Signature['versions'] = {
 /** The libraries that open connections without naming themselves. */
 const SIGNATURES: readonly Signature[] = [
   {
+    // From 1.12 on. Java 2.3 has the same versions for groups, but asks for them on every connection.
     library: 'kafkajs',
     versions: {
       [API_VERSIONS]: [2],
-      [METADATA]: [6],
-      [FETCH]: [11],
-      [JOIN_GROUP]: [5],
-      [SYNC_GROUP]: [3],
-      [HEARTBEAT]: [3],
+      [METADATA]: [5, 6],
+      [FETCH]: [7, 11],
+      [JOIN_GROUP]: [2, 4, 5],
+      [SYNC_GROUP]: [1, 3],
+      [HEARTBEAT]: [1, 3],
     },
     asksOnce: true,
+    firstMetadata: [5, 6],
+    isOwn: ({ apiKey, apiVersion }, request) =>
+      (apiKey === FETCH && apiVersion === 11 && isFetchOfKafkajs(request as FetchRequest)) ||
+      (apiKey === JOIN_GROUP && (request as JoinGroupRequest).protocols[0]?.name === 'RoundRobinAssigner'),
+  },
+  {
+    // 2.1 to 2.3 name themselves on their first connection. With `api_version`, no connection asks.
+    library: 'kafka-python',
+    versions: {
+      [API_VERSIONS]: [0],
+      [METADATA]: upTo(8),
+      [FETCH]: upTo(10),
+      [JOIN_GROUP]: upTo(5),
+      [SYNC_GROUP]: upTo(3),
+      [HEARTBEAT]: upTo(3),
+    },
+    asksOnce: true,
+    firstMetadata: [0],
+    isOwn: ({ clientId }) => /^kafka-python-2\.\d+\.\d+$/.test(clientId ?? ''),
   },
   { library: 'Platformatic', versions: FLEXIBLE, asksOnce: true },
   // From 1.21 on it names itself on every connection.
@@ -100,9 +127,11 @@ export class LibraryClues {
   library: Library | undefined
   #fitting = SIGNATURES
   #hasAskedForVersions = false
+  #lastApiKey = -1
 
   /** @param isUsedByClient whether another connection of the same client is known to be of a library */
-  note({ apiKey, apiVersion }: RequestHeader, request: unknown, isUsedByClient: (library: Library) => boolean): void {
+  note(header: RequestHeader, request: unknown, isUsedByClient: (library: Library) => boolean): void {
+    const { apiKey, apiVersion } = header
     if (apiKey === API_VERSIONS && apiVersion >= NAMED_SINCE) {
       const { clientSoftwareName } = request as ApiVersionsRequest
       this.library = LIBRARIES.find((library) => NAMES[library].test(clientSoftwareName))
@@ -110,26 +139,37 @@ export class LibraryClues {
     }
     if (this.#fitting.length === 0 || !TELLING.includes(apiKey)) return
     const fetch = apiKey === FETCH ? (request as FetchRequest) : undefined
+    const followsVersions = this.#lastApiKey === API_VERSIONS && apiKey !== API_VERSIONS
+    this.#lastApiKey = apiKey
     this.#fitting = this.#fitting.filter(
-      ({ versions, sessionId = fetch?.sessionId }) =>
-        versions[apiKey]?.includes(apiVersion) && (fetch === undefined || fetch.sessionId === sessionId),
+      ({ versions, firstMetadata, sessionId = fetch?.sessionId }) =>
+        versions[apiKey]?.includes(apiVersion) &&
+        (fetch === undefined || fetch.sessionId === sessionId) &&
+        (!followsVersions || !firstMetadata || (apiKey === METADATA && firstMetadata.includes(apiVersion))),
     )
     if (apiKey === API_VERSIONS) {
       this.#hasAskedForVersions = true
       this.library = undefined
       return
     }
+    if (this.#fitting.length === 1 && this.#fitting[0]!.library === this.library) return
+    const own = this.#fitting.find((signature) => signature.isOwn?.(header, request))
+    if (own !== undefined) {
+      this.#fitting = [own]
+      this.library = own.library
+      return
+    }
     // The version of a Fetch shows little: many libraries have stopped at the same one.
     const isShown = ({ library, asksOnce }: Signature): boolean =>
       library === this.library ||
       ((asksOnce || this.#hasAskedForVersions) && isUsedByClient(library)) ||
-      (fetch === undefined ? this.#hasAskedForVersions : library === 'kafkajs' && isFetchOfKafkajs(fetch))
+      (fetch === undefined && this.#hasAskedForVersions)
     const shown = this.#fitting.filter(isShown)
     this.library = shown.length === 1 ? shown[0]!.library : undefined
   }
 }
 
-/** After a restart of the broker, this is all that kafkajs shows. Other libraries use a session, or know the epoch or log start. */
+/** Other libraries use a session, or know the epoch or log start. */
 const isFetchOfKafkajs = ({ replicaId, sessionEpoch, topics }: FetchRequest): boolean =>
   replicaId === -1 &&
   sessionEpoch === -1 &&

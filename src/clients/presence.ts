@@ -9,11 +9,12 @@ export class Presence<Connection extends Pick<ClientConnection, 'isOpen' | 'when
   readonly #names = new Map<Connection, Set<string>>()
   /** The number of open connections for each name. */
   readonly #counts = new Map<string, number>()
-  readonly #onAbsent: ((name: string, last: Connection) => void) | undefined
+  readonly #listeners = new Set<(name: string, last: Connection) => void>()
 
-  /** @param onAbsent is called when the last connection of a name has closed */
-  constructor(onAbsent?: (name: string, last: Connection) => void) {
-    this.#onAbsent = onAbsent
+  /** Calls `listener` when the last connection of a name has closed, until the returned function is called. */
+  onAbsent(listener: (name: string, last: Connection) => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
   }
 
   has(name: string): boolean {
@@ -24,7 +25,7 @@ export class Presence<Connection extends Pick<ClientConnection, 'isOpen' | 'when
   heard(name: string, connection: Connection): void {
     if (connection.whenClosed === undefined) return
     if (!connection.isOpen) {
-      if (!this.has(name)) this.#onAbsent?.(name, connection)
+      if (!this.has(name)) this.#absent(name, connection)
       return
     }
     const names = this.#names.get(connection) ?? this.#watch(connection)
@@ -40,9 +41,13 @@ export class Presence<Connection extends Pick<ClientConnection, 'isOpen' | 'when
     this.#names.set(connection, names)
     connection.whenClosed!(() => {
       this.#names.delete(connection)
-      for (const name of names) if (this.#count(name, -1) === 0) this.#onAbsent?.(name, connection)
+      for (const name of names) if (this.#count(name, -1) === 0) this.#absent(name, connection)
     })
     return names
+  }
+
+  #absent(name: string, last: Connection): void {
+    for (const listener of this.#listeners) listener(name, last)
   }
 
   #count(name: string, change: number): number {

@@ -5,14 +5,13 @@ import type { Clock } from '../../src/base/time.ts'
 import { ConnectedClients } from '../../src/clients/connected-clients.ts'
 import { Link } from '../../src/clients/link.ts'
 
-const FETCH = { replicaId: -1, sessionId: 0, sessionEpoch: 0, topics: [] }
+const FETCH = { replicaId: -1, sessionId: 0, sessionEpoch: 0, topics: [], protocols: [] }
 
 /** Plays connections to ConnectedClients. */
 export class Clients {
   nowMs = 0
   readonly clients = new ConnectedClients({ wallMs: () => this.nowMs } as Clock, {
     'odradek.group.disconnect.grace.ms': 500,
-    'odradek.breakpoints': 'off',
   })
 
   /** Opens a connection, and sends requests such as `API_VERSIONS/2 METADATA/6`. A plain word is a software name. */
@@ -31,7 +30,7 @@ export class Clients {
         const apiKey = version === undefined ? API_KEY.API_VERSIONS : API_KEY[name as keyof typeof API_KEY]
         const header = { apiKey, apiVersion: Number(version ?? 3), correlationId: 0, clientId }
         this.clients.requested(link, header, { clientSoftwareName: name, ...body })
-        this.clients.answered(link, { incoming: { header }, response: { errorCode } })
+        this.clients.answered(link, { incoming: { header }, request: body, response: {}, error: errorCode })
       }
       return connection.library
     }

@@ -11,6 +11,8 @@ t.test('a connection shows its library by a name, or by the versions of its requ
     ['kafka-python', 'kafka-python'],
     ['platformatic-kafka', 'Platformatic'],
     ['API_VERSIONS/2 METADATA/6 JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/3', 'kafkajs'],
+    ['API_VERSIONS/2 METADATA/5 JOIN_GROUP/2 SYNC_GROUP/1 FETCH/7 HEARTBEAT/1', 'kafkajs'],
+    ['API_VERSIONS/2 METADATA/5 JOIN_GROUP/4 SYNC_GROUP/1 FETCH/11 HEARTBEAT/1', 'kafkajs'],
     ['API_VERSIONS/0 JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/1', 'aiokafka'],
     ['API_VERSIONS/0 METADATA/5 FETCH/11', 'aiokafka'],
     ['API_VERSIONS/0 JOIN_GROUP/2 METADATA/6 SYNC_GROUP/0 HEARTBEAT/0', 'kafka-go'],
@@ -28,6 +30,7 @@ t.test('a doubtful connection has no library, whatever its client id', async (t)
     'API_VERSIONS/2 METADATA/7',
     'API_VERSIONS/0 JOIN_GROUP/5 HEARTBEAT/3',
     'METADATA/6 JOIN_GROUP/5',
+    'API_VERSIONS/0 METADATA/1',
     'JOIN_GROUP/9',
     'FETCH/11',
     'API_VERSIONS/0 FETCH/11',
@@ -69,3 +72,36 @@ t.test('kafkajs is known by its Fetch when it reconnects without ApiVersions', a
   t.equal(send('FETCH/11', fetchOf({ currentLeaderEpoch: -1, logStartOffset: -1 })), 'kafkajs')
   t.equal(clients.open('HEARTBEAT/3').library, 'kafkajs')
 })
+
+t.test('kafkajs is known by its assignor on a node that has not seen its first connection', async (t) => {
+  const { send } = new Clients().open('FIND_COORDINATOR/2')
+  t.equal(send('JOIN_GROUP/5 SYNC_GROUP/3', { protocols: [{ name: 'RoundRobinAssigner' }] }), 'kafkajs')
+})
+
+t.test('Java 2.3 does not pass for kafkajs, even with the same client id', async (t) => {
+  const clients = new Clients()
+  clients.open('API_VERSIONS/2 METADATA/6')
+  for (const requests of ['METADATA/8', 'JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/3', 'LIST_OFFSETS/5 FETCH/11'])
+    t.equal(clients.open(`API_VERSIONS/2 ${requests}`).library, undefined, requests)
+})
+
+t.test(
+  'kafka-python 2 is known by the bootstrap connection that it has just closed, or by its default id',
+  async (t) => {
+    for (const [version, bootstrap, group] of [
+      ['2.0.2', 'API_VERSIONS/0 METADATA/0 METADATA/1', 'JOIN_GROUP/2 SYNC_GROUP/1 HEARTBEAT/1'],
+      ['2.2.15', 'kafka-python METADATA/7', 'JOIN_GROUP/4 SYNC_GROUP/2 HEARTBEAT/2'],
+      ['2.3.0', 'kafka-python METADATA/8', 'JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/3'],
+    ] as const) {
+      const clients = new Clients()
+      clients.open(bootstrap).close()
+      const member = clients.open(group)
+      t.equal(member.library, 'kafka-python', version)
+      t.equal(clients.open('API_VERSIONS/0 FETCH/10').library, undefined, 'kafka-go with the same id')
+      member.close()
+      clients.nowMs += 60_000
+      t.equal(clients.open(group).library, undefined)
+      t.equal(clients.open(group, { clientId: `kafka-python-${version}` }).library, 'kafka-python')
+    }
+  },
+)

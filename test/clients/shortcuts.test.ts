@@ -10,7 +10,7 @@ t.test('the table in docs/groups.md has the shortcuts of each library', async (t
     .split(/\r?\n/)
     .map((line) => line.split(' | '))
   for (const [library, granted] of Object.entries(GRANTED)) {
-    const [, removal, fetch, partitions, heartbeats] = rows.find(([name]) => name!.startsWith(`| **${library}**`))!
+    const [, , removal, fetch, partitions, heartbeats] = rows.find(([name]) => name!.startsWith(`| **${library}**`))!
     const listed = [
       removal!.startsWith('Yes') && SHORTCUT.EARLY_REMOVAL,
       fetch!.startsWith('Yes') && SHORTCUT.EARLY_FETCH,

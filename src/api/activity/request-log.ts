@@ -1,6 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
+import type { Role } from '../../clients/identity.ts'
 import type { SeenRequest } from './seen-request.ts'
 
 interface Entry {
@@ -10,6 +11,8 @@ interface Entry {
   readonly bytes: number
   readonly tookMs: number
   readonly failure: number | string
+  /** Undefined for a request of a node. */
+  readonly role: Role | undefined
 }
 
 /**
@@ -27,14 +30,14 @@ export class RequestLog {
   #count = 0
 
   /** Logs a request. `failure` is its error code, or the reason why its connection was closed. */
-  add(atMs: number, header: RequestHeader, bytes: number, tookMs: number, failure: number | string): void {
+  add(atMs: number, header: RequestHeader, bytes: number, tookMs: number, failure: number | string, role?: Role): void {
     const clientId = header.clientId ?? ''
     if (!this.#clients.has(clientId)) this.#clients.set(clientId, new Map())
     if (this.#clients.size > MAX_CLIENTS) this.#clients.delete(this.#clients.keys().next().value!)
     const apis = this.#clients.get(clientId)!
     if (!apis.has(header.apiKey)) apis.set(header.apiKey, [])
     const entries = apis.get(header.apiKey)!
-    entries.push({ number: this.#count++, atMs, header, bytes, tookMs, failure })
+    entries.push({ number: this.#count++, atMs, header, bytes, tookMs, failure, role })
     if (entries.length === 2 * MAX_REQUESTS) entries.splice(0, MAX_REQUESTS)
   }
 
@@ -49,6 +52,10 @@ export class RequestLog {
       .flatMap(([, entries]) => entries.slice(-MAX_REQUESTS))
       .sort((one, other) => one.number - other.number)
       .map(shown)
+  }
+
+  hasApplicationSent(apiKey: number): boolean {
+    return [...this.#clients.values()].some((apis) => apis.get(apiKey)?.some(({ role }) => role === 'application'))
   }
 
   clear(): void {

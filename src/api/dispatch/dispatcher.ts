@@ -21,7 +21,7 @@ import { createHandlers } from '../handlers.ts'
 import { mayBeOfNode } from '../of-cluster.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
-import { firstError } from '../witness/first-error.ts'
+import { witnessOfController } from '../witness/witness.ts'
 import { encodeResponse, ForwardingToController, handleForwarded, smallResponse } from './forwarding.ts'
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
@@ -42,6 +42,7 @@ export class Dispatcher {
   readonly #decoder: RequestDecoder
   /** Forwards requests to the active controller. This field is undefined on controller listeners. */
   readonly #forwarding: ForwardingToController | undefined
+  readonly #controllerWitness: Services['witness']
   readonly #limits: ReleaseLimits | undefined
   /**
    * Handles a decoded request. Returns the response, null if the request has no response, or a CloseConnection if the
@@ -59,6 +60,7 @@ export class Dispatcher {
     this.#decoder = new RequestDecoder(services, kind)
     this.#limits = release === null ? undefined : new ReleaseLimits(release)
     this.#forwarding = kind === 'broker' ? new ForwardingToController(services, this.#run) : undefined
+    this.#controllerWitness = kind === 'controller' ? witnessOfController(services) : undefined
     this.#respond = this.#stages()
     const handlers = createHandlers(services, this)
     this.#handlers = new Map(handlers.map((handler) => [handler.key, handler]))
@@ -121,17 +123,14 @@ export class Dispatcher {
       request = this.#decoder.decode(handler, incoming.body, context)
       if (request instanceof Promise) request = await request
     } catch (error) {
-      if (error instanceof DecodeError)
-        return this.#close(incoming, undefined, `${handler.request.name} v${apiVersion}: ${error.message}`)
-      throw error
+      if (!(error instanceof DecodeError)) throw error
+      this.#witness?.closed(incoming, undefined)
+      return { kind: 'close', reason: `${handler.request.name} v${apiVersion}: ${error.message}` }
     }
-    this.#witness?.requested(incoming, request)
-    const startedMs = this.#services.requests === undefined ? 0 : this.#services.clock.monotonicMs()
+    const startedMs = this.#witness?.requested(incoming, request)
     const response = await this.#respond({ handler, request, incoming, context })
-    this.#noteAnswer(incoming, request, response, startedMs)
-    if (response instanceof CloseConnection) return this.#close(incoming, request, response.message)
-    if (context.usage?.throttleMs && this.kind === 'broker')
-      this.#services.observer?.throttled(incoming, context.usage.throttleMs)
+    this.#witness?.answered(incoming, request, response, startedMs, context.usage?.throttleMs)
+    if (response instanceof CloseConnection) return { kind: 'close', reason: response.message }
     if (response === null) return { kind: 'none' }
     this.onResponse?.(apiKey, response)
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
@@ -141,17 +140,8 @@ export class Dispatcher {
     return { kind: 'reply', chunks }
   }
 
-  #noteAnswer(incoming: IncomingRequest, request: unknown, response: unknown, startedMs: number): void {
-    const { requests, clock } = this.#services
-    const { header, bytes } = incoming
-    const closing = response instanceof CloseConnection ? response.message : undefined
-    const error = requests && closing === undefined ? firstError(header.apiKey, response) : undefined
-    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, closing ?? error!)
-    if (closing === undefined) this.#witness?.answered(incoming, request, response, error)
-  }
-
   get #witness(): Services['witness'] {
-    return this.kind === 'broker' ? this.#services.witness : undefined
+    return this.kind === 'broker' ? this.#services.witness : this.#controllerWitness
   }
 
   /** Passes a request to the controller without decoding it. */
@@ -179,13 +169,6 @@ export class Dispatcher {
     const supported = versions ? `; supported versions: ${versions.join(' to ')}` : ', which is not supported'
     this.#witness?.closed(incoming, undefined, 'UNSUPPORTED_VERSION')
     return { kind: 'close', reason: `client ${clientId ?? ''} requested ${requested}${supported}` }
-  }
-
-  #close(incoming: IncomingRequest, request: unknown, reason: string): Reply {
-    // Keep the real reason out of the client diagnostics. The reason may name a topic, and a user reading the
-    // diagnostics may lack DESCRIBE permission on that topic.
-    this.#witness?.closed(incoming, request, "see the broker's log")
-    return { kind: 'close', reason }
   }
 
   /**

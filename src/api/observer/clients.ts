@@ -8,6 +8,8 @@ import {
 } from '../../../protocol/observations.ts'
 import { BoundedMap, pushBounded, shortened } from '../../base/bounded.ts'
 import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
+import type { Clock } from '../../base/time.ts'
+import type { Link } from '../../clients/link.ts'
 import { principalText } from '../../security/principal.ts'
 import { apiName, type Failure, isVisible, type Rights, visibleOf, withVisibleMessage } from '../witness/failure.ts'
 import { ClientTopics } from './client-topics.ts'
@@ -37,7 +39,7 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
   API_KEY.PUSH_TELEMETRY,
 ])
 
-/** Statistics about the requests that one client id has sent from one host to one listener. */
+/** Statistics about the requests that one client has sent to one listener. */
 export class ClientHistory {
   readonly clientId: string
   readonly host: string
@@ -119,6 +121,10 @@ export class ClientHistory {
     return this.#throttle && nowMs - this.#throttle.untilMs <= UNTHROTTLED_MS ? this.#throttle : undefined
   }
 
+  get lastMs(): number {
+    return this.#lastMs
+  }
+
   get metadataMs(): number | undefined {
     return this.#apis.get(API_KEY.METADATA)?.lastMs
   }
@@ -135,11 +141,11 @@ export class ClientHistory {
    * Records that the client has looked up a leader or a coordinator, and that the broker has answered with these
    * addresses.
    */
-  searched(addresses: readonly string[], nowMs: number): void {
+  searched(addresses: readonly string[], isPerClient: boolean, nowMs: number): void {
     const times = this.#searchTimes
     pushBounded(times, nowMs, SEARCH.requests)
     if (times.length < SEARCH.requests || nowMs - times[0]! > SEARCH.withinMs) return
-    this.#search = { listener: this.listener, addresses, sinceMs: this.#search?.sinceMs ?? times[0]! }
+    this.#search = { listener: this.listener, addresses, isPerClient, sinceMs: this.#search?.sinceMs ?? times[0]! }
   }
 
   askedForUnknown(topic: string, nowMs: number): void {
@@ -200,17 +206,21 @@ export class ClientHistories {
    * Maps each connection to the history of its client. While a client is connected, this map keeps the history alive,
    * even if the client has been evicted from the cache of recent clients.
    */
-  readonly #ofConnection = new WeakMap<ClientConnection, { clientId: string | null; history: ClientHistory }>()
+  readonly #ofConnection = new WeakMap<ClientConnection, ClientHistory>()
+  readonly #clock: Clock
 
-  of(clientId: string | null, connection: ClientConnection, nowMs: number): ClientHistory {
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  of({ client, clientId, connection }: Link): ClientHistory {
     const known = this.#ofConnection.get(connection)
-    if (known !== undefined && known.clientId === clientId) return known.history
-    const name = shortened(clientId ?? '')
-    const key = `${connection.listener} ${connection.remote.host} ${name}`
-    const history = this.#recent.get(key) ?? new ClientHistory(name, connection, nowMs)
+    if (known?.clientId === clientId) return known
+    const key = `${connection.listener} ${client}`
+    const history = this.#recent.get(key) ?? new ClientHistory(clientId, connection, this.#clock.wallMs())
     history.noteSoftware(connection)
     this.#recent.set(key, history)
-    this.#ofConnection.set(connection, { clientId, history })
+    this.#ofConnection.set(connection, history)
     return history
   }
 
@@ -218,7 +228,7 @@ export class ClientHistories {
   all(connections: Iterable<ClientConnection>): Map<ClientHistory, number> {
     const all = new Map(Array.from(this.#recent.values(), (history) => [history, 0]))
     for (const connection of connections) {
-      const history = this.#ofConnection.get(connection)?.history
+      const history = this.#ofConnection.get(connection)
       if (history !== undefined) all.set(history, (all.get(history) ?? 0) + 1)
     }
     return all

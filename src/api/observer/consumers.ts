@@ -8,7 +8,7 @@ import type { FetchOptions, IsOpen } from './positions.ts'
 
 /** A reset replaces the histories. */
 interface Histories {
-  clientOf(link: Link, nowMs: number): ClientHistory
+  clientOf(link: Link): ClientHistory
   groups(): GroupHistories
   partitions(): PartitionHistories
 }
@@ -47,14 +47,13 @@ export class Consumers implements Facts {
   heard(link: Link, { groupId }: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
     if (!isAccepted || link.isTool) return
     const [groups, nowMs] = [this.#histories.groups(), this.#nowMs]
-    groups.heard(groupId, link.connection, this.#histories.clientOf(link, nowMs), nowMs)
+    groups.heard(groupId, link.connection, this.#histories.clientOf(link), nowMs)
     if (step === 'join') groups.joined(groupId, link.connection, link.clientId, nowMs)
   }
 
   left(link: Link, { groupId }: Member): void {
     const nowMs = this.#nowMs
-    if (!link.isTool)
-      this.#histories.groups().left(groupId, link.connection, this.#histories.clientOf(link, nowMs), nowMs)
+    if (!link.isTool) this.#histories.groups().left(groupId, link.connection, this.#histories.clientOf(link), nowMs)
   }
 
   lookedUp(link: Link, groupId: string, place: Place, offset: number): void {

@@ -14,10 +14,11 @@ import {
   type Trends,
 } from '../../../protocol/observations.ts'
 import type { LedTieredPartition, StoreEvidence, StoreTask } from '../../../protocol/store-observations.ts'
-import { BoundedMap, shortened } from '../../base/bounded.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
+import type { ClientConnection } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
+import type { Presence } from '../../clients/presence.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -29,11 +30,11 @@ import { Consumers } from './consumers.ts'
 import { EarlyAcks } from './early-acks.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
-import { READERS } from './readers.ts'
 import { RefusalLog } from './refusal-log.ts'
 import { Transactors } from './transactors.ts'
 import { OffsetTrends, type TrendOptions } from './trends.ts'
 import { Truncations } from './truncations.ts'
+import { Uses } from './uses.ts'
 
 const SAMPLE_MS = 60_000
 const MAX_AUTO_CREATED = 1000
@@ -47,6 +48,7 @@ export interface ObserverOptions {
   quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
   connections(): Iterable<ClientConnection>
+  readonly transactionalIds: Presence<ClientConnection>
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
   judgesRepeats(): boolean
@@ -72,7 +74,7 @@ export class Observer implements Facts {
   readonly listeners: readonly Facts[]
   readonly #options: ObserverOptions
   readonly #trends: OffsetTrends
-  #clients = new ClientHistories()
+  #clients: ClientHistories
   #groups = new GroupHistories()
   #partitions: PartitionHistories
   readonly #consumers: Consumers
@@ -92,24 +94,25 @@ export class Observer implements Facts {
 
   constructor(options: ObserverOptions) {
     this.#options = options
+    this.#clients = new ClientHistories(options.clock)
     this.#refusalLog = new RefusalLog(options.logger)
     this.#trends = new OffsetTrends(options.trends)
     this.#earlyAcks = options.earlyAcks ?? new EarlyAcks()
     const histories = {
-      clientOf: (link: Link, nowMs: number) => this.#clientOf(link, nowMs),
+      clientOf: (link: Link) => this.#clientOf(link),
       groups: () => this.#groups,
       partitions: () => this.#partitions,
     }
     this.#consumers = new Consumers(histories, options.clock)
     this.#partitions = new PartitionHistories(this.#consumers.isOpen)
-    this.#transactors = new Transactors(options.clock, options.judgesRepeats)
-    this.listeners = [this, this.#consumers, this.#transactors]
+    this.#transactors = new Transactors(options.clock, options.judgesRepeats, options.transactionalIds)
+    this.listeners = [this, new Uses(histories.clientOf, options.isListeningOn), this.#consumers, this.#transactors]
   }
 
   answered(link: Link, { incoming, request, response, error, failure }: Exchange): void {
     const { apiKey } = incoming.header
+    const client = this.#clientOf(link)
     const nowMs = this.#options.clock.wallMs()
-    const client = this.#clientOf(link, nowMs)
     client.count(incoming, failure, nowMs)
     if (failure !== undefined && error === ErrorCode.NONE) return
     if (failure !== undefined && !client.isInspector)
@@ -122,22 +125,15 @@ export class Observer implements Facts {
       client.refusals.add(apiName(apiKey), { error: errorName(error) }, nowMs)
     if (error === ErrorCode.NONE && !client.refusals.isEmpty) this.#succeeded(client, apiKey, request, response)
     if (this.#sampler === undefined) this.#scheduleSample()
-    if (apiKey === API_KEY.PRODUCE && (request as ProduceRequest).acks === 1)
+    if (apiKey !== API_KEY.PRODUCE) return
+    client.topics.produced(link.connection, nowMs)
+    if ((request as ProduceRequest).acks === 1)
       this.#earlyAcks.answered(request as ProduceRequest, response as never, client.clientId, this.#options)
-    const read = READERS.get(apiKey)
-    if (read === undefined || client.isInspector || (response === null && apiKey !== API_KEY.PRODUCE)) return
-    read(request as never, response as never, {
-      client,
-      broker: this.#options,
-      connection: link.connection,
-      error,
-      nowMs,
-    })
   }
 
-  #clientOf({ clientId, connection, isTool }: Link, nowMs: number): ClientHistory {
-    const client = this.#clients.of(clientId, connection, nowMs)
-    client.isInspector = isTool
+  #clientOf(link: Link): ClientHistory {
+    const client = this.#clients.of(link)
+    client.isInspector = link.isTool
     return client
   }
 
@@ -149,15 +145,12 @@ export class Observer implements Facts {
 
   readonly #nameOf = (topicId: string): string | undefined => this.#options.image().topics.byId.get(topicId)?.name
 
-  /** Records that a quota makes the client wait after this request. */
-  throttled({ header, connection }: IncomingRequest, forMs: number): void {
-    const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(shortened(header.clientId ?? ''), connection, nowMs).throttled(header.apiKey, forMs, nowMs)
+  throttled(link: Link, apiKey: number, forMs: number): void {
+    this.#clientOf(link).throttled(apiKey, forMs, this.#options.clock.wallMs())
   }
 
   turnedAway(link: Link, refusal: LoginRefusal): void {
-    const nowMs = this.#options.clock.wallMs()
-    this.#clientOf(link, nowMs).loginFailed(refusal, nowMs)
+    this.#clientOf(link).loginFailed(refusal, this.#options.clock.wallMs())
   }
 
   autoCreated({ clientId }: Link, { name: topic, id }: TopicImage): void {
@@ -230,7 +223,7 @@ export class Observer implements Facts {
     this.#trends.clear()
     this.#autoCreated.clear()
     this.#refusalLog.clear()
-    this.#clients = new ClientHistories()
+    this.#clients = new ClientHistories(this.#options.clock)
     this.#groups = new GroupHistories()
     this.#partitions = new PartitionHistories(this.#consumers.isOpen)
     this.#transactors.clear()
@@ -242,6 +235,7 @@ export class Observer implements Facts {
   close(): void {
     this.#isClosed = true
     this.#trends.close()
+    this.#transactors.close()
     this.clear()
   }
 

@@ -3,6 +3,7 @@ import { type LoggedRefusal, RECENT_MS } from '../../../protocol/observations.ts
 import { isAnswer, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
+import { clientKey } from '../../clients/identity.ts'
 import type { Failure } from '../witness/failure.ts'
 
 const MAX_REFUSALS = 200
@@ -43,7 +44,7 @@ export class RefusalLog {
     if (!isIncurable(api, code, failure)) return
     const { clientId, host } = client
     const { error, topic, groupId, transactionalId, message } = failure
-    const key = JSON.stringify([clientId, host, error, topic, groupId, transactionalId])
+    const key = JSON.stringify([clientKey(client), error, topic, groupId, transactionalId])
     const count = (this.#refusals.get(key)?.count ?? 0) + 1
     const subjects = { topic, groupId, transactionalId }
     this.#refusals.set(key, { clientId, host, api, error, ...subjects, message, count, lastMs: nowMs })

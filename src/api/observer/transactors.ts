@@ -5,7 +5,7 @@ import type { TransactorEvidence } from '../../../protocol/observations.ts'
 import { BoundedMap, MAX_TEXT } from '../../base/bounded.ts'
 import type { ClientConnection } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
-import { Presence } from '../../clients/presence.ts'
+import type { Presence } from '../../clients/presence.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
 import type { Rights } from '../witness/failure.ts'
 
@@ -27,11 +27,14 @@ export class Transactors implements Facts {
   readonly #clock: Clock
   readonly #isOn: () => boolean
   readonly #byId = new BoundedMap<string, Transactor>(MAX_PRODUCERS)
-  readonly #connected = new Presence<ClientConnection>((id, last) => this.#absent(id, last))
+  readonly #connected: Presence<ClientConnection>
+  readonly close: () => void
 
-  constructor(clock: Clock, isOn: () => boolean) {
+  constructor(clock: Clock, isOn: () => boolean, connected: Presence<ClientConnection>) {
     this.#clock = clock
     this.#isOn = isOn
+    this.#connected = connected
+    this.close = connected.onAbsent((id, last) => this.#absent(id, last))
   }
 
   answered(link: Link, { incoming, request, error }: Exchange): void {
@@ -42,7 +45,7 @@ export class Transactors implements Facts {
     if (!id || error !== ErrorCode.NONE || id.length > MAX_TEXT || link.isTool || !this.#isOn()) return
     const known = { ...this.#byId.get(id), clientId: link.clientId, lastMs: this.#clock.wallMs(), goneMs: undefined }
     this.#byId.set(id, known)
-    this.#connected.heard(id, link.connection)
+    if (link.connection.isOpen === false && !this.#connected.has(id)) this.#absent(id, link.connection)
     if (apiKey === API_KEY.END_TXN || apiKey === API_KEY.INIT_PRODUCER_ID) holdOffsets(known, undefined)
     if (apiKey === API_KEY.TXN_OFFSET_COMMIT && groupId!.length <= MAX_TEXT) holdOffsets(known, groupId)
   }

@@ -1,6 +1,7 @@
 import type { LoginRefusal } from '../../../protocol/observations.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import type { FileRange } from '../../base/chunks.ts'
+import type { HostPort } from '../../base/network.ts'
 import type { IncomingRequest, RequestHeader } from '../../base/request.ts'
 import type { Link } from '../../clients/link.ts'
 import type { TopicImage } from '../../metadata/image.ts'
@@ -22,6 +23,8 @@ export interface Cursor extends Place {
   offset: number
   /** This broker's replica at that time. */
   replica: Partition
+  /** False once a full Fetch of the connection has omitted the partition. */
+  readonly isAsked: boolean
 }
 
 /** A request with its response. */
@@ -57,11 +60,21 @@ export interface Facts {
   requested?(link: Link, header: RequestHeader, request: unknown): void
   /** Comes after all injected faults, and before the other facts of the response. */
   answered?(link: Link, exchange: Exchange): void
+  /** A quota makes the client wait after a request. */
+  throttled?(link: Link, apiKey: number, forMs: number): void
+
+  /** A producer or consumer is told where the brokers are, or its coordinator. */
+  directed?(link: Link, addresses: readonly HostPort[]): void
+  askedForMissing?(link: Link, topic: string): void
+  /** @param records those of the topic's first partition in the request */
+  producedTo?(link: Link, topic: string, records: Buffer | null | undefined): void
+  /** The response to a consumer lists the topic without an error, with or without records. */
+  fetchedFrom?(link: Link, topic: string): void
   /** A request has named a missing topic, and so created it. */
   autoCreated?(link: Link, topic: TopicImage): void
 
   listed?(link: Link, place: Place, offset: number, isEnd: boolean): void
-  /** A consumer asks for records at the cursor. */
+  /** A consumer asks for records at the cursor. A leader does not repeat this while the partition has nothing new. */
   fetching?(link: Link, cursor: Cursor, options: { readonly isCommitted: boolean; readonly hasRack: boolean }): void
   /** So many partitions are being read that another one goes unnoticed. */
   overlooked?(): void
@@ -86,7 +99,8 @@ export interface Facts {
 }
 
 const NAMES = [
-  ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered', 'autoCreated'] as const),
+  ...(['connected', 'disconnected', 'turnedAway', 'requested', 'answered', 'throttled'] as const),
+  ...(['directed', 'askedForMissing', 'producedTo', 'fetchedFrom', 'autoCreated'] as const),
   ...([
     'listed',
     'fetching',

@@ -1,6 +1,7 @@
 import type { FetchRequest, FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { FileRange } from '../../base/chunks.ts'
+import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { fetcherOf } from '../of-cluster.ts'
@@ -8,6 +9,7 @@ import type { Cursor, Link } from './facts.ts'
 import { placeIn, reading, type Scene } from './reading.ts'
 
 const READ_COMMITTED = 1
+const NO_SESSION = -1
 const LATEST = -1n
 /** Of all connections together. The reads beyond it go unnoticed until others disconnect. */
 const MAX_CURSORS = 100_000
@@ -15,39 +17,98 @@ const MAX_CURSORS = 100_000
 const piecesOf = (records: unknown): readonly (Buffer | FileRange)[] =>
   Array.isArray(records) ? records : [records as Buffer]
 
+type Asked = FetchRequest['topics'][number]['partitions']
+
+/** One connection that fetches. */
+interface Fetcher {
+  /** By topic name, so that a topic that is created again takes the place of the former. */
+  readonly cursors: Map<string, Map<number, Followed>>
+  /** The number of its last full Fetch. */
+  fullIn: number
+}
+
+class Followed implements Cursor {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  offset = -1
+  replica: Partition
+  /** The number of the last Fetch that has named the partition. */
+  namedIn = 0
+  /** The number of the last Fetch of which the listeners were told, or 0 if they must hear of the next. */
+  toldIn = 0
+  readonly #fetcher: Fetcher
+
+  constructor(fetcher: Fetcher, replica: Partition) {
+    this.topic = replica.topic
+    this.topicId = replica.topicId
+    this.index = replica.index
+    this.replica = replica
+    this.#fetcher = fetcher
+  }
+
+  get isAsked(): boolean {
+    return this.namedIn >= this.#fetcher.fullIn
+  }
+}
+
 /** Follows where the connections of consumers read. */
 export class Fetches {
   readonly #replicas: () => Pick<ReplicaManager, 'partition'>
   readonly #mayRead: (link: Link, topic: string) => boolean
-  /** By topic name, so that a topic that is created again takes the place of the former. */
-  readonly #cursors = new Map<Link, Map<string, Map<number, Cursor>>>()
+  readonly #fetchers = new Map<Link, Fetcher>()
   #count = 0
+  /** Counts the Fetch requests. */
+  #number = 0
+  /** The listeners have forgotten the requests up to this number. */
+  #forgotten = 0
+  /** The cursors to tell of in the current request. */
+  readonly #changed: Followed[] = []
 
   constructor(replicas: () => Pick<ReplicaManager, 'partition'>, mayRead: (link: Link, topic: string) => boolean) {
     this.#replicas = replicas
     this.#mayRead = mayRead
   }
 
-  requested(request: FetchRequest, { link, tell, topicOf }: Scene): void {
-    if (request.topics.length === 0 || fetcherOf(request).isBroker) return
-    // Of a partition that is named twice, the last entry counts.
-    const named = new Set<Cursor>()
+  requested(request: FetchRequest, scene: Scene): void {
+    const { link, tell, topicOf } = scene
+    if (fetcherOf(request).isBroker || !link.connection.isOpen) return
+    const fetcher = this.#fetchers.get(link) ?? this.#fetchers.set(link, { cursors: new Map(), fullIn: 0 }).get(link)!
+    this.#number++
+    if (request.sessionEpoch <= 0) fetcher.fullIn = this.#number
     for (const { topic: name, topicId, partitions } of request.topics) {
       const topic = topicOf(name, topicId)
-      const cursors = topic && this.#cursorsOf(link, topic.name)
-      if (cursors === undefined) continue
-      for (const { partition: index, fetchOffset } of partitions) {
-        const replica = this.#replicas().partition(topic!.name, index)
-        const known = cursors.get(index)
-        const cursor = replica && (known?.topicId === topic!.id ? known : this.#add(cursors, replica, tell))
-        if (cursor === undefined) continue
-        cursor.offset = fetchOffset
-        cursor.replica = replica!
-        named.add(cursor)
-      }
+      if (topic !== undefined) this.#move(fetcher, topic, partitions, scene)
     }
+    if (this.#changed.length === 0) return
     const options = { isCommitted: request.isolationLevel === READ_COMMITTED, hasRack: Boolean(request.rackId) }
-    for (const cursor of named) tell.fetching(link, cursor, options)
+    for (const cursor of this.#changed.splice(0)) {
+      // A session names only what has changed. A follower can become the leader without a sign in its answers.
+      if (request.sessionEpoch !== NO_SESSION || !cursor.replica.isLeader) cursor.toldIn = 0
+      tell.fetching(link, cursor, options)
+    }
+  }
+
+  #move(fetcher: Fetcher, { name, id }: TopicImage, asked: Asked, { link, tell }: Scene): void {
+    if (!fetcher.cursors.has(name) && this.#mayRead(link, name)) fetcher.cursors.set(name, new Map())
+    const cursors = fetcher.cursors.get(name)
+    if (cursors === undefined) return
+    for (const { partition: index, fetchOffset } of asked) {
+      const found = cursors.get(index)
+      const known = found?.topicId === id ? found : undefined
+      if (known?.offset === fetchOffset && known.toldIn > this.#forgotten) {
+        known.namedIn = this.#number
+        continue
+      }
+      const replica = this.#replicas().partition(name, index)
+      const cursor = replica && (known ?? this.#add(fetcher, replica, tell))
+      if (cursor === undefined) continue
+      // Of a partition that is named twice, the last entry counts.
+      if (cursor.toldIn !== this.#number) this.#changed.push(cursor)
+      cursor.offset = fetchOffset
+      cursor.replica = replica!
+      cursor.namedIn = cursor.toldIn = this.#number
+    }
   }
 
   readonly readings = [
@@ -69,45 +130,44 @@ export class Fetches {
     }),
   ]
 
+  /** Makes the next Fetch that names a partition tell of it, even if nothing has changed. */
+  retell(): void {
+    this.#forgotten = this.#number
+  }
+
   forget(link: Link): void {
-    for (const { size } of this.#cursors.get(link)?.values() ?? []) this.#count -= size
-    this.#cursors.delete(link)
+    for (const { size } of this.#fetchers.get(link)?.cursors.values() ?? []) this.#count -= size
+    this.#fetchers.delete(link)
   }
 
   forgetTopic(name: string): void {
-    for (const ofLink of this.#cursors.values()) {
+    for (const { cursors: ofLink } of this.#fetchers.values()) {
       this.#count -= ofLink.get(name)?.size ?? 0
       ofLink.delete(name)
     }
   }
 
   #answered({ responses = [] }: typeof FetchResponse.Input, { link, tell, topicOf }: Scene): void {
-    const ofLink = this.#cursors.get(link)
-    if (ofLink === undefined) return
+    const ofLink = this.#fetchers.get(link)?.cursors
     for (const { topic, topicId, partitions } of responses) {
-      const cursors = ofLink.get(topicOf(topic, topicId)?.name ?? '')
+      const name = topic || topicOf(undefined, topicId)?.name
+      if (name === undefined) continue
+      if (!partitions[0]?.errorCode) tell.fetchedFrom(link, name)
       for (const { partitionIndex, errorCode, records } of partitions) {
-        const cursor = cursors?.get(partitionIndex)
+        if (!errorCode && !records?.length) continue
+        const cursor = ofLink?.get(name)?.get(partitionIndex)
         if (cursor === undefined) continue
+        cursor.toldIn = 0
         if (errorCode) tell.fetchFailed(link, cursor)
-        else if (records?.length) tell.delivered(link, cursor, piecesOf(records))
+        else tell.delivered(link, cursor, piecesOf(records))
       }
     }
   }
 
-  /** Returns undefined if the client has gone, or may not read the topic. */
-  #cursorsOf(link: Link, topic: string): Map<number, Cursor> | undefined {
-    const known = this.#cursors.get(link)?.get(topic)
-    if (known !== undefined || !link.connection.isOpen) return known
-    if (!this.#mayRead(link, topic)) return undefined
-    const ofLink = this.#cursors.get(link) ?? this.#cursors.set(link, new Map()).get(link)!
-    return ofLink.set(topic, new Map()).get(topic)
-  }
-
-  #add(cursors: Map<number, Cursor>, replica: Partition, tell: Scene['tell']): Cursor | undefined {
-    const { topic, topicId, index } = replica
+  #add(fetcher: Fetcher, replica: Partition, tell: Scene['tell']): Followed | undefined {
     if (this.#count >= MAX_CURSORS) return void tell.overlooked()
-    if (!cursors.has(index)) this.#count++
-    return cursors.set(index, { topic, topicId, index, offset: -1, replica }).get(index)
+    const cursors = fetcher.cursors.get(replica.topic)!
+    if (!cursors.has(replica.index)) this.#count++
+    return cursors.set(replica.index, new Followed(fetcher, replica)).get(replica.index)
   }
 }

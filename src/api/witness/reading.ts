@@ -10,11 +10,17 @@ export interface Scene {
   topicOf(name: string | undefined, topicId: string | undefined): TopicImage | undefined
 }
 
-export type Reading = (request: never, response: never, scene: Scene) => void
+/** @param error the first error code of the response */
+export type Reading = (request: never, response: never, scene: Scene, error: number) => void
 
 export const reading = <Key extends ApiKey>(
   key: Key,
-  read: (request: ApiOf<Key>['request']['T'], response: ApiOf<Key>['response']['Input'], scene: Scene) => void,
+  read: (
+    request: ApiOf<Key>['request']['T'],
+    response: ApiOf<Key>['response']['Input'],
+    scene: Scene,
+    error: number,
+  ) => void,
 ): [number, Reading] => [key, read]
 
 export const placeIn = (topic: TopicImage | undefined, index: number): Place | undefined =>

@@ -55,8 +55,10 @@ export const SHARE_READINGS = [
     const { link, tell, topicOf } = scene
     readAcknowledgements(request, answer, 'acknowledgeErrorCode', scene)
     for (const { topicId, partitions } of link.connection.isOpen === false ? [] : (answer.responses ?? [])) {
+      const topic = topicOf(undefined, topicId)
+      if (topic && !partitions[0]?.errorCode) tell.fetchedFrom(link, topic.name)
       for (const { partitionIndex, acquiredRecords = [] } of partitions) {
-        const place = placeIn(topicOf(undefined, topicId), partitionIndex)
+        const place = placeIn(topic, partitionIndex)
         for (const { firstOffset: start, lastOffset } of place ? acquiredRecords : [])
           tell.acquired(link, memberOf(request), place!, { start, end: lastOffset + 1 })
       }

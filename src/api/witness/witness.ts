@@ -10,6 +10,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Operation } from '../../security/authorizer.ts'
 import { mayOnCluster, rightTo } from '../authorize.ts'
+import { CloseConnection } from '../handler.ts'
 import type { Services } from '../services.ts'
 import { allOf, type Facts } from './facts.ts'
 import { type Failure, isNormalStep, subjectOf } from './failure.ts'
@@ -18,12 +19,16 @@ import { firstError } from './first-error.ts'
 import { GROUP_READINGS } from './group-readings.ts'
 import type { Reading, Scene } from './reading.ts'
 import { SHARE_READINGS } from './share-readings.ts'
+import { TOPIC_READINGS } from './topic-readings.ts'
 
 /** A connection sends these before its principal is known. */
 const OF_LOGIN: readonly number[] = [API_KEY.API_VERSIONS, API_KEY.SASL_HANDSHAKE, API_KEY.SASL_AUTHENTICATE]
 
+/** The real reason may name a topic that a reader of the diagnostics may not describe. */
+const UNTOLD_REASON = "see the broker's log"
+
 export interface WitnessOptions {
-  readonly services: Pick<Services, 'authorizer'>
+  readonly services: Pick<Services, 'authorizer' | 'requests' | 'clock'>
   readonly listeners: readonly Facts[]
   /** Returns the listener of a chaos run, while one records. */
   guest(): Facts | undefined
@@ -33,7 +38,10 @@ export interface WitnessOptions {
   isInjected(code: number): boolean
 }
 
-/** Reads the requests of a broker's clients and their responses, once for all listeners. It runs for each request. */
+/**
+ * Reads the requests of a broker's clients and their responses, once for all listeners. It runs for each request. Only
+ * the request log of a test also gets those of other nodes.
+ */
 export class Witness {
   readonly #options: WitnessOptions
   readonly #fetches: Fetches
@@ -49,38 +57,54 @@ export class Witness {
     this.#fetches = new Fetches(options.replicas, ({ connection }, topic) =>
       rightTo(options.services, contextOf(connection), 'READ', 'TOPIC')(topic),
     )
-    this.#readings = new Map([...this.#fetches.readings, ...GROUP_READINGS, ...SHARE_READINGS])
+    this.#readings = new Map([...this.#fetches.readings, ...TOPIC_READINGS, ...GROUP_READINGS, ...SHARE_READINGS])
   }
 
-  requested(incoming: IncomingRequest, request: unknown): void {
+  /** Returns the start time for `answered`. */
+  requested(incoming: IncomingRequest, request: unknown): number {
+    const { services, guest } = this.#options
     const { apiKey } = incoming.header
     // The connection gets its software name only from the handler.
-    if (apiKey === API_KEY.API_VERSIONS && (request as ApiVersionsRequest).clientSoftwareName === NODE_SOFTWARE_NAME)
-      return
-    const scene = this.#sceneOf(incoming)
-    if (scene === undefined) return
-    scene.tell.requested(scene.link, incoming.header, request)
-    if (apiKey === API_KEY.FETCH) this.#fetches.requested(request as never, scene)
+    const isOfNode =
+      apiKey === API_KEY.API_VERSIONS && (request as ApiVersionsRequest).clientSoftwareName === NODE_SOFTWARE_NAME
+    const scene = isOfNode ? undefined : this.#sceneOf(incoming)
+    scene?.tell.requested(scene.link, incoming.header, request)
+    if (scene !== undefined && apiKey === API_KEY.FETCH) {
+      // A chaos run takes each Fetch as a sign that its reader lives.
+      if (guest() !== undefined) this.retell()
+      this.#fetches.requested(request as never, scene)
+    }
+    return services.requests === undefined ? 0 : services.clock.monotonicMs()
   }
 
-  /**
-   * @param response null if the client gets none
-   * @param knownError its first error code, if the caller has searched for that
-   */
-  answered(incoming: IncomingRequest, request: unknown, response: unknown, knownError?: number): void {
+  /** @param response null if the client gets none, or a CloseConnection */
+  answered(incoming: IncomingRequest, request: unknown, response: unknown, startedMs = 0, throttleMs = 0): void {
     const scene = this.#sceneOf(incoming)
-    if (scene === undefined) return
+    if (scene === undefined && this.#options.services.requests === undefined) return
+    if (response instanceof CloseConnection) {
+      this.#log(incoming, scene, startedMs, response.message)
+      this.closed(incoming, request)
+      return
+    }
     const { apiKey } = incoming.header
-    const error = knownError ?? firstError(apiKey, response)
+    const error = firstError(apiKey, response)
+    this.#log(incoming, scene, startedMs, error)
+    if (scene === undefined) return
     const failure = error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error)
-    const exchange = { incoming, request, response, error, failure }
-    scene.tell.answered(scene.link, exchange)
-    if (response !== null && request !== undefined)
-      this.#readings.get(apiKey)?.(request as never, response as never, scene)
+    scene.tell.answered(scene.link, { incoming, request, response, error, failure })
+    if (throttleMs > 0) scene.tell.throttled(scene.link, apiKey, throttleMs)
+    if (request !== undefined && (response !== null || apiKey === API_KEY.PRODUCE))
+      this.#readings.get(apiKey)?.(request as never, response as never, scene, error)
+  }
+
+  #log(incoming: IncomingRequest, scene: Scene | undefined, startedMs: number, failure: number | string): void {
+    const { requests, clock } = this.#options.services
+    const { header, bytes } = incoming
+    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, failure, scene?.link.role)
   }
 
   /** The broker closes a connection because of this request. */
-  closed(incoming: IncomingRequest, request: unknown, reason: string): void {
+  closed(incoming: IncomingRequest, request: unknown, reason = UNTOLD_REASON): void {
     const scene = this.#sceneOf(incoming)
     const failure = { error: `connection closed: ${reason}` }
     const exchange = { incoming, request, response: null, error: ErrorCode.NONE, failure }
@@ -100,6 +124,11 @@ export class Witness {
   /** Returns undefined for the connection of a node, or one that has sent no request. */
   linkOf(connection: ClientConnection): Link | undefined {
     return this.#known.get(connection)?.link
+  }
+
+  /** To be called when the listeners have forgotten where consumers read. */
+  retell(): void {
+    this.#fetches.retell()
   }
 
   topicDeleted(name: string): void {
@@ -154,5 +183,17 @@ export class Witness {
     return { error: errorName(code), ...subject, mayCreate, isInjected }
   }
 }
+
+/** A controller has no clients to observe, so its witness only fills the request log of a test. */
+export const witnessOfController = (services: Services): Witness | undefined =>
+  services.requests &&
+  new Witness({
+    services,
+    listeners: [],
+    guest: () => undefined,
+    image: () => services.image(),
+    replicas: () => ({ partition: () => undefined }),
+    isInjected: () => false,
+  })
 
 const contextOf = (connection: ClientConnection) => ({ apiVersion: 0, clientId: '', connection })

@@ -64,7 +64,7 @@ const keyOf = (groupId: string, memberId: string): string => JSON.stringify([gro
  */
 export class Departures {
   readonly #options: Options
-  readonly #presence = new Presence<MemberConnection>((key, last) => this.#lost(key, last))
+  readonly #presence = new Presence<MemberConnection>()
   readonly #watched = new Map<string, Watched>()
   readonly #removed = new Set<string>()
   /** The holders of instance ids whose clients have ended their connections. */
@@ -76,6 +76,7 @@ export class Departures {
 
   constructor(options: Options) {
     this.#options = options
+    this.#presence.onAbsent((key, last) => this.#lost(key, last))
   }
 
   /** Notes that a request of a member came on a connection, which may have closed since. */

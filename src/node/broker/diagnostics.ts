@@ -20,7 +20,7 @@ type Time = Pick<System, 'clock' | 'timers'>
 export function createDiagnostics(resources: NodeResources, services: Services, broker: BrokerPart, time: Time) {
   const { live, logger, quorum, setup, system } = resources
   const clients = setup.clients ?? new ConnectedClients(system.clock, live.values)
-  const observer = createObserver(resources, broker, time)
+  const observer = createObserver(resources, broker, clients, time)
   let journals = 0
   const journal = new JournalRecorder({
     nodeId: live.values['node.id'],
@@ -44,7 +44,12 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   return { clients, observer, journal, witness }
 }
 
-function createObserver(resources: NodeResources, broker: BrokerPart, { clock, timers }: Time): Observer {
+function createObserver(
+  resources: NodeResources,
+  broker: BrokerPart,
+  clients: ConnectedClients,
+  { clock, timers }: Time,
+): Observer {
   const { live, logger, logs, quorum, setup, system } = resources
   function* currentOffsets(): Iterable<CurrentOffset> {
     const { image } = quorum.loader
@@ -59,6 +64,7 @@ function createObserver(resources: NodeResources, broker: BrokerPart, { clock, t
     quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
     replicas: () => broker.replicas,
     connections: () => broker.server.connections,
+    transactionalIds: clients.transactionalIds,
     isListeningOn: (port) => broker.server.listeners.some(({ bound }) => bound[0]?.port === port),
     earlyAcks: setup.hooks?.earlyAcks,
     budgets: () =>

@@ -68,7 +68,10 @@ export class ActivityLog {
 
   clear(): void {
     this.requestLog.clear()
-    for (const { observer } of this.#brokers()) observer.clear()
+    for (const { observer, witness } of this.#brokers()) {
+      observer.clear()
+      witness.retell()
+    }
     this.journals.clear()
     this.#events = []
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])

@@ -8,8 +8,11 @@ import { GroupHistories } from '../../../src/api/observer/groups.ts'
 import { hasTopic, subjectOf } from '../../../src/api/witness/failure.ts'
 import { firstError } from '../../../src/api/witness/first-error.ts'
 import type { IncomingRequest } from '../../../src/base/request.ts'
+import type { Clock } from '../../../src/base/time.ts'
+import { Link } from '../../../src/clients/link.ts'
 import { rebalanceEvent } from '../../../src/coordinator/group/group-event.ts'
 
+const CLOCK = { wallMs: () => 0 } as Clock
 const ALL = { group: () => true, topic: () => true, transactionalId: () => true }
 
 const requestOf = (clientId: string) =>
@@ -19,16 +22,23 @@ const requestOf = (clientId: string) =>
     connection: { ...IN_PROCESS },
   }) as IncomingRequest
 
+t.test('a client has one history for all loopback addresses', async (t) => {
+  const clients = new ClientHistories(CLOCK)
+  const from = (host: string) => clients.of(new Link({ ...IN_PROCESS, remote: { host, port: 1 } }, 0, 'app'))
+  t.equal(from('127.0.0.1'), from('::1'))
+  t.not(from('127.0.0.1'), from('10.0.0.2'))
+})
+
 t.test(
   'a broker remembers its connected clients and the last 1,000 disconnected clients, with up to 20 failed requests for each client',
   async (t) => {
-    const clients = new ClientHistories()
+    const clients = new ClientHistories(CLOCK)
     const connected = requestOf('x'.repeat(30_000))
     for (let i = 0; i < 50; i++)
       clients
-        .of(connected.header.clientId, connected.connection, i)
+        .of(new Link(connected.connection, 0, connected.header.clientId))
         .count(connected, { error: 'NOT_ENOUGH_REPLICAS', topic: 'orders' }, i)
-    for (let i = 0; i < 3000; i++) clients.of(`client-${i}`, { ...IN_PROCESS }, i)
+    for (let i = 0; i < 3000; i++) clients.of(new Link({ ...IN_PROCESS }, i, `client-${i}`))
     const all = [...clients.all([connected.connection])]
     t.equal(all.length, 1001)
     const [history, connections] = all.at(-1)!

@@ -1,6 +1,6 @@
+import { API_KEY } from '../../../../protocol/api/index.ts'
 import { OrderedTasks } from '../../../base/ordered-tasks.ts'
 import type { Timer } from '../../../base/time.ts'
-import { claimedRole } from '../../../clients/identity.ts'
 import type { AppendListener } from '../../../replica/types.ts'
 import { findOffsets } from '../../initial-data/local-cluster/groups.ts'
 import type { ChaosTimeline } from '../../instruments/chaos-timeline.ts'
@@ -44,7 +44,7 @@ const DEFAULT_MAX_RECORDS = 2_000_000
  * session timeout of 45 seconds, because a group waits that long for a killed member.
  */
 const DEFAULT_STALL_MS = 50_000
-const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch', 'ShareFetch']
+const CONSUMER_APIS = [API_KEY.FETCH, API_KEY.LIST_OFFSETS, API_KEY.OFFSET_FETCH, API_KEY.SHARE_FETCH]
 const SAMPLE_MS = 200
 /**
  * How long to wait for every partition to have a leader before the chaos run is evaluated. Reads from a node have the
@@ -95,14 +95,7 @@ export class Recorder implements Recording {
     this.#replicas = new ReplicaSamples(history)
     this.listener = witness
     this.onAppend = witness.produces.appended
-    history.hasEarlierDeliveries = cluster.requests
-      .list()
-      .some(
-        ({ api, clientId }) =>
-          CONSUMER_APIS.includes(api) &&
-          claimedRole(clientId) === 'application' &&
-          !/^(broker-\d+|raft-client)-/.test(clientId),
-      )
+    history.hasEarlierDeliveries = CONSUMER_APIS.some((apiKey) => cluster.requests.hasApplicationSent(apiKey))
     cluster.recording?.stop()
     cluster.recording = this
     cluster.timeline = () =>

@@ -1,5 +1,6 @@
 import { groupBy } from '../../../base/group-by.ts'
-import { formatHostPort } from '../../../net/listener.ts'
+import { clientKey, hostKey } from '../../../clients/identity.ts'
+import { formatHostPort, PORT_MAPPING_ADVICE } from '../../../net/listener.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration, listed, sentence } from '../words.ts'
@@ -23,14 +24,17 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
   // Do not report a client as unable to connect if a leader or coordinator has had a request from the same host or with
   // the same client id. Comparing hosts alone is not enough, because a load balancer may hide the client's real host
   // from the bootstrap server.
-  const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
+  const [hosts, ids] = [
+    new Set(arrived.map(({ host }) => hostKey(host))),
+    new Set(arrived.map(({ clientId }) => clientId)),
+  ]
   const stranded = clients.filter(
     ({ search, host, clientId }) =>
-      search && nowMs - search.sinceMs >= ARRIVAL_MS && !hosts.has(host) && !ids.has(clientId),
+      search && nowMs - search.sinceMs >= ARRIVAL_MS && !hosts.has(hostKey(host)) && !ids.has(clientId),
   )
-  return [...groupBy(stranded, ({ host, clientId }) => `${host} ${clientId}`).values()].map(([client]) => {
+  return [...groupBy(stranded, clientKey).values()].map(([client]) => {
     const { clientId, host, search } = client!
-    const { listener, addresses, sinceMs } = search!
+    const { listener, addresses, isPerClient, sinceMs } = search!
     return {
       kind: 'advertised-address',
       severity: 'error',
@@ -39,7 +43,7 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
         `It connected from ${host} to listener ${listener} ${duration(nowMs - sinceMs)} ago, and asked again and again where to go.`,
         'No client from that host has sent a request to a leader or a coordinator.',
       ],
-      advice: ADVICE,
+      advice: isPerClient ? `${PORT_MAPPING_ADVICE}.` : ADVICE,
       clientId,
     }
   })
