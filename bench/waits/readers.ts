@@ -5,7 +5,8 @@ import { ROOT } from '../../test/node/broker-process.ts'
 
 const path = (name: string): string => join(ROOT, 'compat', name)
 const CLASSES = [path('groups/target/streams-jars/*'), path('waits/target/classes')].join(delimiter)
-const JAVA = ['java', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', CLASSES, 'Reader']
+const JVM = ['java', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
+const JAVA = [...JVM, '-cp', CLASSES, 'Reader']
 const NODE = [process.execPath, path('waits/reader.js')]
 const PYTHON = [path('python/target/bin/python'), path('waits/reader.py')]
 const GO = [path('waits/target/reader')]
@@ -35,4 +36,15 @@ export const READERS = {
   'KIP-1071': reader(JAVA, 'streams/streams'),
   share: reader(JAVA, 'share'),
 }
-export type Client = keyof typeof READERS
+
+const old = (name: string): string => path(`lib/old-clients/target/${name}`)
+const kafkaPython = (version: string) =>
+  reader(['env', `PYTHONPATH=${old(`kafka-python-${version}`)}`, ...PYTHON], 'kafka-python')
+
+export const OLD_VERSIONS = {
+  'kafkajs 1.12': reader(NODE, 'kafkajs/1.12'),
+  'kafka-python 2.0.2': kafkaPython('2.0.2'),
+  'kafka-python 2.2.15': kafkaPython('2.2.15'),
+  'Java 2.3.1': reader([...JVM, '-cp', [old('jars/*'), old('classes')].join(delimiter), 'OldConsumer'], 'consumer'),
+}
+export type Client = keyof typeof READERS | keyof typeof OLD_VERSIONS

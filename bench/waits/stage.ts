@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import kafkajs from 'kafkajs'
 import { Program } from '../../test/node/broker-process.ts'
-import { type Client, READERS } from './readers.ts'
+import { type Client, OLD_VERSIONS, READERS } from './readers.ts'
 
 /** Most clients begin at the end of a partition, so records must keep coming until one is read. */
 const FEED_MS = 50
@@ -41,7 +41,7 @@ export class Stage {
   }
 
   start(client: Client): Program {
-    this.#readers.push(new Program({ command: READERS[client](this.bootstrap, this.name) }))
+    this.#readers.push(new Program({ command: { ...READERS, ...OLD_VERSIONS }[client](this.bootstrap, this.name) }))
     return this.#readers.at(-1)!
   }
 

@@ -25,6 +25,9 @@ const CLASSES = [path('../groups/target/streams-jars/*'), path('target/classes')
 const JAVA = ['java', ...SHORT_LIVED_JVM, '-cp', CLASSES, 'Members']
 const NODE = [process.execPath, path('members.js')]
 const PYTHON = [path('../python/target/bin/python'), path('members.py')]
+const old = (name) => path(`../lib/old-clients/target/${name}`)
+const OLD_JAVA = ['java', ...SHORT_LIVED_JVM, '-cp', [old('jars/*'), old('classes')].join(delimiter), 'OldConsumer']
+const OLD_PYTHON = ['env', `PYTHONPATH=${old('kafka-python-2.0.2')}`, ...PYTHON]
 const GO = [path('target/members')]
 
 const BASIC = ['plain', 'slow']
@@ -34,11 +37,13 @@ const client = (program, protocol, modes) => ({ program, protocol, modes })
 
 export const CLIENTS = {
   kafkajs: client(NODE, 'classic', GROUP),
+  'kafkajs/1.12': client(NODE, 'classic', GROUP),
   platformatic: client(NODE, 'classic', [...GROUP, 'once']),
   'platformatic/consumer': client(NODE, 'consumer', GROUP),
   kcat: client(NODE, 'classic', ['plain', 'watches']),
   odradek: client(NODE, 'classic', ['plain']),
   java: client(JAVA, 'classic', [...GROUP, 'idle', 'once', 'asks']),
+  'java/2.3.1': client(OLD_JAVA, 'classic', ['plain', 'holds']),
   'java/consumer': client(JAVA, 'consumer', [...GROUP, 'static', 'asks']),
   'java/share': client(JAVA, 'share', [...BASIC, 'commits']),
   streams: client(JAVA, 'classic', BASIC),
@@ -49,6 +54,7 @@ export const CLIENTS = {
   'confluent/share': client(PYTHON, 'share', BASIC),
   aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once', 'asks']),
   'kafka-python': client(PYTHON, 'classic', [...GROUP, 'once', 'asks']),
+  'kafka-python/2.0.2': client(OLD_PYTHON, 'classic', [...GROUP, 'once', 'asks']),
   'franz-go': client(GO, 'classic', [...GROUP, 'idle', 'once']),
   'franz-go/consumer': client(GO, 'consumer', [...GROUP, 'static']),
   'franz-go/share': client(GO, 'share', BASIC),

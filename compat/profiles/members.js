@@ -4,16 +4,17 @@ import { createRequire } from 'node:module'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { Kafka, logLevel } from 'kafkajs'
 
 const { Consumer } = createRequire(new URL('../platformatic/', import.meta.url))('@platformatic/kafka')
 
-async function kafkajs({ bootstrap, name, mode, say, handle }) {
+async function kafkajs({ protocol: version, bootstrap, name, mode, say, handle }) {
+  const { Kafka, logLevel } = createRequire(new URL(version ? '../lib/old-clients/' : './', import.meta.url))('kafkajs')
   const consumer = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).consumer({
     groupId: name,
     ...(mode === 'watches' && { metadataMaxAge: 2000 }),
   })
   consumer.on(consumer.events.CRASH, ({ payload }) => say('error', payload.error.message))
+  await consumer.connect()
   await consumer.subscribe({ topic: name, fromBeginning: true })
   await consumer.run({
     autoCommit: mode !== 'commits' && mode !== 'holds',

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../dist/protocol/errors.js'
 import { decodeRequestHeader } from '../../dist/protocol/frame.js'
 import { ResponseHeader, responseHeaderVersion } from '../../dist/protocol/header.js'
 import { Reader } from '../../dist/protocol/wire/reader.js'
+import { ownAddresses } from '../../dist/src/base/loopback.js'
 
 const OF_MEMBERS = [
   API_KEY.JOIN_GROUP,
@@ -37,10 +38,18 @@ export class SlowProxy {
   /** The groups whose coordinator has told a member that it is unknown. */
   expelling = new Set()
   #server
+  #hosts = ['127.0.0.1']
+  /** The number of connections of each client id. */
+  #counts = new Map()
   #sockets = new Set()
 
-  /** Resolves with the address of the proxy. */
-  async listen(brokerPort) {
+  /**
+   * Resolves with the address of the proxy.
+   * @param alternates whether the connections of a client id take turns between IPv4 and IPv6, as those to `localhost` can
+   */
+  async listen(brokerPort, alternates) {
+    if (alternates && ownAddresses().includes('::1')) this.#hosts.push('::1')
+    else if (alternates) console.log('# this machine has no ::1, so all connections use IPv4')
     this.#server = createServer({ noDelay: true }, (client) => this.#relay(client, brokerPort))
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
     return `127.0.0.1:${this.#server.address().port}`
@@ -60,14 +69,21 @@ export class SlowProxy {
     this.#keep(client)
     if (this.connectMs > 0) await sleep(this.connectMs)
     if (client.destroyed) return
-    const broker = this.#keep(connect({ port, host: '127.0.0.1', noDelay: true }))
     const requests = new Map()
-    let sent = Promise.resolve()
+    let broker
     onFrames(client, (frame) => {
       const request = decodeRequestHeader(frame.subarray(4))
       requests.set(request.correlationId, request)
+      broker ??= this.#connect(client, port, request.clientId, requests)
       broker.write(frame)
     })
+  }
+
+  #connect(client, port, clientId, requests) {
+    const count = this.#counts.get(clientId) ?? 0
+    this.#counts.set(clientId, count + 1)
+    const broker = this.#keep(connect({ port, host: this.#hosts[count % this.#hosts.length], noDelay: true }))
+    let sent = Promise.resolve()
     onFrames(broker, (frame) => {
       const request = requests.get(frame.readInt32BE(4))
       requests.delete(request.correlationId)
@@ -77,6 +93,7 @@ export class SlowProxy {
     })
     client.on('close', () => broker.end())
     broker.on('close', () => sent.then(() => client.end()))
+    return broker
   }
 
   #note({ api, version, body }, frame) {

@@ -12,6 +12,7 @@ source ../lib/jars.sh
 (cd ../python && source ../lib/venv.sh)
 (cd ../groups && download_jars target/streams-jars)
 [[ " $* " != *" apache "* ]] || (cd ../apache && download_jars target/jars)
+../lib/old-clients/install.sh
 javac -cp '../groups/target/streams-jars/*' -d target/classes Members.java
 (cd ../go && go build -o ../profiles/target/members ./members)
 if [ "${1:-}" = --planted ]; then node planted.js "${@:2}"; else node main.js "$@"; fi

@@ -10,7 +10,7 @@ const SHARED = { ...CLEAN, owners: [1, 1] }
 const ALONE = { ...CLEAN, owners: [2] }
 
 /** The libraries that rebalance for an added partition at once in development, and much later on Apache Kafka. */
-const FIND_PARTITIONS = ['kafkajs', 'kcat', 'confluent', 'sarama']
+const FIND_PARTITIONS = ['kafkajs', 'kafkajs/1.12', 'kcat', 'confluent', 'sarama']
 
 async function untilShared(group) {
   await group.untilOwned(1, 1)

@@ -23,7 +23,7 @@ export class World {
   /** @param target development, production or apache */
   async open(target, config) {
     const [port] = await freePorts(1)
-    this.bootstrap = await this.proxy.listen(port)
+    this.bootstrap = await this.proxy.listen(port, target !== 'apache')
     const program = target === 'apache' ? 'apache' : 'odradek'
     this.#node = await SharedNode.create(
       (own) => ({
@@ -32,7 +32,8 @@ export class World {
           'PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT',
         ...(program === 'odradek' && { 'odradek.profile': target, ...config }),
       }),
-      `PROXIED://127.0.0.1:${port}`,
+      // Apache Kafka would bind only one of the addresses of localhost.
+      `PROXIED://${target === 'apache' ? '127.0.0.1' : 'localhost'}:${port}`,
     )
     await this.#node.format(program)
     await this.#node.start(program)

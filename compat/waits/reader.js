@@ -1,10 +1,12 @@
 // A reader on a client for Node; see bench/waits/readers.ts.
 import { createRequire } from 'node:module'
-import { Kafka, logLevel } from 'kafkajs'
 
 const [client, bootstrap, name] = process.argv.slice(2)
-if (client === 'kafkajs') {
+if (client.startsWith('kafkajs')) {
+  const folder = client === 'kafkajs' ? './' : '../lib/old-clients/'
+  const { Kafka, logLevel } = createRequire(new URL(folder, import.meta.url))('kafkajs')
   const consumer = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).consumer({ groupId: name })
+  await consumer.connect()
   await consumer.subscribe({ topic: name })
   await consumer.run({ eachMessage: async ({ message }) => console.log(String(message.value)) })
 } else {
