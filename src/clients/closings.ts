@@ -2,9 +2,8 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Library } from '../base/request.ts'
 
-/** The connections that one client has closed at the same time. */
+/** A closed connection, and those that its client has closed just before or after it. */
 export interface Closing {
-  readonly startMs: number
   /** The number of the newest connection at that time. Later ones are of a successor, and take no part. */
   readonly lastNumber: number
   connections: number

@@ -11,6 +11,7 @@ import { SHORTCUT } from './shortcuts.ts'
 
 /** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
 const TOGETHER_MS = 250
+const MAX_TOGETHER = 100
 /** Before 3.0 it shows itself only on its first connection, and closes that before it uses the next. */
 const CLOSES_BOOTSTRAP: Library = 'kafka-python'
 const HANDOVER_MS = 30_000
@@ -35,7 +36,8 @@ interface Client {
   /** The number of open connections of each library. */
   readonly libraries: Map<Library | undefined, number>
   uses(library: Library): boolean
-  closing: Closing | undefined
+  /** The connections that it has closed last. */
+  closed: Tracked[]
   /** The last topic that it has created by naming it, unless it has written since. */
   createdTopic: string | undefined
 }
@@ -155,12 +157,16 @@ export class ConnectedClients {
     if (client.open.size === 0) this.#clients.delete(client.key)
     if (!connection.isEndedByClient) return
     tracked.endMs = this.#clock.wallMs()
-    let { closing } = client
-    if (closing === undefined || tracked.endMs - closing.startMs > TOGETHER_MS || tracked.number > closing.lastNumber)
-      closing = { startMs: tracked.endMs, lastNumber: this.#count, connections: 0, fetchers: 0 }
-    closing.connections++
-    if (tracked.fetches) closing.fetchers++
-    tracked.closing = client.closing = closing
+    const closing = { lastNumber: this.#count, connections: 0, fetchers: 0 }
+    tracked.closing = closing
+    include(closing, tracked)
+    client.closed = client.closed.filter(({ endMs }) => tracked.endMs - endMs <= TOGETHER_MS).slice(-MAX_TOGETHER)
+    for (const other of client.closed) {
+      if (tracked.number > other.closing!.lastNumber) continue
+      include(closing, other)
+      include(other.closing!, tracked)
+    }
+    client.closed.push(tracked)
   }
 
   #newClient(key: string): Client {
@@ -168,8 +174,13 @@ export class ConnectedClients {
     const uses = (library: Library): boolean =>
       (libraries.get(library) ?? 0) > 0 ||
       (library === CLOSES_BOOTSTRAP && this.#clock.wallMs() < (this.#handovers.get(key) ?? 0))
-    return { key, open: new Set(), libraries, uses, closing: undefined, createdTopic: undefined }
+    return { key, open: new Set(), libraries, uses, closed: [], createdTopic: undefined }
   }
+}
+
+function include(closing: Closing, { fetches }: Conversation): void {
+  closing.connections++
+  if (fetches) closing.fetchers++
 }
 
 function noteRequest(talk: Conversation, apiKey: number, nowMs: number): void {

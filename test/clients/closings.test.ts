@@ -34,6 +34,22 @@ t.test('the connections of both address families are of one client', async (t) =
   }
 })
 
+t.test('a connection that has closed just before a kill does not split the closing', async (t) => {
+  for (const isFetcherNew of [false, true]) {
+    const clients = new Clients()
+    java(clients)
+    const group = clients.open('kafka-python HEARTBEAT/4')
+    const early = isFetcherNew ? undefined : clients.open('kafka-python FETCH/12')
+    clients.open('kafka-python').close()
+    const fetcher = early ?? clients.open('kafka-python FETCH/12')
+    clients.nowMs += isFetcherNew ? 50 : 245
+    group.close()
+    clients.nowMs += 10
+    fetcher.close()
+    t.ok(group.hasGone())
+  }
+})
+
 t.test('a client that closes its idle connections lives while it has the one that fetches', async (t) => {
   const clients = new Clients()
   const { bootstrap, group, fetcher } = java(clients)

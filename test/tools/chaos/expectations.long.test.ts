@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { LOAD_CLIENT_ID } from '../../../src/clients/identity.ts'
 import type { ChaosOptions } from '../../../src/tools/chaos/controls.ts'
 import { verdictText } from '../../../src/tools/chaos/report.ts'
 import { shareOffsets } from '../../../src/tools/instruments/share-groups.ts'
@@ -214,7 +215,7 @@ t.test('the wait for an output begins again when its input is committed', async 
 t.test('a record that a share group has acknowledged without an output is missing', async (t) => {
   const scene = await Scene.open(t, { expect: true, config: { 'share.coordinator.state.topic.num.partitions': '1' } })
   const { view } = scene.cluster.observed!
-  await scene.commit(0, { clientId: 'odradek-test', groupId: 'creates the coordinator' })
+  await scene.commit(0, { clientId: LOAD_CLIENT_ID, groupId: 'creates the coordinator' })
   await scene.send(['early'])
   const broker = await scene.connection('worker')
   const member = { groupId: 'workers', memberId: 'AAAAAAAAAAAAAAAAAAAAAg' }

@@ -339,3 +339,14 @@ t.test('once the chaos report lists 100,000 records, it lists only the first rec
     ['10 of 20', '1 of 20'],
   )
 })
+
+t.test("only the exact ids of Odradek's tools are not of the application", async (t) => {
+  const scene = await Scene.open(t)
+  const isJudged = async (clientId: string) => {
+    scene.record()
+    await scene.send(['a'], {}, clientId)
+    return scene.recorder.hasClients
+  }
+  for (const id of ['odradek-demo', 'odradek-cli', 'broker-1-app', 'raft-client-app']) t.ok(await isJudged(id), id)
+  for (const id of ['odradek-console', 'odradek-doctor', 'odradek-dump']) t.notOk(await isJudged(id), id)
+})

@@ -5,6 +5,7 @@ import { type BatchHeader, buildBatch } from '../../../protocol/records/build.ts
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
+import { LOAD_CLIENT_ID } from '../../../src/clients/identity.ts'
 import { Cluster } from '../../../src/entry/library/cluster.ts'
 import type { ChaosOptions } from '../../../src/tools/chaos/controls.ts'
 import { Recorder, type RecorderOptions } from '../../../src/tools/chaos/evidence/recorder.ts'
@@ -103,7 +104,7 @@ export class Scene {
     const cluster = await startObserved(t, brokers, config)
     const scene = new Scene(t, cluster)
     const creating = [scene.topic, scene.output].map((name) => ({ name, numPartitions: 1, replicationFactor: -1 }))
-    const admin = await scene.connection('odradek-test')
+    const admin = await scene.connection(LOAD_CLIENT_ID)
     await admin.send(API_KEY.CREATE_TOPICS, {
       topics: creating.map((one) => ({ ...one, assignments: [], configs: [] })),
       timeoutMs: 30_000,
