@@ -36,7 +36,7 @@ const joinClassic = (wire: Wire) =>
   })
 
 const KEPT = /kept a connected member that sent no heartbeat for 100 ms.*would have expelled it now.*group=billing/
-const EXPELLED = /expelled a member: sent no heartbeat for 100 ms/
+const EXPELLED = /removed a member from its group: sent no heartbeat for 100 ms/
 
 for (const [type, join] of Object.entries({ classic: joinClassic, consumer: JOINS.consumer, streams: JOINS.streams })) {
   t.test(`a silent member of a ${type} group stays until the test's clock ends its session`, async (t) => {
@@ -132,7 +132,7 @@ for (const profile of ['development', 'production'] as const) {
     await JOINS.share(wire, 'paused')
     await beginTransaction(wire)
     await Promise.all([logged(EXPELLED), logged(ABORTED)])
-    t.match(log(), /expelled a member.*It was still connected.*group=billing client=test member=paused/)
+    t.match(log(), /removed a member from its group.*It was still connected.*group=billing client=test member=paused/)
     t.equal(log().match(/start the broker with --breakpoints/g)?.length ?? 0, profile === 'development' ? 2 : 0)
   })
 }

@@ -54,7 +54,7 @@ export class SilentMembers {
 
   logExpulsion({ groupId, memberId, clientId, reason, note, isSilent }: Expulsion): void {
     const { breakpoints, logger, isConnected } = this.#options
-    const sentences = [`expelled a member: ${reason}`]
+    const sentences = [`removed a member from its group: ${reason}`]
     if (note !== undefined) sentences.push(note)
     if (isConnected(groupId, memberId)) {
       sentences.push('It was still connected')
