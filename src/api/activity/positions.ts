@@ -31,8 +31,11 @@ interface Assignment {
 /** The last Fetch of a connection, with the partitions that its session implies. */
 interface LastFetch {
   atMs: number
-  readonly cursors: Set<Cursor>
+  /** By partition. Those that a full Fetch has omitted stay, but are not `isAsked`. */
+  readonly cursors: Map<string, Cursor>
 }
+
+const keyOf = ({ topic, index }: Cursor): string => partitionKey({ topic, partition: index })
 
 /** The members with one client id that are assigned one partition, each in another group. */
 interface Claims {
@@ -78,31 +81,35 @@ export class Positions implements Facts {
     const last = apiKey === API_KEY.FETCH ? this.#fetches.get(link) : undefined
     if (last === undefined) return
     last.atMs = this.#clock.monotonicMs()
-    const { sessionEpoch, forgottenTopicsData } = request as FetchRequest
-    if (sessionEpoch <= 0) last.cursors.clear()
+    const { forgottenTopicsData } = request as FetchRequest
     if (forgottenTopicsData.length === 0) return
     const forgotten = new Map(forgottenTopicsData.map((one) => [one.topic || one.topicId, new Set(one.partitions)]))
-    for (const cursor of last.cursors)
-      if ((forgotten.get(cursor.topicId) ?? forgotten.get(cursor.topic))?.has(cursor.index)) last.cursors.delete(cursor)
+    for (const [key, cursor] of last.cursors)
+      if ((forgotten.get(cursor.topicId) ?? forgotten.get(cursor.topic))?.has(cursor.index)) last.cursors.delete(key)
   }
 
   fetching(link: Link, cursor: Cursor): void {
-    if (!this.#fetches.has(link)) this.#fetches.set(link, { atMs: this.#clock.monotonicMs(), cursors: new Set() })
-    this.#fetches.get(link)!.cursors.add(cursor)
+    if (!this.#fetches.has(link)) this.#fetches.set(link, { atMs: this.#clock.monotonicMs(), cursors: new Map() })
+    this.#fetches.get(link)!.cursors.set(keyOf(cursor), cursor)
   }
 
   /** After OFFSET_OUT_OF_RANGE the client looks for a new position. */
   fetchFailed(link: Link, cursor: Cursor): void {
-    this.#fetches.get(link)?.cursors.delete(cursor)
+    this.#fetches.get(link)?.cursors.delete(keyOf(cursor))
   }
 
   disconnected(link: Link): void {
     this.#fetches.delete(link)
   }
 
-  /** Drops the connections of killed nodes, which never close and would keep the whole node in memory. */
-  forgetFetches(): void {
+  /**
+   * Drops the connections of killed nodes, which never close and would keep the whole node in memory. Returns whether it
+   * has dropped any, since those of running nodes go too.
+   */
+  forgetFetches(): boolean {
+    const hadAny = this.#fetches.size > 0
     this.#fetches.clear()
+    return hadAny
   }
 
   /**
@@ -136,10 +143,10 @@ export class Positions implements Facts {
       }
     }
     for (const [{ clientId }, { atMs, cursors }] of this.#fetches) {
-      for (const { topic, index } of cursors) {
-        const claims = all.get(`${partitionKey({ topic, partition: index })} ${clientId}`)
+      for (const [key, { isAsked }] of cursors) {
+        const claims = all.get(`${key} ${clientId}`)
         // An older Fetch may be that of the partition's former owner.
-        if (claims !== undefined && atMs >= claims.lastAssignedMs) claims.unserved--
+        if (isAsked && claims !== undefined && atMs >= claims.lastAssignedMs) claims.unserved--
       }
     }
     return all

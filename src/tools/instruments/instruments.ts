@@ -118,7 +118,7 @@ export class Instruments {
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
     for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
     this.#times.set(system, [time, groupTime])
-    this.#positions.forgetFetches()
+    if (this.#positions.forgetFetches()) for (const { broker } of this.#view.nodes()) broker?.witness.retell()
     const context: Controlled = {
       controls: this.controls,
       messagePages: (...args) => messagePages(this.#view, this.#activity.requestLog, ...args),
