@@ -33,12 +33,26 @@ interface Run extends Offsets {
   readonly lastMs: number
 }
 
+/** After a truncation another record may take an offset. With the leader epoch of its batch, an offset names one record. */
+interface OfEpoch {
+  readonly leaderEpoch?: number | undefined
+}
+
+interface OfProgram {
+  /** The name and version that the connection has sent in ApiVersions (KIP-511). */
+  readonly software?: string | undefined
+}
+
+/** Records that the broker has sent. `readsCommitted` is the isolation level of a Fetch. */
+type Delivery = OfClient & OfPartition & Run & { readonly readsCommitted?: boolean | undefined }
+
 export interface FactFields {
   connected: OfClient
   /** `wasUsed` is false if the connection has not written, read or joined a group. */
   disconnected: OfClient & { readonly wasUsed: boolean }
   wrote: OfClient &
     OfPartition &
+    OfEpoch &
     Run & {
       readonly producerId?: number | undefined
       readonly transactionalId?: string | undefined
@@ -64,6 +78,8 @@ export interface FactFields {
   }
   'topic-grown': { readonly topic: string; readonly topicId: string; readonly partitions: number }
   'topic-deleted': { readonly topic: string; readonly topicId: string }
+  /** Retention or DeleteRecords has moved the start of the leader's log to `end`. */
+  removed: OfPartition & Offsets
   /** A change of the leader or the ISR. A leader of -1 is none. */
   replicas: OfPartition & {
     readonly topicId: string
@@ -74,6 +90,7 @@ export interface FactFields {
   }
   /** A member has `returned` if it is heard on a new connection or by a new coordinator, without having joined again. */
   assigned: OfClient &
+    OfProgram &
     OfMember & {
       readonly cause: 'joined' | 'rebalanced' | 'returned'
       readonly assignment: readonly TopicPartitions[]
@@ -93,10 +110,12 @@ export interface FactFields {
     readonly how: 'left' | 'disconnected' | 'expelled'
     readonly reason?: string | undefined
   }
-  /** The answer to an OffsetFetch. The offset is -1 without a commit. */
-  'looked-up': OfClient & OfPartition & { readonly groupId: string; readonly offset: number }
+  /** The answer to an OffsetFetch. The offset is -1 without a commit. A repeat follows no new assignment. */
+  'looked-up': OfClient &
+    OfPartition & { readonly groupId: string; readonly offset: number; readonly isRepeat?: true | undefined }
   /** The first Fetch of a partition on a connection, or one that does not continue at `was`. */
   began: OfClient &
+    OfProgram &
     OfPartition & {
       readonly offset: number
       readonly was?: number | undefined
@@ -105,12 +124,19 @@ export interface FactFields {
       /** Whether the offset was the end of the log, when the client asked for that or now. */
       readonly isEnd: boolean
     }
-  /** Records that the broker has sent. Only a share group is named by its requests. */
-  received: OfClient & OfPartition & Run & { readonly groupId?: string | undefined }
+  /** Only a share group is named by its requests. */
+  received: Delivery & OfEpoch & { readonly groupId?: string | undefined }
+  /** A connection keeps fetching at `start`, and has got that record `count` more times. */
+  repeated: Delivery & { readonly count: number }
   /** With a `transactionalId`, the commit takes effect only if that transaction commits. */
   committed: OfClient &
     OfPartition &
-    OfMember & { readonly offset: number; readonly transactionalId?: string | undefined }
+    OfMember & {
+      readonly offset: number
+      /** If the entry stands for several commits, this is the last but one. */
+      readonly previous?: number | undefined
+      readonly transactionalId?: string | undefined
+    }
   acknowledged: OfClient &
     OfPartition &
     Run & { readonly groupId: string; readonly outcome: 'accepted' | 'released' | 'rejected' }

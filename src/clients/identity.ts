@@ -41,5 +41,11 @@ const LOOKING_CLIENT_IDS: readonly string[] = [CLI_CLIENT_ID, 'console-consumer'
 /** An application may have such an id too, so this tells only about a reader outside of groups. */
 export const isLookingClient = (clientId: string): boolean => LOOKING_CLIENT_IDS.includes(clientId)
 
+const DEFAULT_CLIENT_ID = /^(|kafkajs|kgo|sarama|(aiokafka|kafka-python)-\d[\w.]*)$/
+
+/** Returns whether all programs with one library have this id unless they set another. */
+export const isDefaultClientId = (clientId: string): boolean =>
+  isLookingClient(clientId) || DEFAULT_CLIENT_ID.test(clientId)
+
 /** kafka-console-consumer makes up a group for each run. */
 export const isLookingGroup = (groupId: string): boolean => /^console-consumer-\d+$/.test(groupId)

@@ -1,14 +1,17 @@
 import type { OfPartition } from '../../protocol/journal.ts'
+import { type Claim, isPresumed, type Reader, rivalsOf } from './claims.ts'
 import { Connections } from './connections.ts'
 import type { ClusterEvent, StartReason } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
-import { type Claim, connectionKey, type Reader, Readers, trackedMap } from './readers.ts'
+import { connectionKey, Readers, trackedMap } from './readers.ts'
 
 /** Where a group is in a partition. */
 interface Progress {
   commit?: number
   /** The reader that began last. */
   reader?: Reader
+  /** Where the reading began that this reader continues, or a later commit, even if that was deleted since. */
+  start?: number
 }
 
 type Began = ClusterEvent<'began'>
@@ -33,7 +36,7 @@ export class Account {
     for (const fact of facts) this.#take(fact)
     const untold = this.#untold
     this.#untold = new Map()
-    return Array.from(untold, ([event, reader]) => (reader ? { ...event, groupIds: reader.groupIds } : event))
+    return Array.from(untold, ([event, reader]) => (reader ? { ...event, ...groupsOf(reader) } : event))
   }
 
   #take(fact: Seen | ClusterEvent<'gap'>): unknown {
@@ -44,7 +47,7 @@ export class Account {
         return this.#add(fact)
       case 'connected':
       case 'disconnected':
-        if (fact.kind === 'disconnected') this.#readers.closed(connectionKey(fact))
+        if (fact.kind === 'disconnected') this.#readers.closed(connectionKey(fact), fact.atMs)
         return fact.hasTraffic && this.#add(this.#connections.changed(fact, this.#untold))
       case 'wrote':
         return this.#add({ ...fieldsOf(fact), ...(this.#connections.wrote(fact) && { isNewConnection: true }) })
@@ -68,6 +71,8 @@ export class Account {
         if (groupId !== undefined) return this.#add({ ...fields, groupIds: [groupId] })
         return this.#add({ ...fields, groupIds: [] }, this.#readers.received(fact))
       }
+      case 'repeated':
+        return this.#add({ ...fieldsOf(fact), groupIds: [] }, this.#readers.received(fact))
       case 'committed':
         return fact.transactionalId === undefined ? this.#committed(fact) : this.#hold(fact, fact.transactionalId)
       case 'transaction':
@@ -76,9 +81,9 @@ export class Account {
           this.#committed({ ...commit, atMs: fact.atMs })
         return this.#pending.delete(fact.transactionalId)
       case 'refused':
-        return this.#add(fieldsOf(fact))
+      case 'removed':
       case 'acknowledged':
-        return this.#add(fieldsOf(fact))
+        return this.#add(fieldsOf(fact) as ClusterEvent)
       default:
         // A later release may note other kinds.
         return fact satisfies never
@@ -86,7 +91,9 @@ export class Account {
   }
 
   #add(event: ClusterEvent | undefined, reader?: Reader): void {
-    if (event !== undefined) this.#untold.set(event, reader)
+    if (event === undefined) return
+    if (reader !== undefined && reader.groupIds.length > 1) Object.assign(event, { rivals: rivalsOf(reader) })
+    this.#untold.set(event, reader)
   }
 
   #changed(fact: Seen<'topic-created' | 'topic-grown' | 'topic-deleted' | 'replicas'>): void {
@@ -111,17 +118,23 @@ export class Account {
   #began(fact: Seen<'began'>): void {
     const { reader, claims } = this.#readers.began(fact)
     const newLeaderMs = this.#newLeaders.get(`${fact.topic} ${fact.partition}`) ?? 0
-    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim).reader, newLeaderMs))
-    for (const claim of claims) this.#progressOf(claim).reader = reader
+    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim), newLeaderMs))
+    for (const [at, claim] of claims.entries()) {
+      const progress = this.#progressOf(claim)
+      progress.reader = reader
+      if (starts[at]!.reason !== 'continued') progress.start = fact.offset
+    }
     const isAgreed = starts.every((start) => JSON.stringify(start) === JSON.stringify(starts[0]))
     const start = (isAgreed && starts[0]) || { reason: fact.was === undefined ? placeOf(fact) : 'seek' }
     this.#add({ ...fieldsOf(fact), was: fact.hasTraffic ? fact.was : undefined, groupIds: [], ...start }, reader)
   }
 
   #committed(fact: Seen<'committed'>): void {
-    this.#progressOf(fact).commit = fact.offset
+    const progress = this.#progressOf(fact)
+    progress.commit = fact.offset
+    if (fact.offset >= 0) progress.start = fact.offset
     this.#readers.committed(fact)
-    this.#add(fieldsOf(fact))
+    this.#add({ ...fieldsOf(fact), ownedSinceMs: this.#readers.ownedSinceMs(fact) })
   }
 
   #hold(commit: Seen<'committed'>, transactionalId: string): void {
@@ -134,7 +147,9 @@ export class Account {
 
   readonly #uncommitted = (claim: Claim): ClusterEvent<'departed'>['uncommitted'] => {
     const { topic, partition, groupId, readers } = claim
-    const reader = readers.findLast(({ groupIds }) => groupIds.length === 1 && groupIds[0] === groupId)
+    const reader = readers.findLast(
+      (one) => one.groupIds.length === 1 && one.groupIds[0] === groupId && !isPresumed(one),
+    )
     const { commit = -1 } = this.#progressOf(claim)
     const start = commit < 0 ? reader?.start : commit
     const hasReceived = reader !== undefined && reader.position > Math.max(start!, reader.start)
@@ -147,24 +162,39 @@ export class Account {
   }
 }
 
+const groupsOf = (reader: Reader) => ({
+  groupIds: reader.groupIds,
+  ...(isPresumed(reader) && { isPresumed: true as const }),
+})
+
 const placeOf = ({ offset, logStart, isEnd }: Seen<'began'>): StartReason =>
   offset === logStart ? 'start' : isEnd ? 'end' : 'seek'
 
+const within = (field: 'skipped' | 'abandoned', start: number, end: number): Pick<Began, typeof field> =>
+  start < end ? { [field]: { start, end } } : {}
+
+/** Returns what a group without a commit passes over by a start. */
+function lossesOf({ offset, logStart }: Seen<'began'>, groupId: string, { reader, start }: Progress) {
+  if (!reader?.groupIds.includes(groupId) || isPresumed(reader)) return within('skipped', logStart, offset)
+  const uncommitted = Math.max(start ?? reader.start, logStart)
+  return {
+    ...within('skipped', Math.max(reader.position, logStart), offset),
+    ...within('abandoned', uncommitted, Math.min(reader.position, offset)),
+  }
+}
+
 /**
- * @param former the last reader of the group, which may have been of another member
+ * @param progress has the last reader of the group, which may have been of another member
  * @param newLeaderMs when the partition's leader last changed
  */
 function startOf(
   fact: Seen<'began'>,
   { lookUp, readers, groupId }: Claim,
-  former: Reader | undefined,
+  progress: Progress,
   newLeaderMs: number,
-): Pick<Began, 'reason' | 'commit' | 'skipped'> {
+): Pick<Began, 'reason' | 'commit' | 'skipped' | 'abandoned'> {
   const { offset, was, logStart, logEnd, hasTraffic } = fact
-  const from = (start: number) => {
-    const skipped = { start: Math.max(start, logStart), end: offset }
-    return skipped.start < skipped.end ? { skipped } : {}
-  }
+  const from = (start: number) => within('skipped', Math.max(start, logStart), offset)
   // Without traffic, nothing shows how far a reader has come since its start.
   if (!hasTraffic && readers.length > 0 && lookUp?.offset !== offset)
     return { reason: was === undefined ? 'continued' : 'seek' }
@@ -175,9 +205,6 @@ function startOf(
   const hasMoved = ({ position, isOpen, nodeId }: Reader) => position === offset && !(isOpen && nodeId === fact.nodeId)
   // The former leader may have taken the first start with it.
   if (was === undefined && (readers.some(hasMoved) || lookUp.atMs <= newLeaderMs)) return { reason: 'continued' }
-  if (commit < 0) {
-    const reached = former?.groupIds.includes(groupId) ? former.position : logStart
-    return { reason: placeOf(fact), commit, ...from(reached) }
-  }
+  if (commit < 0) return { reason: placeOf(fact), commit, ...lossesOf(fact, groupId, progress) }
   return { reason: commit < logStart || commit > logEnd ? 'out of range' : 'seek', commit, ...from(commit) }
 }

@@ -3,7 +3,8 @@ import type { ClusterEvent } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
 import { connectionKey, trackedMap } from './readers.ts'
 
-const TOGETHER_MS = 1000
+/** The connections that a client opens or closes within this time are one event. */
+export const TOGETHER_MS = 1000
 
 type Change = ClusterEvent<'connected' | 'disconnected'>
 

@@ -7,6 +7,10 @@ import type { Offsets } from '../../protocol/offsets.ts'
  */
 interface OfReader {
   readonly groupIds: readonly string[]
+  /** Set if the connection may also be of another program with the same client id, such as kcat. */
+  readonly isPresumed?: true | undefined
+  /** With several groups: the other connections to the broker that read the partition for one of them at that time. */
+  readonly rivals?: readonly number[] | undefined
 }
 
 /**
@@ -37,8 +41,13 @@ interface RefinedFields {
       readonly commit?: number | undefined
       /** The offsets that the group passes over by this start. */
       readonly skipped?: Offsets | undefined
+      /** The offsets that it also passes over, but that it has received before and not committed. */
+      readonly abandoned?: Offsets | undefined
     }
   received: Omit<FactFields['received'], 'groupId'> & OfReader
+  repeated: FactFields['repeated'] & OfReader
+  /** The client has had the partition only since `ownedSinceMs`, so its commit says nothing of earlier deliveries. */
+  committed: FactFields['committed'] & { readonly ownedSinceMs?: number | undefined }
   /** Says that the events of a broker are incomplete before `atMs`, or from then on if it is `unreachable`. */
   gap: {
     readonly cause: 'forgotten' | 'restarted' | 'unreachable' | 'no traffic'

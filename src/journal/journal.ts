@@ -8,6 +8,10 @@ export type ShelfName = keyof typeof SHELF_BYTES
 /** A shelf holds this much in any heap. */
 const MIN_SHELF_BYTES = 32 << 10
 const MAX_PAGE_BYTES = 1 << 20
+/** Old entries that still hold may take this part of a shelf. */
+const KEPT_SHARE = 3 / 4
+/** The memory of a `Standing`. */
+const STANDING_BYTES = 160
 
 /** An entry that its recorder may still change. A revision of 0 marks one that the journal has dropped. */
 export type OpenEntry<Kind extends Fact['kind'] = Fact['kind']> = {
@@ -23,13 +27,35 @@ function bytesOf(value: unknown): number {
   return bytes
 }
 
-class Shelf {
-  readonly entries: (OpenEntry | undefined)[] = []
-  first = 0
-  bytes = 0
+/** Belongs to an entry that is also state, such as the assignment of a living member. */
+interface Standing {
+  holds(): boolean
+  /** Whether the entry has outlasted newer ones. */
+  isKept: boolean
 }
 
-/** The facts that one broker has seen, within a fixed budget of at most 8 MiB. It drops the oldest first. */
+class Shelf {
+  readonly entries: (OpenEntry | undefined)[] = []
+  bytes = 0
+  keptBytes = 0
+  #first = 0
+
+  shift(): OpenEntry {
+    const { entries } = this
+    const oldest = entries[this.#first]!
+    entries[this.#first++] = undefined
+    if (2 * this.#first >= entries.length) {
+      entries.splice(0, this.#first)
+      this.#first = 0
+    }
+    return oldest
+  }
+}
+
+/**
+ * The facts that one broker has seen, within a fixed budget of at most 8 MiB. It drops the oldest first, except for those
+ * that still hold.
+ */
 export class Journal {
   readonly id: string
   readonly #clock: Clock
@@ -37,6 +63,7 @@ export class Journal {
   readonly #sinceMs: number
   readonly #shelves = { rare: new Shelf(), starts: new Shelf(), traffic: new Shelf(), tools: new Shelf() }
   readonly #forgotten = { count: 0, untilMs: 0, revision: 0 }
+  readonly #standings = new Map<OpenEntry, Standing>()
   #revision = 0
 
   /** @param scale returns at most 1; a broker with a small heap gets a smaller journal */
@@ -47,16 +74,27 @@ export class Journal {
     this.#sinceMs = clock.wallMs()
   }
 
-  /** Takes `fact` over as an entry. */
-  add<Kind extends Fact['kind']>(name: ShelfName, fact: Fact<Kind> & { kind: Kind }): OpenEntry<Kind> {
+  /**
+   * Takes `fact` over as an entry.
+   * @param holds tells whether the fact is still true. It must keep no large object in memory
+   */
+  add<Kind extends Fact['kind']>(
+    name: ShelfName,
+    fact: Fact<Kind> & { kind: Kind },
+    holds?: () => boolean,
+  ): OpenEntry<Kind> {
     const entry = fact as unknown as OpenEntry
     entry.id = entry.revision = ++this.#revision
     entry.atMs = this.#clock.wallMs()
     const shelf = this.#shelves[name]
     shelf.entries.push(entry)
     shelf.bytes += bytesOf(entry)
+    if (holds !== undefined) {
+      this.#standings.set(entry, { holds, isKept: false })
+      shelf.bytes += STANDING_BYTES
+    }
     while (shelf.bytes > MIN_SHELF_BYTES && shelf.bytes > this.#scale() * SHELF_BYTES[name])
-      this.#dropOldest(shelf, name !== 'tools')
+      this.#retireOldest(shelf, name !== 'tools', KEPT_SHARE * this.#scale() * SHELF_BYTES[name])
     return entry as unknown as OpenEntry<Kind>
   }
 
@@ -73,7 +111,7 @@ export class Journal {
 
   /** Drops all entries, so that none of them is extended. */
   close(): void {
-    for (const shelf of Object.values(this.#shelves)) while (shelf.bytes > 0) this.#dropOldest(shelf, true)
+    for (const shelf of Object.values(this.#shelves)) while (shelf.bytes > 0) this.#retireOldest(shelf, true, 0)
   }
 
   /** @param shown returns what the reader may see of an entry */
@@ -98,11 +136,20 @@ export class Journal {
     }
   }
 
-  #dropOldest(shelf: Shelf, isMissed: boolean): void {
-    const { entries } = shelf
-    const oldest = entries[shelf.first]!
-    entries[shelf.first++] = undefined
-    shelf.bytes -= bytesOf(oldest)
+  /** Drops the first entry of a shelf, or moves it to the end if it still holds. */
+  #retireOldest(shelf: Shelf, isMissed: boolean, maxKeptBytes: number): void {
+    const oldest = shelf.shift()
+    const standing = this.#standings.get(oldest)
+    const bytes = bytesOf(oldest) + (standing ? STANDING_BYTES : 0)
+    if (standing?.isKept) shelf.keptBytes -= bytes
+    if (shelf.keptBytes + bytes <= maxKeptBytes && standing?.holds()) {
+      standing.isKept = true
+      shelf.keptBytes += bytes
+      shelf.entries.push(oldest)
+      return
+    }
+    if (standing) this.#standings.delete(oldest)
+    shelf.bytes -= bytes
     if (isMissed) {
       const forgotten = this.#forgotten
       forgotten.count++
@@ -110,8 +157,5 @@ export class Journal {
       forgotten.revision = Math.max(forgotten.revision, oldest.revision)
     }
     oldest.revision = 0
-    if (2 * shelf.first < entries.length) return
-    entries.splice(0, shelf.first)
-    shelf.first = 0
   }
 }

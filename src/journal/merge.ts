@@ -140,7 +140,7 @@ const isBefore = (one: Item, other: Item): boolean => (one.atMs - other.atMs || 
 
 /** The growth gets the earliest time at which it can have begun, so that it precedes its effects. */
 function growthOf<Run extends Entry & { lastMs: number }>(before: Run, now: Run): object {
-  if ('end' in before) return { atMs: before.lastMs, start: before.end }
+  if ('end' in before && !('count' in before)) return { atMs: before.lastMs, start: before.end }
   return { atMs: now.lastMs, count: (now as Entry<'refused'>).count - (before as Entry<'refused'>).count }
 }
 

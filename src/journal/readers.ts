@@ -1,70 +1,54 @@
-// Finds the group of a Fetch, which names none. A member claims the partitions that it is assigned, under its client id
-// and host. Among the claims of one client id, the connection and the offset decide.
 import type { OfClient, OfPartition } from '../../protocol/journal.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import { fitToHeap } from '../base/system/heap.ts'
-import { clientKey } from '../clients/identity.ts'
+import { clientKey, isDefaultClientId } from '../clients/identity.ts'
+import {
+  adopt,
+  type Claim,
+  candidates,
+  claimsOf,
+  close,
+  type Fetcher,
+  freeClaims,
+  isPresumed,
+  MAX_CLAIMS,
+  type Member,
+  narrow,
+  put,
+  type Reader,
+  type Spot,
+  weigh,
+  withdraw,
+} from './claims.ts'
 import type { Seen } from './merge.ts'
 
 const MAX_TRACKED = 50_000
-const MAX_CLAIMS = 50
-/** A consumer that is no member fetches within this time after it has looked its commit up. */
-const LOOK_UP_MS = 10_000
+/** A consumer that ends closes its connections within this time. */
+const CLOSING_MS = 1000
 
 type Place = OfClient & OfPartition & { readonly nodeId: number }
-
-/** One connection's reading of one partition. */
-export interface Reader {
-  readonly nodeId: number
-  /** The groups that it may belong to. Later facts remove some. */
-  groupIds: readonly string[]
-  readonly start: number
-  position: number
-  isOpen: boolean
-  readonly spot: Spot
-  /** All readers of its connection, by partition. */
-  readonly siblings: Map<string, Reader>
-}
-
-export interface Claim extends OfPartition {
-  readonly groupId: string
-  /** Undefined for a consumer that chooses its partitions itself. */
-  readonly member: Member | undefined
-  /** The commit that the client has looked up and not yet read from. */
-  lookUp: { readonly offset: number; readonly atMs: number } | undefined
-  /** The readers that may serve it, of which only the last ones are kept when they have closed. */
-  readers: Reader[]
-  readonly spot: Spot
-}
-
-interface Member {
-  connection: string
-  claims: Claim[]
-}
-
-/** What the connections with one client id and host have to do with one partition. */
-interface Spot {
-  readonly claims: Map<string, Claim>
-  readonly readers: Set<Reader>
-}
 
 export const connectionKey = ({ nodeId, connection }: { nodeId: number; connection: number }): string =>
   `${nodeId} ${connection}`
 const partitionKey = ({ topic, partition }: OfPartition): string => `${topic} ${partition}`
 const spotKey = (place: Omit<Place, 'nodeId'>): string => `${partitionKey(place)} ${clientKey(place)}`
-const memberKey = ({ groupId, memberId }: Seen<'assigned' | 'departed'>): string => JSON.stringify([groupId, memberId])
+const memberKey = ({ groupId, memberId }: Seen<'assigned' | 'departed' | 'committed'>): string =>
+  JSON.stringify([groupId, memberId])
 
 /** Returns a map for what is known of partitions, members or connections. It may be in the heap of a broker. */
 export const trackedMap = <Value>() => new BoundedMap<string, Value>(fitToHeap(MAX_TRACKED))
 
+/** Finds the group of a Fetch, which names none. It follows members and connections, and claims.ts has the rules. */
 export class Readers {
   readonly #spots = trackedMap<Spot>()
   readonly #members = trackedMap<Member>()
-  readonly #connections = trackedMap<Map<string, Reader>>()
+  readonly #connections = trackedMap<Fetcher>()
 
   assigned(fact: Seen<'assigned'>): void {
-    const { groupId, assignment } = fact
-    const member = this.#members.get(memberKey(fact)) ?? { connection: '', claims: [] }
+    const { groupId, assignment, software, cause, atMs } = fact
+    const before = this.#members.get(memberKey(fact))
+    const member = before ?? { connection: '', software, claims: [] }
+    const isMidway = cause === 'returned' || (cause === 'rebalanced' && before === undefined)
     const claims = assignment.flatMap(({ topic, partitions }) =>
       partitions.map((partition): Claim => {
         const spot = this.#spotOf({ ...fact, topic, partition })
@@ -72,17 +56,24 @@ export class Readers {
         if (known?.member === member) return known
         // The clocks of two brokers may put a look-up before the assignment that it follows.
         const lookUp = known?.member ? undefined : known?.lookUp
-        return put({ topic, partition, groupId, member, lookUp, readers: [], spot })
+        return put({ topic, partition, groupId, member, sinceMs: isMidway ? 0 : atMs, lookUp, readers: [], spot })
       }),
     )
     const kept = new Set(claims)
     for (const claim of member.claims) if (!kept.has(claim)) withdraw(claim)
     this.#members.set(memberKey(fact), Object.assign(member, { connection: connectionKey(fact), claims }))
+    // A member that joins again at a new coordinator seems to be new, and may still have its readers.
+    for (const { spot } of claims.filter(
+      ({ spot }) => isMidway || [...spot.readers].some((one) => one.isAdopted && isPresumed(one)),
+    ))
+      for (const nodeId of new Set(Array.from(spot.readers, (one) => one.nodeId))) adopt(spot, nodeId)
   }
 
   /** Returns the claims that the member had. They last while it is only disconnected, since it may read on. */
   departed(fact: Seen<'departed'>): readonly Claim[] {
     const { claims = [] } = this.#members.get(memberKey(fact)) ?? {}
+    for (const { fetcher } of claims.flatMap(({ readers }) => readers))
+      if (fact.atMs - (fetcher.outlivedMs ?? fact.atMs) <= CLOSING_MS) fetcher.outlivedMs = undefined
     const isRead = (claim: Claim) => claim.readers.some(({ isOpen }) => isOpen)
     for (const claim of claims) if (fact.how !== 'disconnected' || !isRead(claim)) withdraw(claim)
     if (fact.how !== 'disconnected') this.#members.delete(memberKey(fact))
@@ -95,15 +86,25 @@ export class Readers {
     const spot = this.#spotOf(fact)
     const claim =
       spot.claims.get(groupId) ??
-      put({ topic, partition, groupId, member: undefined, lookUp: undefined, readers: [], spot })
+      put({ topic, partition, groupId, member: undefined, sinceMs: 0, lookUp: undefined, readers: [], spot })
+    const isOfMember = claim.member?.connection === connectionKey(fact)
+    // A gauge of the lag may have the member's client id.
+    if (claim.member && !isOfMember && fact.isRepeat) return
     claim.lookUp = { offset, atMs }
+    if (isOfMember && !fact.isRepeat) claim.sinceMs = atMs
   }
 
   /** Returns the new reader, and the claims that it may serve as they were before. */
   began(fact: Seen<'began'>): { readonly reader: Reader; readonly claims: readonly Claim[] } {
-    const former = this.#siblingsOf(fact).get(partitionKey(fact))
+    const fetcher = this.#fetcherOf(fact)
+    fetcher.software = fact.software
+    const former = fetcher.readers.get(partitionKey(fact))
     const reader = this.#open(fact, fact.offset)
     const claims = candidates(reader, former, fact)
+    weigh(fetcher, claims, fact)
+    reader.isAdopted = claims.some(
+      ({ member, sinceMs }) => member && sinceMs === 0 && member.connection !== fetcher.key,
+    )
     const before = claims.map((claim) => ({ ...claim }))
     for (const claim of claims) claim.readers = [...claim.readers.filter(({ isOpen }) => isOpen), reader]
     narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
@@ -112,8 +113,10 @@ export class Readers {
     return { reader, claims: before }
   }
 
-  received(fact: Seen<'received'>): Reader {
-    const reader = this.#siblingsOf(fact).get(partitionKey(fact)) ?? this.#open(fact, fact.start)
+  received(fact: Seen<'received' | 'repeated'>): Reader {
+    const known = this.#fetcherOf(fact).readers.get(partitionKey(fact))
+    const reader = known ?? this.#open(fact, fact.start)
+    if (known === undefined) adopt(reader.spot, reader.nodeId)
     reader.position = fact.end
     // A member that gets a partition back may read on without a new start.
     const claim = reader.groupIds.length === 1 ? reader.spot.claims.get(reader.groupIds[0]!) : undefined
@@ -130,6 +133,11 @@ export class Readers {
     const readers = [...spot.readers]
     const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
     const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))
+    const served = new Set([...ofGroup, ...(spot.claims.get(groupId)?.readers ?? [])])
+    const come = [...served].filter(
+      (one) => hasCome(one) && one.start < offset && (one.isOpen || !one.fetcher.hasDefaultId),
+    )
+    for (const { fetcher, groupIds } of come) if (come.length <= groupIds.length) fetcher.proof = 'certain'
     if (ofGroup.length > 0 && ofGroup.every(({ groupIds }) => groupIds.length === 1)) return
     // The journal may have forgotten the assignment of a reader that seems to be in no group.
     const [only, other] = (ofGroup.length > 0 ? ofGroup : readers.filter(({ groupIds }) => !groupIds[0])).filter(
@@ -137,12 +145,36 @@ export class Readers {
     )
     if (only === undefined || other !== undefined || only.start === offset) return
     // A group can commit its first position before it has a reader.
-    if (freeClaims(spot, only.nodeId).every((claim) => claim.groupId !== groupId || !claim.member))
-      narrow(only, [groupId])
+    const lacksReader = freeClaims(spot, only.nodeId).some((claim) => claim.groupId === groupId && claim.member)
+    const { offset: lookedUp = -1 } = spot.claims.get(groupId)?.lookUp ?? {}
+    const hasReadOn = only.start <= lookedUp && lookedUp < offset
+    if (lacksReader && (ofGroup.length > 0 || (only.fetcher.hasDefaultId && !hasReadOn))) return
+    narrow(only, [groupId])
+    only.isAdopted = false
+    only.fetcher.proof = 'certain'
   }
 
-  closed(key: string): void {
-    for (const reader of this.#connections.get(key)?.values() ?? []) close(reader)
+  /** Returns since when the client of a commit has had its partition. An administrator has not had it before. */
+  ownedSinceMs(fact: Seen<'committed'>): number | undefined {
+    const { groupId, memberId, transactionalId, atMs } = fact
+    // A producer commits for a consumer, and has another client id.
+    if (transactionalId !== undefined) return undefined
+    const spot = this.#spots.get(spotKey(fact))
+    const claim = spot?.claims.get(groupId)
+    if (memberId !== '') return (claim?.member === this.#members.get(memberKey(fact)) && claim?.sinceMs) || undefined
+    const isReading = [...(spot?.readers ?? [])].some(({ groupIds }) => groupIds.includes(groupId))
+    return isReading || (!claim?.member && claim?.readers.length) ? undefined : atMs
+  }
+
+  /** @param atMs undefined if the broker has ended */
+  closed(key: string, atMs?: number): void {
+    const fetcher = this.#connections.get(key)
+    if (fetcher === undefined) return
+    for (const reader of fetcher.readers.values()) {
+      const staying = claimsOf(reader).filter(({ member, readers }) => member?.connection && readers.includes(reader))
+      if (staying.length > 0 && staying.length === reader.groupIds.length) fetcher.outlivedMs = atMs
+      close(reader)
+    }
     this.#connections.delete(key)
   }
 
@@ -152,98 +184,41 @@ export class Readers {
   }
 
   #open(place: Place, start: number): Reader {
-    const [spot, siblings] = [this.#spotOf(place), this.#siblingsOf(place)]
-    const former = siblings.get(partitionKey(place))
+    const [spot, fetcher] = [this.#spotOf(place), this.#fetcherOf(place)]
+    const former = fetcher.readers.get(partitionKey(place))
     if (former !== undefined) close(former)
-    const reader = { nodeId: place.nodeId, groupIds: [], start, position: start, isOpen: true, spot, siblings }
-    siblings.set(partitionKey(place), reader)
+    const reader = {
+      nodeId: place.nodeId,
+      groupIds: [],
+      start,
+      position: start,
+      isOpen: true,
+      isAdopted: false,
+      spot,
+      fetcher,
+    }
+    fetcher.readers.set(partitionKey(place), reader)
     if (spot.readers.size < MAX_CLAIMS) spot.readers.add(reader)
     return reader
   }
 
-  #siblingsOf(place: Place): Map<string, Reader> {
+  #fetcherOf(place: Place): Fetcher {
     const key = connectionKey(place)
-    return this.#connections.get(key) ?? this.#connections.set(key, new Map()).get(key)!
+    if (!this.#connections.has(key))
+      this.#connections.set(key, {
+        key,
+        number: place.connection,
+        hasDefaultId: isDefaultClientId(place.clientId),
+        software: undefined,
+        readers: new Map(),
+        proof: 'none',
+        outlivedMs: undefined,
+      })
+    return this.#connections.get(key)!
   }
 
   #spotOf(place: Omit<Place, 'nodeId'>): Spot {
     const key = spotKey(place)
     return this.#spots.get(key) ?? this.#spots.set(key, { claims: new Map(), readers: new Set() }).get(key)!
   }
-}
-
-function put(claim: Claim): Claim {
-  const { claims } = claim.spot
-  if (!claims.delete(claim.groupId) && claims.size === MAX_CLAIMS) claims.delete(claims.keys().next().value!)
-  claims.set(claim.groupId, claim)
-  return claim
-}
-
-function withdraw(claim: Claim): void {
-  if (claim.spot.claims.get(claim.groupId) === claim) claim.spot.claims.delete(claim.groupId)
-}
-
-function close(reader: Reader): void {
-  reader.isOpen = false
-  reader.spot.readers.delete(reader)
-}
-
-/** Returns the claims of the first of these kinds that has any. */
-function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>): Claim[] {
-  const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.siblings))?.groupIds ?? []
-  const free = freeClaims(reader.spot, reader.nodeId)
-  const own = free.filter(
-    ({ groupId, member }) => ofConnection.includes(groupId) || member?.connection === connectionKey(fact),
-  )
-  const ofMembers = free.filter(({ member }) => member?.connection)
-  const fitting = (claims: Claim[]) => claims.filter((claim) => fitsOffset(claim, fact))
-  const isCurrent = ({ member, lookUp }: Claim) => !member && fact.atMs - (lookUp?.atMs ?? fact.atMs) <= LOOK_UP_MS
-  const kinds = [fitting(own), own, fitting(ofMembers), fitting(free.filter(isCurrent)), ofMembers]
-  return kinds.find((claims) => claims.length > 0) ?? []
-}
-
-function firstOfGroup(readers: Map<string, Reader>): Reader | undefined {
-  for (const reader of readers.values()) if (reader.groupIds.length > 0) return reader
-  return undefined
-}
-
-/**
- * Returns the claims that still lack a reader. Two readers that may each serve the same two claims leave room for no
- * third. One on a former leader does not count.
- */
-function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
-  const mayServe = (reader: Reader, claim: Claim | undefined) =>
-    claim?.member?.connection !== '' && claim?.readers.includes(reader)
-  const choices = [...readers]
-    .filter((one) => one.nodeId === nodeId)
-    .map((one) => one.groupIds.filter((id) => mayServe(one, claims.get(id))))
-    .filter((ids) => ids.length > 0)
-  const isFull = (ids: Set<string>) => choices.filter((other) => other.every((id) => ids.has(id))).length >= ids.size
-  const sets = [...choices, choices.flat()].map((ids) => new Set(ids))
-  const taken = new Set(sets.filter(isFull).flatMap((ids) => [...ids]))
-  return [...claims.values()].filter(({ groupId }) => !taken.has(groupId))
-}
-
-function fitsOffset({ lookUp, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
-  if (readers.some(({ position }) => position === offset)) return true
-  if (lookUp === undefined) return false
-  const isValid = logStart <= lookUp.offset && lookUp.offset <= logEnd
-  return isValid ? offset === lookUp.offset : offset === logStart || isEnd
-}
-
-/** A reader's group is also that of its connection's other readers, and not that of a rival for its partition. */
-function narrow(reader: Reader, groupIds: readonly string[]): void {
-  const wasCertain = reader.groupIds.length === 1
-  reader.groupIds = groupIds.toSorted()
-  if (wasCertain || groupIds.length !== 1) return
-  const groupId = groupIds[0]!
-  const isUndecided = (one: Reader) => one.groupIds.length > 1 && one.groupIds.includes(groupId)
-  for (const sibling of reader.siblings.values()) if (isUndecided(sibling)) narrow(sibling, groupIds)
-  const rivals = reader.spot.claims.get(groupId)?.readers ?? []
-  for (const rival of rivals.includes(reader) ? rivals : [])
-    if (rival.nodeId === reader.nodeId && rival.isOpen && isUndecided(rival))
-      narrow(
-        rival,
-        rival.groupIds.filter((id) => id !== groupId),
-      )
 }

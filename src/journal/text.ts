@@ -7,10 +7,11 @@ const nameOf = ({ topic, partition }: OfPartition): string => `${topic}-${partit
 
 const clientOf = ({ clientId }: { clientId: string }): string => clientId || 'a client without an id'
 
-function readerOf(event: ClusterEvent<'began' | 'received'>): string {
+function readerOf(event: ClusterEvent<'began' | 'received' | 'repeated'>): string {
   const { groupIds } = event
   if (groupIds.length === 0) return `client ${clientOf(event)}`
-  return groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`
+  const groups = groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`
+  return event.isPresumed ? `client ${clientOf(event)}, perhaps for ${groups},` : groups
 }
 
 function partitionsText({ assignment, omitted }: ClusterEvent<'assigned'>): string {
@@ -34,7 +35,7 @@ function shortageText({ assignment, subscription }: ClusterEvent<'assigned'>): s
 }
 
 function beganText(event: ClusterEvent<'began'>): string {
-  const { reason, offset, was, commit, skipped, isEnd, logStart } = event
+  const { reason, offset, was, commit, isEnd, logStart } = event
   const began = `${readerOf(event)} began ${nameOf(event)} at ${offset}`
   const since = commit === undefined ? '' : ', since it has no commit'
   const instead = commit === undefined || commit < 0 ? '' : `, not at its commit ${commit}`
@@ -50,7 +51,15 @@ function beganText(event: ClusterEvent<'began'>): string {
         : `${readerOf(event)} moved in ${nameOf(event)} from ${was} to ${offset}`,
     continued: `${readerOf(event)} continued ${nameOf(event)} at ${offset}, on a new connection to broker ${event.nodeId}`,
   }[reason]
-  return skipped ? `${text}. It will not get ${offsetRange(skipped.start, skipped.end)}` : text
+  return text + lossText(event)
+}
+
+function lossText({ skipped, abandoned }: ClusterEvent<'began'>): string {
+  const losses = [
+    skipped && offsetRange(skipped.start, skipped.end),
+    abandoned && `${offsetRange(abandoned.start, abandoned.end)} again, which it has received and not committed`,
+  ].filter(Boolean)
+  return losses.length > 0 ? `. It will not get ${losses.join(', nor ')}` : ''
 }
 
 function departedText(event: ClusterEvent<'departed'>): string {
@@ -97,6 +106,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
     (clientId === undefined ? '' : `, because ${clientOf({ clientId })} asked for it`),
   'topic-grown': ({ topic, partitions }) => `topic ${topic} now has ${count(partitions, 'partition')}`,
   'topic-deleted': ({ topic }) => `topic ${topic} was deleted`,
+  removed: (event) => `retention or DeleteRecords removed ${offsetRange(event.start, event.end)} of ${nameOf(event)}`,
   replicas: replicasText,
   assigned: (event) =>
     `${event.groupId}: client ${clientOf(event)} ` +
@@ -106,6 +116,8 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   departed: departedText,
   began: beganText,
   received: (event) => `${readerOf(event)} received ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,
+  repeated: (event) =>
+    `${readerOf(event)} received offset ${event.start} again, ${count(event.count, 'time')}, in ${nameOf(event)}`,
   committed: (event) =>
     `${event.groupId} committed ${nameOf(event)} at ${event.offset}` +
     (event.memberId === '' && event.transactionalId === undefined

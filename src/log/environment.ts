@@ -45,6 +45,8 @@ export interface LogEnvironment {
   readonly newLogs: TaskQueue
   /** Queues the timestamp searches that must decompress a large batch, so that only one of them runs at a time. */
   readonly largeSearches: TaskQueue
+  /** Is told when the start of the log in `dir` has moved up from `start` to `end`. */
+  onRemoved?: (dir: string, start: number, end: number) => void
 }
 
 /**

@@ -175,6 +175,7 @@ export class LogState {
     assert(offset <= this.logEndOffset, `log start ${offset} is above the log end ${this.logEndOffset}`)
     this.ownSegments?.beforeLogStart(this.dir, offset)
     this.guard(() => this.epochs.truncateStart(offset))
+    this.environment.onRemoved?.(this.dir, this.logStartOffset, offset)
     this.logStartOffset = offset
     if (this.damage.ranges.length > 0) this.damageChanged()
     this.#highWatermark = Math.max(this.#highWatermark, offset)

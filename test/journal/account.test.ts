@@ -143,6 +143,41 @@ t.test('two groups that begin together are "one of", until a commit tells them a
   t.equal(scene.tell().at(-1), 'audit received orders-0, offsets 0 to 2')
 })
 
+t.test('after a journal is lost, the member that is heard first does not keep the reader of another', async (t) => {
+  const scene = new Scene()
+  const assignment = [{ topic: 'orders', partitions: [0] }]
+  const returns = (groupId: string) =>
+    scene.note(COORDINATOR, 'assigned', {
+      groupId,
+      memberId: 'm',
+      connection: scene.connect(),
+      cause: 'returned',
+      assignment,
+    })
+  returns('audit')
+  const connections = [scene.connect(), scene.connect()]
+  for (const connection of connections) scene.begin(connection, 0)
+  returns('billing')
+  for (const connection of connections) scene.note(1, 'received', { ...PLACE, connection, start: 0, end: 1 })
+  t.same(scene.tell().slice(-2), Array(2).fill('one of audit, billing received orders-0, offset 0'))
+})
+
+t.test('a reader whose start is forgotten has the group of its client, unless it runs other software', async (t) => {
+  const scene = new Scene()
+  const assignment = [{ topic: 'orders', partitions: [0] }]
+  scene.note(COORDINATOR, 'assigned', {
+    groupId: 'billing',
+    memberId: 'm',
+    connection: 1,
+    cause: 'joined',
+    assignment,
+    software: 'confluent-kafka-python 2',
+  })
+  scene.begin(2, 0, { software: 'librdkafka 2' })
+  scene.note(1, 'received', { ...PLACE, connection: 3, start: 0, end: 1 })
+  t.same(scene.tell().slice(-2), ['client app began orders-0 at 0, the start', 'billing received orders-0, offset 0'])
+})
+
 t.test('a start says why it is where it is', async (t) => {
   const startAfter = (commit: number, offset: number, more = {}) => {
     const scene = new Scene()

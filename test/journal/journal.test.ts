@@ -42,6 +42,24 @@ t.test('a full journal drops its oldest traffic, keeps its rare events, and says
   t.match(merge.take(true), [{ start: 30_000 }], 'a reader that keeps up misses nothing')
 })
 
+t.test('a fact that still holds outlasts newer ones, and leaves them room', async (t) => {
+  const journal = new Journal(new ManualTime(), 'a', () => 0.05)
+  const flood = (holds: boolean) =>
+    Array.from({ length: 1000 }, (_, at) => journal.add('starts', wrote(at), () => holds))
+  let isOpen = true
+  const oldest = journal.add('starts', wrote(0), () => isOpen)
+  flood(false)
+  t.ok(
+    flood(true)
+      .slice(-20)
+      .every(({ revision }) => revision > 0),
+  )
+  t.equal(oldest.revision, 1)
+  isOpen = false
+  flood(false)
+  t.equal(oldest.revision, 0)
+})
+
 t.test('a journal stays within 8 MiB, whatever the names', async (t) => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')
@@ -51,7 +69,8 @@ t.test('a journal stays within 8 MiB, whatever the names', async (t) => {
     const journal = new Journal(new ManualTime(), 'a')
     const name = (at: number) => Buffer.from(`${at}`.padEnd(length, '€')).toString()
     for (const shelf of ['rare', 'starts', 'traffic', 'tools'] as const)
-      for (let at = 0; at < 15_000; at++) journal.add(shelf, wrote(2 ** 40 + at, name(at)))
+      for (let at = 0; at < 15_000; at++)
+        journal.add(shelf, wrote(2 ** 40 + at, name(at)), shelf === 'starts' ? () => at % 2 === 0 : undefined)
     t.ok(heapBytes() - before < 8 << 20 && journal.id, `names of ${length} characters`)
   }
 })

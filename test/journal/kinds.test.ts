@@ -48,14 +48,17 @@ t.test('in development', async (t) => {
     )
   })
 
-  t.test('a reader that is stuck at an offset gets an entry a second', async (t) => {
+  t.test('a reader that is stuck at an offset has its repeats counted', async (t) => {
     await test.createTopic('stuck')
     await test.produce('stuck', 0, batchOf(['a']))
-    const startedMs = Date.now()
     for (let i = 0; i < 30; i++) await test.fetch('stuck', 0, 0)
-    const seconds = Math.ceil((Date.now() - startedMs + 1) / 1000)
-    const lines = (await journal.past()).filter((line) => line.includes('received stuck-0'))
-    t.ok(lines.length >= 1 && lines.length <= seconds, lines.join())
+    const repeats = await broker.activity.events({ topic: 'stuck', kind: 'repeated' })
+    t.equal(
+      repeats.reduce((sum, { count }) => sum + count, 0),
+      29,
+    )
+    t.match(repeats[0]!.text, /^client test received offset 0 again, \d+ times, in stuck-0$/)
+    t.equal((await broker.activity.events({ topic: 'stuck', kind: 'received' })).length, 2)
   })
 
   t.test('refusals merge', async (t) => {

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { ClusterEvent } from '../../src/journal/events.ts'
-import { Ledger, type PlacedRecord } from '../../src/journal/state.ts'
+import { Ledger } from '../../src/journal/state.ts'
+import type { PlacedRecord } from '../../src/journal/story.ts'
 
 const COMMON = { nodeId: 1, clientId: 'app', host: '127.0.0.1', connection: 1, topic: 'orders', partition: 0 }
 const AT_5 = { start: 5, end: 6 }
@@ -44,7 +45,11 @@ t.test('a group waits for a record, receives it, and commits it', async (t) => {
   t.equal(statesOf([wrote(), received(['a']), committed(6)]), '', 'a deleted group is left out')
   const joined = { kind: 'assigned', groupId: 'a', assignment: [{ topic: 'orders', partitions: [0] }] }
   t.equal(statesOf([joined, wrote()]), '', 'also if it has never committed')
-  t.equal(statesOf([wrote(), received(['a']), committed(6), reset(0)], { a: 0 }), 'a: waiting', 'after a rewind')
+  t.equal(
+    statesOf([wrote(), received(['a']), committed(6), reset(0)], { a: 0 }),
+    'a: waiting (it was set back)',
+    'after a rewind',
+  )
 })
 
 t.test('a start or a commit beyond a record skips it, until the group goes back', async (t) => {
@@ -57,17 +62,46 @@ t.test('a start or a commit beyond a record skips it, until the group goes back'
   t.equal(statesOf([wrote(), skips(), began(0)], { a: -1 }), 'a: waiting')
   t.equal(statesOf([wrote(), skips(), reset(5)], { a: 5 }), 'a: waiting')
   t.equal(statesOf([wrote(), skips(), began(0), received(['a']), committed(6)], { a: 6 }), 'a: committed')
-  t.equal(statesOf([wrote(), received(['a']), skips()], { a: -1 }), 'a: received', 'what it has had is not skipped')
+})
+
+t.test('a delivery counts only for the member that got it', async (t) => {
+  const stateAfter = (...facts: object[]) => fateOf([wrote(), received(['a']), ...facts], { a: 11 }).groups[0]
+  const doubt = { state: 'skipped', isUncertain: true, note: /a handler may have seen it$/ }
+  t.match(stateAfter(began(6, ['a'], { abandoned: AT_5 }), committed(11)), doubt)
+  t.match(stateAfter(committed(6, { ownedSinceMs: 1900 })), doubt)
+  t.match(stateAfter(began(9, ['a'], { was: 6, skipped: { start: 6, end: 9 } }), committed(11)), {
+    state: 'committed',
+    isUncertain: true,
+  })
+  t.match(stateAfter(committed(9)), { state: 'committed', isUncertain: true }, 'a seek by a commit')
+  const done = { groupId: 'a', state: 'committed', note: null }
+  t.strictSame(stateAfter(committed(9, { previous: 6 })), done)
+  t.strictSame(stateAfter(committed(6), reset(0), skips(), committed(11)), done)
+  t.strictSame(stateAfter(skips(), began(0), received(['a']), committed(6)), done)
+})
+
+t.test('a read of another record at the same offset does not count', async (t) => {
+  const skipped = 'a: skipped (client app committed 6 before the record was written)'
+  t.equal(statesOf([received(['a']), committed(6), wrote({ nodeId: 2 })], { a: 6 }), skipped)
+  const ofEpoch = (leaderEpoch: number) => [wrote({ leaderEpoch: 1 }), received(['a'], { leaderEpoch, nodeId: 2 })]
+  t.same(
+    [0, 1, 2].map((epoch) => statesOf(ofEpoch(epoch), { a: 0 }, 0, { leaderEpoch: 1 })),
+    ['a: waiting', 'a: received', 'a: waiting'],
+  )
 })
 
 t.test('a commit counts as a skip only if no read can be missing', async (t) => {
   t.equal(statesOf([committed(10)], { a: 10 }), 'a: committed', 'the record is older than the journal')
   t.equal(statesOf([wrote(), committed(10)], { a: 10 }, 1), 'a: committed', 'events are missing')
-  t.equal(statesOf([wrote(), received([]), committed(10)], { a: 10 }), 'a: committed', 'the same client has read it')
+  t.equal(
+    statesOf([wrote(), received([]), committed(10)], { a: 10 }),
+    'a: committed (client app has received it, perhaps for this group)',
+  )
   const skipped = 'a: skipped (client app committed 10)'
   t.equal(statesOf([wrote(), received([], { clientId: 'kcat' }), committed(10)], { a: 10 }), skipped)
   t.equal(statesOf([wrote(), received([], { isTool: true }), committed(10)], { a: 10 }), skipped)
-  t.equal(statesOf([wrote(), received([]), { kind: 'disconnected', open: 0 }, committed(10)], { a: 10 }), skipped)
+  const looked = [wrote(), received([]), { kind: 'disconnected', open: 0 }, committed(10, { memberId: '' })]
+  t.equal(statesOf(looked, { a: 10 }), skipped)
   t.same(fateOf([received([], { clientId: 'kcat' }), received([], { isTool: true })]).readers, ['kcat'])
 })
 
@@ -76,10 +110,17 @@ t.test('an event of one of several groups counts once each of them has had it', 
   const doubt = 'a: waiting (one of a, b has received it), b: waiting (one of a, b has received it)'
   t.equal(statesOf([wrote(), received(both), received(both)], commits), doubt)
   t.equal(statesOf([wrote(), received(both), received(both, { nodeId: 2, connection: 2 })], commits), doubt)
-  t.equal(statesOf([wrote(), received(both), received(both, { connection: 2 })], commits), 'a: received, b: received')
-  t.match(statesOf([wrote(), received(both), committed(6)], { a: 6 }), /^a: committed, b: waiting \(one of/)
+  t.equal(statesOf([wrote(), received(both), received(both, { connection: 2 })], commits), doubt, 'as after a restart')
+  t.equal(
+    statesOf([wrote(), received(both), received(both, { connection: 2, rivals: [1] })], commits),
+    'a: received, b: received',
+  )
+  t.match(statesOf([wrote(), received(both), committed(6)], { a: 6 }), /^a: committed \(one of.*, b: waiting \(one of/)
   t.match(statesOf([wrote(), skips(both)], commits), /^a: waiting \(one of a, b has skipped it\)/)
-  t.match(statesOf([wrote(), skips(both), skips(both, { connection: 2 })], commits), /^a: skipped .* b: skipped/)
+  t.match(
+    statesOf([wrote(), skips(both), skips(both, { connection: 2, rivals: [1] })], commits),
+    /^a: skipped .* b: skipped/,
+  )
 })
 
 t.test('a share group acknowledges single records', async (t) => {

@@ -21,7 +21,9 @@ t.test('the journal tells who wrote a record, and what a group did with it', asy
   await journal.sees('billing: client billing-app left, with offset 3 of orders-1 not committed')
   await shop.send('orders', 2, 1)
   await consume(t, kafka, 'orders', { fromBeginning: false })
-  await journal.sees('billing began orders-1 at 6, the end, since it has no commit. It will not get offsets 4 to 5')
+  await journal.sees(
+    'billing began orders-1 at 6, the end, since it has no commit. It will not get offsets 4 to 5, nor offset 3 again, which it has received and not committed',
+  )
   await shop.send('orders', 1, 1)
   await journal.sees('billing committed orders-1 at 7')
   await shop.send('typo', 1)

@@ -4,11 +4,12 @@ import { javaHash } from '../../base/hash.ts'
 import type { AnyMember } from '../../coordinator/group/any-member.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import type { Commit, Facts, Link, Member, Place } from '../witness/facts.ts'
-import { clientOf, type Notebook } from './notebook.ts'
+import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 
 const MAX_MEMBERS = 10_000
 const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_OFFSETS = 5000
+const MAX_LOOK_UPS = 10_000
 /** A larger assignment is cut, since it would displace many other events. */
 const MAX_PARTITIONS = 2000
 const MAX_SUBSCRIBED = 10
@@ -24,8 +25,19 @@ interface KnownMember {
   connection: number
   /** A hash of the partitions that were last noted. */
   noted: number | undefined
+  /** Counts its noted assignments and its departure. */
+  changes: number
   isNew: boolean
 }
+
+function whileAssigned(member: KnownMember, open: ReadonlySet<number>): () => boolean {
+  const changes = ++member.changes
+  return () => member.changes === changes && open.has(member.connection)
+}
+
+const placeKey = ({ topicId, index }: Place): string => `${topicId} ${index}`
+const commitKey = (place: Place, groupId: string): string => `${placeKey(place)} ${shortened(groupId)}`
+const clientInGroup = ({ client }: Link, groupId: string): string => `${client} ${shortened(groupId)}`
 
 /** A member id ends with its random part. The result is a copy, because a slice would keep the whole id in memory. */
 const tailOf = (id: string): string => (id.length <= MAX_TEXT ? id : Buffer.from(id.slice(-MAX_TEXT)).toString())
@@ -37,25 +49,32 @@ const keyOf = ({ groupId, memberId }: Member): string => JSON.stringify([shorten
 export class GroupNotes implements Facts {
   readonly #notebook: Notebook
   readonly #membership: Membership
-  readonly #onUse: (link: Link) => void
   readonly #members: BoundedMap<string, KnownMember>
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
   readonly #commits: BoundedMap<string, OpenEntry<'committed'>>
-  /** The clients that are members of a group. Some look commits up on another connection. */
-  readonly #clients: BoundedMap<string, true>
+  /** For each partition, the id of the last entry in which a reader has passed over offsets. */
+  readonly #jumps: BoundedMap<string, number>
+  /**
+   * The clients that are members of a group, each with the number of its last assignment. Some look commits up on
+   * another connection.
+   */
+  readonly #rounds: BoundedMap<string, number>
+  /** The round in which a client has last looked a commit up, or 0 if it was no member. */
+  readonly #lookUps: BoundedMap<string, number>
+  #lastRound = 0
 
-  constructor(notebook: Notebook, membership: Membership, onUse: (link: Link) => void) {
+  constructor(notebook: Notebook, membership: Membership) {
     this.#notebook = notebook
     this.#membership = membership
-    this.#onUse = onUse
     this.#members = notebook.table(MAX_MEMBERS)
     this.#commits = notebook.table(MAX_OFFSETS)
-    this.#clients = notebook.table(MAX_MEMBERS)
+    this.#jumps = notebook.table(MAX_OFFSETS)
+    this.#rounds = notebook.table(MAX_MEMBERS)
+    this.#lookUps = notebook.table(MAX_LOOK_UPS)
   }
 
   clear(): void {
-    this.#members.clear()
-    this.#commits.clear()
+    for (const table of [this.#members, this.#commits, this.#jumps, this.#lookUps]) table.clear()
   }
 
   heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
@@ -69,6 +88,7 @@ export class GroupNotes implements Facts {
 
   assigned(link: Link, member: Member): void {
     const known = this.#meet(link, member, true)
+    this.#rounds.set(clientInGroup(link, member.groupId), ++this.#lastRound)
     this.#noteAssignment(link, member, known, known.isNew ? 'joined' : 'rebalanced')
   }
 
@@ -90,30 +110,52 @@ export class GroupNotes implements Facts {
     }
   }
 
-  /** A monitor looks all commits up again and again, which must not displace the rare events. */
-  lookedUp(link: Link, groupId: string, { topic, index: partition }: Place, offset: number): void {
-    const isOfMember = this.#clients.has(`${link.clientId} ${shortened(groupId)}`)
-    if (link.isTool || !(isOfMember || this.#notebook.hasTraffic)) return
-    const fact = { kind: 'looked-up', ...clientOf(link), groupId, topic, partition, offset } as const
-    this.#notebook.note(isOfMember ? 'starts' : 'traffic', fact)
+  /**
+   * A member looks a commit up once after each assignment. A gauge of the lag does so again and again, often under the
+   * same client id, which must displace nothing.
+   */
+  lookedUp(link: Link, groupId: string, place: Place, offset: number): void {
+    const round = this.#rounds.get(clientInGroup(link, groupId)) ?? 0
+    if (link.isTool || !(round > 0 || this.#notebook.hasTraffic)) return
+    // The member begins again, or seeks as kafkajs does. Its commits up to here must keep their time.
+    const ofCommit = commitKey(place, groupId)
+    if (this.#commits.get(ofCommit)?.connection === link.number) this.#commits.delete(ofCommit)
+    const key = `${ofCommit} ${link.client}`
+    const isRepeat = this.#lookUps.get(key) === round
+    this.#lookUps.set(key, round)
+    const fact = { groupId, topic: place.topic, partition: place.index, offset, isRepeat: isRepeat || undefined }
+    const shelf = isRepeat ? 'tools' : round > 0 ? 'starts' : 'traffic'
+    this.#notebook.note(shelf, { kind: 'looked-up', ...clientOf(link), ...fact })
   }
 
-  committed(link: Link, { topic, topicId, index: partition }: Place, commit: Commit): void {
+  /** The commits before a seek must not merge with those after it. */
+  jumped(place: Place, entryId: number): void {
+    this.#jumps.set(placeKey(place), entryId)
+  }
+
+  committed(link: Link, place: Place, commit: Commit): void {
     const notebook = this.#notebook
     if (!notebook.hasTraffic) return
     const { groupId, offset, transactionalId } = commit
-    const key = `${topicId} ${partition} ${shortened(groupId)}`
+    const key = commitKey(place, groupId)
     const last = this.#commits.get(key)
     if (last?.connection === link.number && transactionalId === undefined) {
       // Some libraries repeat their commits every few seconds.
       if (last.offset === offset) return
-      if (last.offset < offset && notebook.extends(last)) {
+      if (last.offset < offset && last.id > (this.#jumps.get(placeKey(place)) ?? 0) && notebook.extends(last)) {
+        last.previous = last.offset
         last.offset = offset
         return
       }
     }
-    this.#onUse(link)
-    const fields = { ...commit, memberId: tailOf(commit.memberId), topic, partition }
+    notebook.use(link)
+    const fields = {
+      ...commit,
+      memberId: tailOf(commit.memberId),
+      topic: place.topic,
+      partition: place.index,
+      previous: undefined,
+    }
     const entry = notebook.note('traffic', { kind: 'committed', ...clientOf(link), ...fields, isTool: undefined })
     if (groupId.length <= MAX_TEXT && transactionalId === undefined) this.#commits.set(key, entry)
     else this.#commits.delete(key)
@@ -128,12 +170,14 @@ export class GroupNotes implements Facts {
     const key = keyOf({ groupId, memberId })
     const known = this.#members.get(key)
     if (known?.connection === link.number) return known
-    const member = { noted: undefined, isNew, ...known, connection: link.number }
+    const member = known ?? { noted: undefined, changes: 0, isNew, connection: 0 }
+    member.connection = link.number
     const ofLink = this.#ofLink.get(link) ?? new BoundedMap<string, Member>(MAX_MEMBERS_OF_CONNECTION)
     this.#ofLink.set(link, ofLink.set(key, { groupId, memberId: tailOf(memberId) }))
     this.#members.set(key, member)
-    this.#clients.set(`${link.clientId} ${shortened(groupId)}`, true)
-    this.#onUse(link)
+    const client = clientInGroup(link, groupId)
+    this.#rounds.set(client, this.#rounds.get(client) ?? ++this.#lastRound)
+    this.#notebook.use(link)
     return member
   }
 
@@ -158,11 +202,16 @@ export class GroupNotes implements Facts {
     })
     const subscription =
       names && names.length <= MAX_SUBSCRIBED ? { topics: names.map(topicOf), members: found!.groupSize } : undefined
-    this.#notebook.note('rare', { kind: 'assigned', ...clientOf(link), ...fields, subscription, isTool: undefined })
+    const client = { ...clientOf(link), software: softwareOf(link), isTool: undefined }
+    const holds = whileAssigned(known, this.#notebook.used)
+    this.#notebook.note('rare', { kind: 'assigned', ...client, ...fields, subscription }, holds)
   }
 
   #departed({ groupId, memberId }: Member, clientId: string, how: 'left' | 'expelled', reason?: string): void {
-    this.#members.delete(keyOf({ groupId, memberId }))
+    const key = keyOf({ groupId, memberId })
+    const known = this.#members.get(key)
+    if (known !== undefined) known.changes++
+    this.#members.delete(key)
     this.#notebook.note('rare', {
       kind: 'departed',
       groupId,

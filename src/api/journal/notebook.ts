@@ -1,5 +1,5 @@
 import type { Fact, OfClient } from '../../../protocol/journal.ts'
-import { BoundedMap } from '../../base/bounded.ts'
+import { BoundedMap, shortened } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
 import { Journal, type OpenEntry, type ShelfName } from '../../journal/journal.ts'
@@ -26,11 +26,16 @@ export const clientOf = ({ clientId, connection, number, isTool }: Link): OfClie
   isTool: isTool || undefined,
 })
 
+export const softwareOf = ({ connection: { softwareName, softwareVersion } }: Link): string | undefined =>
+  softwareName && shortened(`${softwareName} ${softwareVersion}`)
+
 /** Writes facts into a broker's journal, and into its log at the level `trace`. */
 export class Notebook {
   journal: Journal
   /** Is called for each fact that is noted or extended, unless it is of a tool. */
   onFact: ((kind: Fact['kind']) => void) | undefined
+  /** The numbers of the open connections that have written, read or joined a group. */
+  readonly used = new Set<number>()
   readonly #options: NotebookOptions
 
   constructor(options: NotebookOptions) {
@@ -56,15 +61,21 @@ export class Notebook {
     return this.#options.keepsTraffic() || this.isTracing
   }
 
+  use({ connection, number }: Link): void {
+    if (connection.isOpen) this.used.add(number)
+  }
+
+  /** @param holds tells whether the fact is still true, and so must outlast newer ones */
   note<Kind extends Fact['kind']>(
-    shelf: Exclude<ShelfName, 'tools'>,
+    shelf: ShelfName,
     fact: Fact<Kind> & { kind: Kind },
+    holds?: () => boolean,
   ): OpenEntry<Kind> {
     const isTool = 'isTool' in fact && fact.isTool === true
     if (!isTool && this.isTracing)
       this.#options.logger.trace(fact.kind, { ...fact, kind: undefined, lastMs: undefined })
     if (!isTool) this.onFact?.(fact.kind)
-    return this.journal.add<Kind>(isTool ? 'tools' : shelf, fact)
+    return this.journal.add<Kind>(isTool ? 'tools' : shelf, fact, holds)
   }
 
   /** Returns whether an entry can take what happens now. */

@@ -1,5 +1,6 @@
 import type { Entry, JournalPage } from '../../../protocol/journal.ts'
 import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import { Link } from '../../clients/link.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
@@ -10,7 +11,7 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import { IN_PROCESS } from '../handler.ts'
 import { isInternalTopic } from '../internal-topics.ts'
-import type { Exchange, Facts } from '../witness/facts.ts'
+import type { Exchange, Facts, Place } from '../witness/facts.ts'
 import { apiName, type Failure, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
 import { GroupNotes, type Membership } from './groups.ts'
 import { clientOf, Notebook, type NotebookOptions } from './notebook.ts'
@@ -31,16 +32,14 @@ export class JournalRecorder implements Facts {
   readonly #nodeId: number
   readonly #notebook: Notebook
   readonly #records: RecordNotes
-  readonly #used = new WeakSet<Link>()
   readonly #refusals = new BoundedMap<string, OpenEntry<'refused'>>(MAX_REFUSALS)
   #hasMetadata = false
 
   constructor(options: RecorderOptions) {
-    const onUse = (link: Link) => void this.#used.add(link)
     this.#nodeId = options.nodeId
     this.#notebook = new Notebook(options)
-    this.#records = new RecordNotes(this.#notebook, onUse)
-    this.groups = new GroupNotes(this.#notebook, options, onUse)
+    this.#records = new RecordNotes(this.#notebook, (place, id) => this.groups.jumped(place, id))
+    this.groups = new GroupNotes(this.#notebook, options)
     this.listeners = [this.#records, this.groups, this]
   }
 
@@ -53,11 +52,12 @@ export class JournalRecorder implements Facts {
     if (this.#notebook.hasTraffic) this.#notebook.note('traffic', { kind: 'connected', ...clientOf(link) })
   }
 
-  /** Without traffic, the end of a reader must still be known, or its successor would seem to be of another group. */
+  /** The end of a reader must be known for as long as its start, or its successor would seem to be of another group. */
   disconnected(link: Link): void {
-    const wasUsed = this.#used.has(link)
-    const { hasTraffic } = this.#notebook
-    if (hasTraffic || wasUsed) this.#notebook.note('traffic', { kind: 'disconnected', ...clientOf(link), wasUsed })
+    const notebook = this.#notebook
+    const wasUsed = notebook.used.delete(link.number)
+    const shelf = this.#records.hasRead(link) ? 'starts' : 'traffic'
+    if (notebook.hasTraffic || wasUsed) notebook.note(shelf, { kind: 'disconnected', ...clientOf(link), wasUsed })
   }
 
   turnedAway(link: Link, refusal: LoginRefusal): void {
@@ -78,6 +78,11 @@ export class JournalRecorder implements Facts {
   autoCreated({ clientId }: Link, { name: topic, id: topicId, partitions }: TopicImage): void {
     const fact = { topic, topicId, partitions: partitions.size, clientId }
     if (!isInternalTopic(topic)) this.#notebook.note('rare', { kind: 'topic-created', ...fact })
+  }
+
+  /** Kafka Streams deletes records all the time, so this is no rare event. */
+  removed({ topic, index: partition }: Place, offsets: Offsets): void {
+    if (!isInternalTopic(topic)) this.#notebook.note('traffic', { kind: 'removed', topic, partition, ...offsets })
   }
 
   transactionTimedOut(transactionalId: string): void {

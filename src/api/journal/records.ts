@@ -6,7 +6,7 @@ import type { OpenEntry } from '../../journal/journal.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { AppendListener } from '../../replica/types.ts'
 import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
-import { clientOf, type Notebook } from './notebook.ts'
+import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 import { sentOffsets } from './sent-offsets.ts'
 
 const MAX_TOLD_ENDS = 8
@@ -19,28 +19,49 @@ interface Reading {
   from: number
   to: number
   position: number
-  entry?: OpenEntry<'received'>
+  readsCommitted: boolean | undefined
+  /** Set when the connection has begun the partition anew. */
+  isOver: boolean
+  /** The offset of the last Fetch that got records, the end of those, and how often they were sent before. */
+  sentStart: number
+  sentEnd: number
+  repeats: number
+  /** The value of `#endsTold` at that time. */
+  endsTold: number
+  entry: OpenEntry<'received'> | undefined
+  repeated: OpenEntry<'repeated'> | undefined
 }
+
+const whileOpen = (reading: Reading, open: ReadonlySet<number>, connection: number) => (): boolean =>
+  !reading.isOver && open.has(connection)
 
 /** Notes who writes records, where readers begin, and what they receive. */
 export class RecordNotes implements Facts {
   readonly #notebook: Notebook
-  readonly #onUse: (link: Link) => void
+  readonly #onJump: (place: Place, entryId: number) => void
+  /** Whether each connection that fetches does so with read_committed. */
+  readonly #isolations = new WeakMap<Link, boolean>()
   readonly #writes = new WeakMap<Partition, OpenEntry<'wrote'>>()
   #readings = new WeakMap<Cursor, Reading>()
   /** The end offsets that clients have asked for. The log may grow before their Fetch arrives. */
   readonly #toldEnds: BoundedMap<string, string[]>
+  #endsTold = 0
   readonly #ofShareGroups: BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>
 
-  constructor(notebook: Notebook, onUse: (link: Link) => void) {
+  /** @param onJump is called when a reader passes over offsets */
+  constructor(notebook: Notebook, onJump: (place: Place, entryId: number) => void) {
     this.#notebook = notebook
-    this.#onUse = onUse
+    this.#onJump = onJump
     this.#toldEnds = notebook.table(MAX_PARTITIONS)
     this.#ofShareGroups = notebook.table(MAX_PARTITIONS)
   }
 
   clear(): void {
     this.#readings = new WeakMap()
+  }
+
+  hasRead(link: Link): boolean {
+    return this.#isolations.has(link)
   }
 
   appendsOf(link: Link, transactionalId: string | undefined): AppendListener {
@@ -50,12 +71,12 @@ export class RecordNotes implements Facts {
       const id = records.length < BATCH_OVERHEAD ? -1 : new BatchView(records, 0, records.length).producerId
       const producerId = id < 0 ? undefined : id
       const follows = last?.connection === link.number && last.end === start && last.producerId === producerId
-      if (follows && !duplicate && !last.isDuplicate && notebook.extends(last)) {
+      if (follows && !duplicate && last.leaderEpoch === leader.leaderEpoch && notebook.extends(last)) {
         last.end = lastOffset + 1
         return
       }
       const { clientId, connection, number } = link
-      this.#onUse(link)
+      notebook.use(link)
       const entry = notebook.note('traffic', {
         kind: 'wrote',
         clientId,
@@ -66,6 +87,7 @@ export class RecordNotes implements Facts {
         start,
         end: lastOffset + 1,
         lastMs: notebook.nowMs,
+        leaderEpoch: duplicate ? undefined : leader.leaderEpoch,
         producerId,
         transactionalId,
         isDuplicate: duplicate || undefined,
@@ -74,34 +96,67 @@ export class RecordNotes implements Facts {
     }
   }
 
-  listed({ clientId }: Link, { topicId, index }: Place, offset: number, isEnd: boolean): void {
-    if (!isEnd) return
+  listed({ clientId, isTool }: Link, { topicId, index }: Place, offset: number, isEnd: boolean): void {
+    if (!isEnd || isTool) return
+    this.#endsTold++
     const ends = this.#toldEnds.get(`${topicId} ${index}`) ?? []
     pushBounded(ends, `${offset} ${clientId}`, MAX_TOLD_ENDS)
     this.#toldEnds.set(`${topicId} ${index}`, ends)
   }
 
   /** A follower may serve a consumer or send it away, so there a reading begins only with its first records. */
-  fetching(link: Link, cursor: Cursor): void {
+  fetching(link: Link, cursor: Cursor, { isCommitted }: { readonly isCommitted: boolean }): void {
     const { offset, replica } = cursor
     const known = this.#readings.get(cursor)
     if (known !== undefined && known.from <= offset && offset <= known.to) known.from = known.position = offset
-    else if (replica.isLeader || known !== undefined) this.#begin(link, cursor)
+    else {
+      this.#isolations.set(link, isCommitted)
+      if (replica.isLeader || known !== undefined) this.#begin(link, cursor)
+    }
   }
 
   #begin(link: Link, cursor: Cursor): void {
-    const { offset, replica, topic, topicId, index: partition } = cursor
+    const { offset, replica, topic, index: partition } = cursor
     const known = this.#readings.get(cursor)
     const { logStartOffset: logStart, logEndOffset: logEnd } = replica.log
     if (offset < logStart || offset > logEnd) return
-    this.#readings.set(cursor, { from: offset, to: offset, position: offset })
+    if (known !== undefined) known.isOver = true
+    const reading: Reading = {
+      from: offset,
+      to: offset,
+      position: offset,
+      readsCommitted: this.#isolations.get(link),
+      isOver: false,
+      sentStart: -1,
+      sentEnd: -1,
+      repeats: 0,
+      endsTold: 0,
+      entry: undefined,
+      repeated: undefined,
+    }
+    this.#readings.set(cursor, reading)
     // What is written from now on must not seem to precede this start.
     if (!link.isTool) this.#writes.delete(replica)
-    this.#onUse(link)
-    const wasTold = this.#toldEnds.get(`${topicId} ${partition}`)?.includes(`${offset} ${link.clientId}`)
-    const isEnd = wasTold || offset >= replica.highWatermark
-    const start = { offset, was: known?.position, logStart, logEnd, isEnd }
-    this.#notebook.note('starts', { kind: 'began', ...clientOf(link), topic, partition, ...start })
+    const notebook = this.#notebook
+    notebook.use(link)
+    const isEnd = this.#wasToldEnd(link, cursor) || offset >= replica.highWatermark
+    const start = {
+      topic,
+      partition,
+      offset,
+      was: known?.position,
+      logStart,
+      logEnd,
+      isEnd,
+      software: softwareOf(link),
+    }
+    const holds = link.isTool ? undefined : whileOpen(reading, notebook.used, link.number)
+    const { id } = notebook.note('starts', { kind: 'began', ...clientOf(link), ...start }, holds)
+    if (known !== undefined && offset > known.to && !link.isTool) this.#onJump(cursor, id)
+  }
+
+  #wasToldEnd({ clientId }: Link, { topicId, index, offset }: Cursor): boolean {
+    return this.#toldEnds.get(`${topicId} ${index}`)?.includes(`${offset} ${clientId}`) ?? false
   }
 
   overlooked(): void {
@@ -110,11 +165,14 @@ export class RecordNotes implements Facts {
 
   /** A broker that does not serve the partition sees no reading, and may later see it at any offset. */
   fetchFailed(_: Link, cursor: Cursor): void {
-    if (!cursor.replica.isLeader) this.#readings.delete(cursor)
+    const reading = this.#readings.get(cursor)
+    if (reading === undefined || cursor.replica.isLeader) return
+    reading.isOver = true
+    this.#readings.delete(cursor)
   }
 
   delivered(link: Link, cursor: Cursor, records: readonly (Buffer | FileRange)[]): void {
-    const { offset: start, replica, topic, index: partition } = cursor
+    const { offset: start, replica } = cursor
     if (!this.#readings.has(cursor)) this.#begin(link, cursor)
     const reading = this.#readings.get(cursor)
     if (reading === undefined) return
@@ -123,14 +181,48 @@ export class RecordNotes implements Facts {
     reading.to = Math.max(reading.to, sent?.next ?? replica.log.logEndOffset)
     reading.position = sent?.next ?? start
     if (sent === undefined || sent.end <= start) return
-    const { entry } = reading
-    // A client that is stuck on a record asks for it again and again, which must not displace the other traffic.
-    if (entry?.start === start && entry.end === sent.end && notebook.isOpen(entry)) return
-    if (entry?.end === start && notebook.extends(entry)) entry.end = sent.end
-    else {
-      const range = { start, end: sent.end, lastMs: notebook.nowMs }
-      reading.entry = notebook.note('traffic', { kind: 'received', ...clientOf(link), topic, partition, ...range })
+    // A client that has asked for this offset as the end may have begun anew, and dropped what it had.
+    if (reading.endsTold !== this.#endsTold && this.#wasToldEnd(link, cursor)) reading.entry = undefined
+    reading.endsTold = this.#endsTold
+    reading.repeats = start === reading.sentStart ? reading.repeats + 1 : 0
+    // One repeat is usual after a pause or a rebalance.
+    const isLoop = reading.repeats > 1
+    if (isLoop) this.#noteRepeated(link, cursor, reading, sent.end)
+    this.#noteReceived(link, cursor, reading, isLoop ? reading.sentEnd : start, sent.end)
+    reading.sentStart = start
+    reading.sentEnd = sent.end
+  }
+
+  /** An entry holds the records of one leader epoch. */
+  #noteReceived(link: Link, cursor: Cursor, reading: Reading, from: number, to: number): void {
+    const { epochs } = cursor.replica.log
+    for (let start = from, end = to; start < to; start = end) {
+      const entry = reading.entry?.end === start ? reading.entry : undefined
+      const { latest } = epochs
+      const leaderEpoch = entry?.leaderEpoch === latest ? latest : epochs.epochAt(start)
+      const isLast = leaderEpoch === latest || leaderEpoch === undefined
+      end = isLast ? to : Math.min(to, epochs.endOffsetFor(leaderEpoch, to).endOffset)
+      if (entry !== undefined && entry.leaderEpoch === leaderEpoch && this.#notebook.extends(entry)) entry.end = end
+      else {
+        const fields = this.#deliveryOf(link, cursor, reading)
+        reading.entry = this.#notebook.note('traffic', { kind: 'received', ...fields, start, end, leaderEpoch })
+      }
     }
+  }
+
+  #noteRepeated(link: Link, cursor: Cursor, reading: Reading, end: number): void {
+    const { repeated, repeats } = reading
+    if (repeated?.start === cursor.offset && this.#notebook.extends(repeated)) {
+      repeated.count++
+      repeated.end = end
+      return
+    }
+    const fields = { ...this.#deliveryOf(link, cursor, reading), start: cursor.offset, end }
+    reading.repeated = this.#notebook.note('traffic', { kind: 'repeated', ...fields, count: repeats === 2 ? 2 : 1 })
+  }
+
+  #deliveryOf(link: Link, { topic, index: partition }: Place, { readsCommitted }: Reading) {
+    return { ...clientOf(link), topic, partition, readsCommitted, lastMs: this.#notebook.nowMs }
   }
 
   acquired(link: Link, member: Member, place: Place, offsets: Offsets): void {
@@ -156,7 +248,7 @@ export class RecordNotes implements Facts {
       last.end = offsets.end
       return
     }
-    this.#onUse(link)
+    notebook.use(link)
     const { topic, index: partition } = place
     const fields = { ...clientOf(link), groupId, topic, partition, ...offsets, lastMs: notebook.nowMs }
     const entry =

@@ -6,6 +6,7 @@ import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { Slices } from '../../base/slices.ts'
 import { fitToMemory } from '../../base/system/memory.ts'
+import { listed } from '../../base/words.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
@@ -237,21 +238,22 @@ export class LogCleaner {
     const { environment, logger } = this.#options
     const slices = new Slices(environment)
     let bytes = 0
-    let partitions = 0
+    const topics: string[] = []
     for (const log of [...this.#options.logs()]) {
       if (slices.isOver) await slices.pause()
       if (!isReady(log) || isCompacted(log.config) !== compacted) continue
       try {
         const removed = await applyRetention(log, slices)
         bytes += removed
-        if (removed > 0) partitions++
+        if (removed > 0) topics.push(log.topic)
       } catch (error) {
         // A disk error needs no handling here: the log has already reported the error, and the log directory is now
         // offline.
         if (!(error instanceof DiskError || error instanceof SuspectedDamage || log.isClosed)) throw error
       }
     }
-    if (partitions > 0) logger.info('removed old segments', { partitions, bytes })
+    if (topics.length > 0)
+      logger.info('removed old segments', { topics: listed(topics), partitions: topics.length, bytes })
     return false
   }
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path'
 import { LOGGER_NAME } from '../../api/journal/notebook.ts'
 import { JournalRecorder } from '../../api/journal/recorder.ts'
 import { Observer } from '../../api/observer/observer.ts'
@@ -6,6 +7,7 @@ import type { Services } from '../../api/services.ts'
 import { Witness } from '../../api/witness/witness.ts'
 import type { System } from '../../base/ports.ts'
 import { ConnectedClients } from '../../clients/connected-clients.ts'
+import { parseDirName } from '../../log/file-names.ts'
 import { statusWithoutStore } from '../../log/remote/remote-logs.ts'
 import { heapBytesOf } from '../heap-share.ts'
 import type { NodeResources } from '../node-resources.ts'
@@ -32,6 +34,11 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     memberOf: ({ groupId, memberId }) => broker.groups.departures.find(groupId, memberId),
     partitionCountOf: (topic) => quorum.loader.image.topics.byName.get(topic)?.partitions.size ?? 0,
   })
+  resources.logs.environment.onRemoved = (dir, start, end) => {
+    const name = parseDirName(basename(dir))
+    const replica = name && broker.replicas.partition(name.topic, name.partition)
+    if (replica?.isLeader && replica.log.dir === dir) journal.removed(replica, { start, end })
+  }
   setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
     services,

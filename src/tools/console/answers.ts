@@ -452,26 +452,32 @@ export const Journal = object({
 })
 export type Journal = TypeOf<typeof Journal>
 
-export const Trace = object({
-  records: doc(
-    list(
-      object({
-        topic: text,
-        ...RECORD,
-        atMs: doc(integer, 'The time of the write if it is known, and otherwise the timestamp.'),
-        writer: orNull(object({ clientId: text, host: text })),
-        writerNote: doc(orNull(text), 'Why the writer is unknown.'),
-        groups: list(
-          object({ groupId: text, state: oneOf('waiting', 'received', 'committed', 'skipped'), note: orNull(text) }),
-        ),
-        readers: doc(list(text), 'The clients that have received the record outside of any group.'),
-      }),
+export const Trace = object(
+  {
+    records: doc(
+      list(
+        object({
+          topic: text,
+          ...RECORD,
+          atMs: doc(integer, 'The time of the write if it is known, and otherwise the timestamp.'),
+          writer: orNull(object({ clientId: text, host: text })),
+          writerNote: doc(orNull(text), 'Why the writer is unknown.'),
+          groups: list(
+            object(
+              { groupId: text, state: oneOf('waiting', 'received', 'committed', 'skipped'), note: orNull(text) },
+              { isUncertain: doc(boolean, 'The note or `unknown` gives the reason.') },
+            ),
+          ),
+          readers: doc(list(text), 'The clients that have received the record outside of any group.'),
+        }),
+      ),
+      'The oldest first.',
     ),
-    'The oldest first.',
-  ),
-  searched: integer,
-  remaining: doc(integer, 'Offsets that were not searched.'),
-  unread: doc(list(text), 'What was not searched, and why.'),
-  unknown: doc(list(text), 'What is not known of writers and groups.'),
-})
+    searched: integer,
+    remaining: doc(integer, 'Offsets that were not searched.'),
+    unread: doc(list(text), 'What was not searched, and why.'),
+    unknown: doc(list(text), 'What is not known of writers and groups.'),
+  },
+  { removed: doc(text, 'If nothing was found: the offsets that the partitions no longer have.') },
+)
 export type Trace = TypeOf<typeof Trace>

@@ -27,7 +27,21 @@ const traceOptions = (yargs: Argv) =>
   yargs
     .options(bootstrapServer)
     .positional('key', { type: 'string', describe: 'the whole key of the records' })
-    .option('header', { type: 'string', nargs: 1, describe: 'find the records with this header, as name=value' })
+    .option('header', {
+      type: 'string',
+      nargs: 1,
+      describe: 'find the records with this header, as name=value; a traceparent matches by its trace id',
+    })
+    .option('contains', {
+      type: 'string',
+      nargs: 1,
+      describe: 'find the records with this text in key, value or a header, in any case',
+    })
+    .option('where', {
+      type: 'string',
+      nargs: 1,
+      describe: 'find the records whose fields fit, such as "orderId = order-17"',
+    })
     .option('topic', {
       type: 'string',
       array: true,
@@ -48,12 +62,14 @@ type Arguments = ArgumentsOf<typeof traceOptions>
 
 export const traceCommand = command(
   'trace [key]',
-  'find the records with a key or header in all topics, with their writers and what each group did with them',
+  'find the records with a key, header, text or field in all topics, with their writers and what each group did with them',
   traceOptions,
   async (args) => {
-    const { key, header, offset, topic, limit } = args
-    if ([key, header, offset].filter((one) => one !== undefined).length !== 1)
-      throw new CommandError('Give one of these: a key, --header NAME=VALUE, or --topic with --offset.')
+    const { key, header, contains, where, offset, topic, limit } = args
+    if ([key, header, contains || where?.trim() || undefined, offset].filter((one) => one !== undefined).length !== 1)
+      throw new CommandError(
+        'Give one of these: a key, --header NAME=VALUE, --contains TEXT, --where FILTER, or --topic with --offset.',
+      )
     if (offset !== undefined && (topic.length !== 1 || offset < 0))
       throw new CommandError('--offset needs one --topic, and counts from 0: --topic orders:1 --offset 3.')
     if (limit < 1 || limit > MAX_LIMIT) throw new CommandError(`--limit must be from 1 to ${MAX_LIMIT}, got ${limit}.`)
@@ -95,17 +111,19 @@ async function run(client: Client, args: Arguments): Promise<void> {
   }
 }
 
-async function wantedOf(client: Client, { key, header, topic: topics, offset }: Arguments): Promise<Wanted> {
+async function wantedOf(client: Client, args: Arguments): Promise<Wanted> {
+  const { key, header, contains, where, topic: topics, offset } = args
   if (key !== undefined) return { key }
   if (header !== undefined) {
     const [name, value] = keyValue('header', header)
     return { header: { name, value } }
   }
+  if (offset === undefined) return { text: contains, where }
   const partitions = await namedPartitions(client, topics)
   const { topic, partition } = partitions[0]!
   if (partitions.length > 1)
     throw new CommandError(`--offset needs one partition, as in --topic ${topic}:${partition}.`)
-  return { topic, partition, offset: offset! }
+  return { topic, partition, offset }
 }
 
 function jsonOf({ records, ...rest }: Trace): string {
@@ -117,10 +135,17 @@ function jsonOf({ records, ...rest }: Trace): string {
   return `${printable(JSON.stringify({ records: shown, ...rest }))}\n`
 }
 
-function textOf({ records, searched, unread }: Trace, args: Arguments, nowMs: number): string {
+function nothingText({ searched, unread, removed }: Trace, { key, header, contains, where }: Arguments): string {
   const among = `among ${count(searched, 'record')}${unread.length > 0 ? ', but not all were searched' : ''}`
-  const sought = args.key === undefined ? `header ${args.header}` : `key ${args.key}`
-  if (records.length === 0) return `${printable(`Found no ${sought} ${among}.`)}\n`
+  const content = [contains && `that contains ${contains}`, where && `where ${where}`].filter(Boolean).join(' and ')
+  const sought = key !== undefined ? `key ${key}` : header !== undefined ? `header ${header}` : `record ${content}`
+  const hint = key !== undefined && 'To search values and headers too, use --contains TEXT, or --where "FIELD = VALUE".'
+  return [`Found no ${sought} ${among}.`, removed, hint].map((line) => (line ? `${printable(line)}\n` : '')).join('')
+}
+
+function textOf(result: Trace, args: Arguments, nowMs: number): string {
+  const { records } = result
+  if (records.length === 0) return nothingText(result, args)
   const hasWriters = records.some(({ writer }) => writer !== null)
   const [first, ...others] = records.map((record) =>
     [

@@ -39,6 +39,7 @@ interface Part {
  */
 export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
   readonly producerId: number | undefined
+  readonly leaderEpoch: number | undefined
   readonly key: Part | null
   readonly value: Part | null
   readonly headers: readonly { readonly key: string; readonly value: Part | null }[]
@@ -70,7 +71,8 @@ export function kept(
     if (headers.push({ key: name, value: partOf(header.value, view.headerBytes) }) === view.headers) break
   }
   const producerId = batch.producerId < 0 ? undefined : batch.producerId
-  return { partition, offset, timestamp, transaction, producerId, key, value, headerCount, headers, marks }
+  const leaderEpoch = batch.partitionLeaderEpoch < 0 ? undefined : batch.partitionLeaderEpoch
+  return { partition, offset, timestamp, transaction, producerId, leaderEpoch, key, value, headerCount, headers, marks }
 }
 
 const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
@@ -106,7 +108,7 @@ async function decoding(
  * @param headerNames the headers to include. If a name occurs more than once in the record, the last header wins.
  */
 export async function shown(
-  { producerId: _, ...record }: KeptRecord,
+  { producerId, leaderEpoch, ...record }: KeptRecord,
   registry: Registry | undefined,
   view: View,
   headerNames?: readonly string[],

@@ -1,5 +1,6 @@
 import type { ClusterEvent } from '../../../journal/events.ts'
-import { type Coverage, type Fate, Ledger, type PlacedRecord } from '../../../journal/state.ts'
+import { type Coverage, type Fate, Ledger } from '../../../journal/state.ts'
+import type { PlacedRecord } from '../../../journal/story.ts'
 import { textOf } from '../../../journal/text.ts'
 import type { Client } from '../../client/client.ts'
 import { JournalReader, journalHolders } from '../../client/journal.ts'
@@ -7,37 +8,44 @@ import { listed, sentence } from '../../findings/words.ts'
 import { allGroups } from '../groups.ts'
 
 export interface Fates {
-  readonly fates: readonly Fate[]
+  readonly fates: readonly Omit<Fate, 'isWhole'>[]
   /** Sentences that say what is not known of writers and groups. */
   readonly unknown: readonly string[]
 }
 
 const ONLY_COMMITS =
-  'The states then rest on starts and commits: a waiting or skipped record may be received, and a committed one skipped.'
+  'So the states are uncertain: a group may have received a waiting or skipped record, and skipped a committed one.'
 
 /** Returns for each record who has written it, and its state in each group that reads its topic. */
 export async function fatesOf(client: Client, records: readonly PlacedRecord[]): Promise<Fates> {
   if (records.length === 0) return { fates: [], unknown: [] }
   const { items, unchecked } = await allGroups(client)
-  const groups = items.map(({ groupId, members, offsets }) => ({
+  const groups = items.map(({ groupId, state, isDescribed, members, offsets }) => ({
     groupId,
+    members,
+    isStable: isDescribed && state === 'Stable' && members.length > 0,
     topics: members.flatMap(({ topics, partitions }) => [...topics, ...partitions.map(({ topic }) => topic)]),
     offsets,
   }))
   const silent = items.flatMap(({ groupId, hasOffsets }) => (hasOffsets ? [] : groupId))
   const reader = new JournalReader(client, client.system.clock)
   const names = new Set(records.map(({ topic }) => topic))
-  const topics = (await client.topics(null)).filter(({ name }) => names.has(name))
+  const topics = (await client.topics(null)).filter(({ name, isInternal }) => isInternal || names.has(name))
   const events = await reader.read(true, journalHolders(client, topics))
   const gaps = events.filter((event) => event.kind === 'gap')
   const coverage = coverageOf(gaps, reader.sinceMs)
   const ledger = new Ledger(events, groups, coverage)
-  const fates = records.map((record) => ledger.fateOf(record))
-  const isCovered = fates.every(({ atMs }) => atMs >= coverage.sinceMs)
+  const found = records.map((record) => ledger.fateOf(record))
+  const lacksCommits = (groupId: string) => unchecked.length > 0 || silent.includes(groupId)
+  const fates = found.map(({ isWhole, ...fate }) => ({
+    ...fate,
+    groups: fate.groups.map((one) => (lacksCommits(one.groupId) ? { ...one, isUncertain: true as const } : one)),
+    readers: unchecked.length > 0 && !isWhole ? [] : fate.readers,
+  }))
   const unknown = [
     ...unchecked,
     ...(silent.length > 0 ? [`The commits of these groups are missing: ${listed(silent)}.`] : []),
-    ...(isCovered && fates.every(({ writer }) => writer) ? [] : [`${sentence(coverage.lack)} ${ONLY_COMMITS}`]),
+    ...(found.every(({ isWhole }) => isWhole) ? [] : [`${sentence(coverage.lack)} ${ONLY_COMMITS}`]),
   ]
   return { fates, unknown }
 }

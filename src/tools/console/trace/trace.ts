@@ -1,4 +1,4 @@
-// Finds the records with one key or header in all topics, for `odradek trace` and the console.
+// Finds the records with one key, header, text or field in all topics, for `odradek trace` and the console.
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Fate } from '../../../journal/state.ts'
 import type { Client } from '../../client/client.ts'
@@ -30,7 +30,7 @@ interface Place {
 }
 
 /** A place stands for its record, and for all records with the same key. */
-export type Wanted = { readonly key: string } | { readonly header: NonNullable<Criteria['header']> } | Place
+export type Wanted = Omit<Criteria, 'keyBytes'> | Place
 
 export interface TraceOptions {
   /** Decodes keys and values that have a schema. */
@@ -45,7 +45,7 @@ export interface TraceOptions {
   readonly onProgress?: ((searched: number, total: number) => void) | undefined
 }
 
-export type TracedRecord = ShownRecord & Fate & { readonly topic: string }
+export type TracedRecord = ShownRecord & Omit<Fate, 'isWhole'> & { readonly topic: string }
 
 export interface Trace {
   /** Oldest first. */
@@ -57,6 +57,8 @@ export interface Trace {
   readonly unread: readonly string[]
   /** Sentences that say what is not known of writers and groups. */
   readonly unknown: readonly string[]
+  /** If nothing was found: a sentence on the offsets that the searched partitions no longer have. */
+  readonly removed?: string
 }
 
 type Match = KeptRecord & { readonly topic: string }
@@ -94,11 +96,11 @@ async function searchAll(
 ): Promise<Matches> {
   const { clock } = client.system
   const deadlineMs = clock.monotonicMs() + maxMs
-  const { ranges, problems } = await rangesOf(client, topics)
   const { readers, fetchBytes } = readingOf(client)
-  const codec = criteria.key === undefined ? undefined : registry?.codec
+  const codec = (criteria.key ?? criteria.text ?? criteria.where) === undefined ? undefined : registry?.codec
   const newFilter = () => filterOf(criteria, new Contents(codec, clock))!
   const scanOptions = { client, filter: newFilter(), limit, isBackward: true, reader, fetchBytes }
+  const { ranges, problems } = await rangesOf(client, topics)
   const scans = ranges.map(({ led, start, end }) => new PartitionScan(led, start, end, scanOptions))
   const left = () => scans.reduce((all, { remaining }) => all + remaining, 0)
   const total = left()
@@ -123,21 +125,39 @@ async function searchAll(
   const why = waiting.length > 0 ? 'The search has ended early' : `The limit of ${count(limit, 'record')} is reached`
   const unread = [
     ...(rest.length > 0 ? [`${why}. Not searched: ${listed(rest.map(restOf))}.`] : []),
-    ...undecodedOf(scans),
+    ...undecodedOf(scans, criteria),
     ...problems.slice(0, MAX_PROBLEMS),
     ...(problems.length > MAX_PROBLEMS ? [`And ${count(problems.length - MAX_PROBLEMS, 'more partition')}.`] : []),
   ]
-  return { matches, searched: total - left(), remaining: left(), unread }
+  return {
+    matches,
+    searched: total - left(),
+    remaining: left(),
+    unread,
+    ...(matches.length === 0 && removedOf(ranges)),
+  }
+}
+
+/** The start of a log outlasts the journals. */
+function removedOf(ranges: readonly { led: LedPartition; start: number }[]): Pick<Trace, 'removed'> {
+  const gone = ranges
+    .filter(({ start }) => start > 0)
+    .map(({ led, start }) => `${offsetRange(0, start)} of ${partitionKey(led)}`)
+  return gone.length > 0 ? { removed: `Retention or DeleteRecords has removed ${listed(gone)}.` } : {}
 }
 
 const restOf = ({ from, low, high }: PartitionScan): string => `${offsetRange(low, high)} of ${partitionKey(from)}`
 
-function undecodedOf(scans: readonly PartitionScan[]): string[] {
+function undecodedOf(scans: readonly PartitionScan[], { text, where }: Criteria): string[] {
   const all = scans.flatMap((scan) => scan.undecoded().map(([offset, reason]) => ({ scan, offset, reason })))
   if (all[0] === undefined) return []
   const { scan, offset, reason } = all[0]
   const example = `offset ${offset} of ${partitionKey(scan.from)}`
-  return [sentence(`${count(all.length, 'key')} could not be decoded, as at ${example}: ${reason}`)]
+  return [
+    sentence(
+      `${count(all.length, text || where ? 'record' : 'key')} could not be decoded, as at ${example}: ${reason}`,
+    ),
+  ]
 }
 
 async function rangesOf(client: Client, topics: readonly string[] = []) {

@@ -12,7 +12,11 @@ import { until } from '../../../until.ts'
 import { look } from './setup.ts'
 
 t.test('a trace follows a key through its topics, and a look changes nothing', async (t) => {
-  const { broker } = await start(t, { orders: 2, 'orders.retry': 1, 'orders.dlq': 1 })
+  const { broker } = await start(
+    t,
+    { orders: 2, 'orders.retry': 1, 'orders.dlq': 1 },
+    { config: { 'log.retention.ms': -1 } },
+  )
   const send = async (clientId: string, topic: string, key: string | null, partition = 0) => {
     const producer = clientOf(broker, clientId).producer()
     await producer.connect()
@@ -46,7 +50,10 @@ t.test('a trace follows a key through its topics, and a look changes nothing', a
   t.same((await look(broker, 'trace', '--topic', 'orders.dlq', '--offset', '1')).lines, [
     'orders.dlq-0, offset 1  (no key)  from retry-app  no group reads this topic',
   ])
-  t.hasStrict(await look(broker, 'trace', 'order'), { code: 0, lines: ['Found no key order among 5 records.'] })
+  t.match(await look(broker, 'trace', 'order'), {
+    code: 0,
+    lines: ['Found no key order among 5 records.', /--contains/],
+  })
 
   const { records, ...rest } = JSON.parse((await look(broker, 'trace', 'order-14', '--json')).stdout)
   t.strictSame(rest, { searched: 5, remaining: 0, unread: [], unknown: [] })
@@ -68,6 +75,31 @@ t.test('a trace follows a key through its topics, and a look changes nothing', a
     [['a', '--limit', '0'], /--limit must be from 1/],
   ] as const
   for (const [args, stderr] of refusals) t.match(await look(broker, 'trace', ...args), { code: 1, stderr })
+})
+
+t.test('a trace finds a text, a field and the trace id of a traceparent', async (t) => {
+  const { broker } = await start(t, { orders: 1, payments: 1 })
+  const parent = (trace: string, span: string) => `00-${trace.repeat(32)}-${span.repeat(16)}-01`
+  const record = (orderId: string, traceparent: string) => ({ value: { orderId }, headers: { traceparent } })
+  await broker.produce('orders', [record('order-17', parent('a', '1')), record('order-170', parent('b', '1'))])
+  await broker.produce('payments', [record('order-17', parent('a', '2'))])
+  const found = async (...args: string[]) =>
+    (await look(broker, 'trace', ...args)).lines.map((line) => line.split('  ')[0]).sort()
+  const both = ['orders-0, offset 0', 'payments-0, offset 0']
+  t.same(await found('--where', 'orderId = order-17'), both)
+  t.same(await found('--header', `traceparent=${parent('a', '9')}`), both)
+  t.same(await found('--header', `traceparent=${'a'.repeat(32)}`), both)
+  t.equal((await found('--contains', 'ORDER-17')).length, 3)
+  t.same(await found('--contains', 'bbb', '--where', 'orderId = order-17'), [
+    'Found no record that contains bbb and where orderId = order-17 among 3 records.',
+  ])
+  for (const args of [
+    ['--where', 'orderId ='],
+    ['--where', ' '],
+    ['--contains', ''],
+    ['k', '--contains', 'a'],
+  ])
+    t.match(await look(broker, 'trace', ...args), { code: 1, stderr: /^odradek: [^\n]+\n$/ })
 })
 
 t.test('a trace marks the records of aborted and open transactions', async (t) => {
@@ -161,7 +193,7 @@ t.test('without writes in a journal, a trace rests on commits and says so', asyn
   t.match(await look(broker, 'trace', 'k'), {
     code: 0,
     lines,
-    stderr: /traffic\.enable=true adds them.*rest on starts and commits/,
+    stderr: /traffic\.enable=true adds them.*states are uncertain/,
   })
   broker.faults.error('DescribeConfigs', 'INVALID_REQUEST')
   t.match(await look(broker, 'trace', 'k'), { code: 0, lines, stderr: /No journal can be read/ })

@@ -4,9 +4,16 @@ import { Input, Select, valuesOf } from '../parts/fields.tsx'
 import { Empty, Heading } from '../parts/layout.tsx'
 import { TraceResult } from '../records/trace.tsx'
 
+const WAYS = { key: 'Key', header: 'Header', text: 'Text', where: 'Field' }
+const INPUTS: Record<string, { label: string; hint: string }> = {
+  key: { label: 'Key is', hint: 'order-14' },
+  text: { label: 'Contains', hint: 'order-14' },
+  where: { label: 'Where', hint: 'orderId = order-14' },
+}
+
 export function TracePage() {
-  const { key, header, value, topic, place } = useAddress().query
-  const wanted = { key, header, value, topic, place }
+  const { key, header, value, text, where, topic, place } = useAddress().query
+  const wanted = { key, header, value, text, where, topic, place }
   const search = JSON.stringify(wanted)
   const [round, setRound] = useState(0)
   return (
@@ -22,8 +29,11 @@ export function TracePage() {
           .
         </p>
       )}
-      {(key ?? header ?? topic) === undefined ? (
-        <Empty>Search all topics for a key or a header, to see who wrote each record and which groups have it.</Empty>
+      {(key ?? header ?? text ?? where ?? topic) === undefined ? (
+        <Empty>
+          Search all topics for a key, a header, a text or a field, to see who wrote each record and which groups have
+          it.
+        </Empty>
       ) : (
         <TraceResult key={search + round} wanted={wanted} />
       )}
@@ -32,22 +42,23 @@ export function TracePage() {
 }
 
 function TraceForm({ wanted, onSearch }: { wanted: Record<string, string | undefined>; onSearch(): void }) {
-  const [by, setBy] = useState(wanted.header === undefined ? 'key' : 'header')
+  const [by, setBy] = useState(Object.keys(WAYS).find((name) => wanted[name] !== undefined) ?? 'key')
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    const { key, header, value } = valuesOf(event.currentTarget as HTMLFormElement)
+    const { key, header, value, text, where } = valuesOf(event.currentTarget as HTMLFormElement)
+    const given = { key, header, value, text, where }
     // A new address starts its search by itself.
-    if (key === wanted.key && header === wanted.header && value === wanted.value) onSearch()
-    else go(link('trace', { key, header, value }))
+    if (Object.entries(given).every(([name, one]) => one === wanted[name])) onSearch()
+    else go(link('trace', given))
   }
   return (
     <form class="toolbar search" aria-label="Search all topics" onSubmit={submit}>
-      <Select label="By" name="by" options={{ key: 'Key', header: 'Header' }} initial={by} onChange={setBy} />
-      {by === 'key' ? (
-        <Input key="key" label="Key is" name="key" type="search" hint="order-14" initial={wanted.key} required />
+      <Select label="By" name="by" options={WAYS} initial={by} onChange={setBy} />
+      {by !== 'header' ? (
+        <Input key={by} {...INPUTS[by]!} name={by} type="search" initial={wanted[by]} required />
       ) : (
         <>
-          <Input label="Header name" name="header" hint="trace-id" initial={wanted.header} required />
+          <Input label="Header name" name="header" hint="traceparent" initial={wanted.header} required />
           <Input label="Value is" name="value" type="search" initial={wanted.value} />
         </>
       )}

@@ -1,4 +1,4 @@
-// Shows what has happened to the records with one key or header: who wrote each, and where each group stands.
+// Shows what has happened to the records of a search: who wrote each, and where each group stands.
 import { useEffect, useState } from 'preact/hooks'
 import type { Trace } from '../../answers.ts'
 import { clientLink, groupLink, link, type Query, topicLink, withQuery } from '../address.ts'
@@ -46,12 +46,13 @@ export function TraceResult({ wanted, firstMs }: { wanted: Query; firstMs?: numb
     )
   return (
     <Show loaded={loaded}>
-      {({ records, searched, remaining, unread, unknown }) => (
+      {({ records, searched, remaining, unread, unknown, removed }) => (
         <>
           {unread.length > 0 && <Notice>{unread.join(' ')}</Notice>}
           {records.length === 0 ? (
             <Empty>
-              {unread.length > 0 ? 'No record matches in the part that was searched.' : 'No record matches.'}
+              {unread.length > 0 ? 'No record matches in the part that was searched.' : 'No record matches.'} {removed}{' '}
+              {wanted.key && <a href={link('trace', { text: wanted.key })}>Search values and headers too</a>}
             </Empty>
           ) : (
             <ol class="trace card" aria-label="Trace, the oldest record first">
@@ -110,9 +111,9 @@ function Step({ record, isOrigin }: { record: Trace['records'][number]; isOrigin
         <DataLine data={record.value} />
       </code>
       <ul>
-        {groups.map(({ groupId, state, note }) => (
+        {groups.map(({ groupId, state, note, isUncertain }) => (
           <li key={groupId}>
-            <Status tone={TONES[state]}>
+            <Status tone={isUncertain && state === 'committed' ? 'idle' : TONES[state]}>
               <a href={groupLink(groupId)}>{named(groupId)}</a>: {state}
             </Status>
             {note && <span class="muted"> ({note})</span>}

@@ -16,7 +16,7 @@ export interface Criteria {
   readonly key?: string | undefined
   /** A record matches if its key has exactly these bytes. */
   readonly keyBytes?: Buffer | undefined
-  /** A record matches if it has a header with this name and exactly this value. */
+  /** A record matches if it has a header with this name and exactly this value, or a `traceparent` of the same trace. */
   readonly header?: { readonly name: string; readonly value: string } | undefined
   /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined
@@ -43,12 +43,27 @@ interface Exact {
   test(record: LazyRecord): boolean
 }
 
+/** W3C Trace Context: a version, the trace id, and a span id that is new with each hop. */
+const TRACE_PARENT = /^(?:[\da-f]{2}-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}|([\da-f]{32})$)/
+const TRACE_PARENT_LENGTH = 55
+
+/** Returns the trace id of a `traceparent`, which may also be given alone. */
+function traceIdOf(text: string): string | undefined {
+  const [, within, alone] = TRACE_PARENT.exec(text) ?? []
+  return within ?? alone
+}
+
 function exactOf({ keyBytes, header }: Criteria): Exact | undefined {
   const hasKey = ({ key }: LazyRecord) => keyBytes === undefined || key?.equals(keyBytes) === true
   if (header === undefined) return keyBytes && { bytes: keyBytes, test: hasKey }
-  const [name, value] = [Buffer.from(header.name), Buffer.from(header.value)]
+  const traceId = /traceparent$/i.test(header.name) ? traceIdOf(header.value) : undefined
+  const [name, value] = [Buffer.from(header.name), Buffer.from(traceId ?? header.value)]
+  const isWanted = (bytes: Buffer) =>
+    traceId === undefined
+      ? bytes.equals(value)
+      : traceIdOf(bytes.toString('latin1', 0, TRACE_PARENT_LENGTH)) === traceId
   const hasHeader = (record: LazyRecord) => {
-    for (const one of headersOf(record)) if (one.key.equals(name) && one.value?.equals(value)) return true
+    for (const one of headersOf(record)) if (one.key.equals(name) && one.value && isWanted(one.value)) return true
     return false
   }
   return { bytes: value, test: (record) => hasKey(record) && hasHeader(record) }

@@ -1,0 +1,189 @@
+// The rules by which a reader is matched with a group. A member claims the partitions that it is assigned, under its
+// client id and host. Among the claims of one client id, the connection and the offset decide.
+import type { OfPartition } from '../../protocol/journal.ts'
+import type { Seen } from './merge.ts'
+
+export const MAX_CLAIMS = 50
+/** A consumer that is no member fetches within this time after it has looked its commit up. */
+const LOOK_UP_MS = 10_000
+/** A member that has not fetched within this time is paused or hangs. */
+const START_MS = 5000
+
+/** A connection that fetches. */
+export interface Fetcher {
+  readonly key: string
+  readonly number: number
+  /** Any program with its library may have that client id. */
+  readonly hasDefaultId: boolean
+  software: string | undefined
+  /** By partition. */
+  readonly readers: Map<string, Reader>
+  /** Whether it is known to read for a group: `certain` if a member has used it, or has committed what it got. */
+  proof: 'none' | 'likely' | 'certain'
+  /** When it has closed, if its members have stayed. An ad-hoc consumer does that. */
+  outlivedMs: number | undefined
+}
+
+/** One connection's reading of one partition. */
+export interface Reader {
+  readonly nodeId: number
+  /** The groups that it may belong to. Later facts remove some. */
+  groupIds: readonly string[]
+  readonly start: number
+  position: number
+  isOpen: boolean
+  readonly spot: Spot
+  readonly fetcher: Fetcher
+  /** Set if a journal has lost its start or the assignments before it. Members that are heard later may be its own. */
+  isAdopted: boolean
+}
+
+export interface Claim extends OfPartition {
+  readonly groupId: string
+  /** Undefined for a consumer that chooses its partitions itself. */
+  readonly member: Member | undefined
+  /** When the member got the partition, or last asked where to begin. It is 0 if the journals do not reach back so far. */
+  sinceMs: number
+  /** The commit that the client has looked up and not yet read from. */
+  lookUp: { readonly offset: number; readonly atMs: number } | undefined
+  /** The readers that may serve it, of which only the last ones are kept when they have closed. */
+  readers: Reader[]
+  readonly spot: Spot
+}
+
+export interface Member {
+  /** Empty while it is disconnected. */
+  connection: string
+  readonly software: string | undefined
+  claims: Claim[]
+}
+
+/** What the connections with one client id and host have to do with one partition. */
+export interface Spot {
+  readonly claims: Map<string, Claim>
+  readonly readers: Set<Reader>
+}
+
+export const isPresumed = ({ groupIds, fetcher: { proof, outlivedMs } }: Reader): boolean =>
+  groupIds.length > 0 && proof !== 'certain' && (proof === 'none' || outlivedMs !== undefined)
+
+export const claimsOf = ({ groupIds, spot }: Reader): Claim[] => groupIds.flatMap((id) => spot.claims.get(id) ?? [])
+
+/** Some libraries name themselves only on their first connection. */
+const fitsSoftware = ({ member }: Claim, { software }: Fetcher): boolean =>
+  member?.software === undefined || software === undefined || member.software === software
+
+export function put(claim: Claim): Claim {
+  const { claims } = claim.spot
+  if (!claims.delete(claim.groupId) && claims.size === MAX_CLAIMS) claims.delete(claims.keys().next().value!)
+  claims.set(claim.groupId, claim)
+  return claim
+}
+
+export function withdraw(claim: Claim): void {
+  if (claim.spot.claims.get(claim.groupId) === claim) claim.spot.claims.delete(claim.groupId)
+}
+
+export function close(reader: Reader): void {
+  reader.isOpen = false
+  reader.spot.readers.delete(reader)
+}
+
+/** Returns the claims of the first of these kinds that has any. */
+export function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>): Claim[] {
+  const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.fetcher.readers))?.groupIds ?? []
+  const free = freeClaims(reader.spot, reader.nodeId).filter((claim) => fitsSoftware(claim, reader.fetcher))
+  const own = free.filter(
+    ({ groupId, member }) => ofConnection.includes(groupId) || member?.connection === reader.fetcher.key,
+  )
+  const ofMembers = free.filter(({ member }) => member?.connection)
+  const fitting = (claims: Claim[]) => claims.filter((claim) => fitsOffset(claim, fact))
+  const isCurrent = ({ member, lookUp }: Claim) => !member && fact.atMs - (lookUp?.atMs ?? fact.atMs) <= LOOK_UP_MS
+  const kinds = [fitting(own), own, fitting(ofMembers), fitting(free.filter(isCurrent)), ofMembers]
+  return kinds.find((claims) => claims.length > 0) ?? []
+}
+
+/** Weighs whether a start is that of a consumer with one of these claims, and not of another program with its id. */
+export function weigh(fetcher: Fetcher, claims: readonly Claim[], { atMs, offset, hasTraffic }: Seen<'began'>): void {
+  const isExpected = ({ sinceMs, lookUp, readers }: Claim) =>
+    atMs - Math.max(sinceMs, lookUp?.atMs ?? 0) <= START_MS ||
+    readers.some((one) => one.position === offset && one.fetcher.proof !== 'none')
+  if (claims.some(({ member }) => member?.connection === fetcher.key)) fetcher.proof = 'certain'
+  // Without traffic, no commit could end the doubt.
+  else if (!hasTraffic) fetcher.proof = 'certain'
+  else if (fetcher.proof === 'none' && claims.some((one) => !fetcher.hasDefaultId || isExpected(one)))
+    fetcher.proof = 'likely'
+}
+
+/** Gives the open readers that no start has matched to the members that have no such reader at their broker. */
+export function adopt(spot: Spot, nodeId: number): void {
+  const here = [...spot.readers].filter((one) => one.nodeId === nodeId)
+  const orphans = here.filter(({ groupIds, isAdopted }) => isAdopted || groupIds.length === 0)
+  for (const claim of spot.claims.values()) claim.readers = claim.readers.filter((one) => !orphans.includes(one))
+  const free = freeClaims(spot, nodeId).filter(({ member }) => member?.connection)
+  const fitting = orphans.filter(({ fetcher }) => free.some((claim) => fitsSoftware(claim, fetcher)))
+  for (const reader of fitting) {
+    const { fetcher } = reader
+    const claims = free.filter((claim) => fitsSoftware(claim, fetcher))
+    for (const claim of claims) claim.readers = [...claim.readers, reader]
+    const hasMoreGroups = claims.length > Math.max(1, reader.groupIds.length)
+    Object.assign(reader, { isAdopted: true, groupIds: claims.map(({ groupId }) => groupId).sort() })
+    const isPlain = !fetcher.hasDefaultId && fitting.length <= claims.length
+    if (fetcher.proof !== 'certain' || hasMoreGroups) fetcher.proof = isPlain ? 'likely' : 'none'
+  }
+}
+
+/** Returns the connections that read beside this one. No two of them are of one group. */
+export function rivalsOf(reader: Reader): number[] {
+  const serves = (one: Reader) => one.groupIds.every((id) => one.spot.claims.get(id)?.readers.includes(one))
+  const rivals = [...reader.spot.readers].filter((one) => one !== reader && one.nodeId === reader.nodeId)
+  return serves(reader)
+    ? rivals.filter((one) => one.groupIds[0] && serves(one)).map(({ fetcher }) => fetcher.number)
+    : []
+}
+
+function firstOfGroup(readers: Map<string, Reader>): Reader | undefined {
+  for (const reader of readers.values()) if (reader.groupIds.length > 0) return reader
+  return undefined
+}
+
+/**
+ * Returns the claims that still lack a reader. Two readers that may each serve the same two claims leave room for no
+ * third. One on a former leader does not count, nor one that is only presumed.
+ */
+export function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
+  const mayServe = (reader: Reader, claim: Claim | undefined) =>
+    claim?.member?.connection !== '' && claim?.readers.includes(reader)
+  const choices = [...readers]
+    .filter((one) => one.nodeId === nodeId && !isPresumed(one))
+    .map((one) => one.groupIds.filter((id) => mayServe(one, claims.get(id))))
+    .filter((ids) => ids.length > 0)
+  const isFull = (ids: Set<string>) => choices.filter((other) => other.every((id) => ids.has(id))).length >= ids.size
+  const sets = [...choices, choices.flat()].map((ids) => new Set(ids))
+  const taken = new Set(sets.filter(isFull).flatMap((ids) => [...ids]))
+  return [...claims.values()].filter(({ groupId }) => !taken.has(groupId))
+}
+
+function fitsOffset({ lookUp, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
+  if (readers.some(({ position }) => position === offset)) return true
+  if (lookUp === undefined) return false
+  const isValid = logStart <= lookUp.offset && lookUp.offset <= logEnd
+  return isValid ? offset === lookUp.offset : offset === logStart || isEnd
+}
+
+/** A reader's group is also that of its connection's other readers, and not that of a rival for its partition. */
+export function narrow(reader: Reader, groupIds: readonly string[]): void {
+  const wasCertain = reader.groupIds.length === 1
+  reader.groupIds = groupIds.toSorted()
+  if (wasCertain || groupIds.length !== 1) return
+  const groupId = groupIds[0]!
+  const isUndecided = (one: Reader) => one.groupIds.length > 1 && one.groupIds.includes(groupId)
+  for (const sibling of reader.fetcher.readers.values()) if (isUndecided(sibling)) narrow(sibling, groupIds)
+  const rivals = reader.spot.claims.get(groupId)?.readers ?? []
+  for (const rival of rivals.includes(reader) ? rivals : [])
+    if (rival.nodeId === reader.nodeId && rival.isOpen && isUndecided(rival))
+      narrow(
+        rival,
+        rival.groupIds.filter((id) => id !== groupId),
+      )
+}
