@@ -37,6 +37,7 @@ export async function joined(
   groupId: string,
   wire: Wire = broker.wire,
   how: Partial<typeof JOIN> = {},
+  assignment: Buffer = Buffer.from('all'),
 ): Promise<Member> {
   await coordinator(broker, groupId)
   const join = { ...JOIN, ...how, groupId }
@@ -48,7 +49,7 @@ export async function joined(
     groupId,
     generationId,
     memberId,
-    assignments: [{ memberId, assignment: Buffer.from('all') }],
+    assignments: [{ memberId, assignment }],
   })
   if (synced.errorCode !== 0) throw new Error(`syncing ${groupId}: ${errorName(synced.errorCode)}`)
   return { memberId, generationId }

@@ -4,6 +4,7 @@ import { BoundedMap, pushBounded } from '../../base/bounded.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { fitToHeap } from '../../base/system/heap.ts'
 import { clientKey, isLookingClient, isLookingGroup } from '../../clients/identity.ts'
+import { TOGETHER_MS } from '../../journal/connections.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
 import { connectionKey } from '../../journal/readers.ts'
 import type { Client } from '../client/client.ts'
@@ -14,6 +15,9 @@ const MAX_READINGS = 20_000
 const MAX_GROUPS = 2000
 const MAX_MEMBERS = 1000
 const MAX_DEPARTURES = 10
+/** With these errors a coordinator refuses the commit of a client that is no longer a member. */
+const NO_MEMBER = ['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH']
+const COMMITS = ['OffsetCommit', 'TxnOffsetCommit']
 
 /** What one connection has read of a partition, from one start on. */
 export interface Reading {
@@ -23,6 +27,8 @@ export interface Reading {
   /** The offset after the last record that it is known to have received. */
   position: number
   firstReceivedMs?: number
+  /** The last offset that it has fetched again and again. */
+  repeats?: { readonly offset: number; readonly count: number }
 }
 
 export interface Member {
@@ -43,6 +49,7 @@ export interface Uncommitted extends OfPartition, Offsets {
 }
 
 export interface Departure extends Pick<ClusterEvent<'departed'>, 'atMs' | 'memberId' | 'clientId' | 'how'> {
+  readonly host: string
   /** By `partitionKey`. */
   readonly uncommitted: ReadonlyMap<string, Uncommitted>
 }
@@ -54,9 +61,11 @@ export interface GroupStory {
   readonly members: Map<string, Member>
   /** The last ones, oldest first. */
   departures: Departure[]
+  /** The last commit that came from a former member. Its handler had finished, but too late. */
+  lateCommit?: ClusterEvent<'refused'>
 }
 
-const readerKey = (event: ClusterEvent<'began' | 'received'>): string =>
+const readerKey = (event: ClusterEvent<'began' | 'received' | 'repeated'>): string =>
   `${connectionKey(event)} ${partitionKey(event)}`
 
 const placeKey = (partition: OfPartition, groupId: string): string => `${partitionKey(partition)} ${groupId}`
@@ -77,6 +86,7 @@ export class Chronicle {
   /** By partition and group. */
   readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(fitToHeap(MAX_READINGS))
   readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
+  readonly #disconnectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   #byPartition: Map<string, Reading[]> | undefined
   #byPlace: Map<string, Reading[]> | undefined
 
@@ -114,6 +124,11 @@ export class Chronicle {
     return this.#byPlace.get(placeKey(place, place.groupId)) ?? []
   }
 
+  /** Returns whether a member's client has closed a connection since. One that is only slow leaves, and stays connected. */
+  hasEnded(departure: Departure): boolean {
+    return (this.#disconnectedMs.get(clientKey(departure)) ?? 0) >= departure.atMs - TOGETHER_MS
+  }
+
   #take(event: ClusterEvent): unknown {
     switch (event.kind) {
       case 'began': {
@@ -123,6 +138,12 @@ export class Chronicle {
       }
       case 'received':
         return this.#received(event)
+      case 'repeated':
+        return this.#repeated(event)
+      case 'refused':
+        return this.#refused(event)
+      case 'disconnected':
+        return event.wasUsed && this.#disconnectedMs.set(clientKey(event), event.atMs)
       case 'connected':
         return this.#connectedMs.set(clientKey(event), event.atMs)
       case 'assigned':
@@ -147,6 +168,20 @@ export class Chronicle {
     reading.position = Math.max(reading.position, event.end)
     reading.firstReceivedMs ??= event.atMs
     for (const groupId of event.groupIds) this.#lastReceived.set(placeKey(event, groupId), event)
+  }
+
+  #repeated(event: ClusterEvent<'repeated'>): void {
+    const reading = this.#latest.get(readerKey(event))
+    const before = reading?.repeats?.offset === event.start ? reading.repeats.count : 0
+    if (reading !== undefined) reading.repeats = { offset: event.start, count: before + event.count }
+  }
+
+  #refused(event: ClusterEvent<'refused'>): void {
+    const group = this.groups.get(event.groupId ?? '')
+    if (group === undefined || !COMMITS.includes(event.api) || !NO_MEMBER.includes(event.error)) return
+    // An administrator gets the same error for a group that has members.
+    const wasMember = group.departures.some((one) => clientKey(one) === clientKey(event))
+    if (wasMember && event.lastMs >= (group.lateCommit?.lastMs ?? 0)) group.lateCommit = event
   }
 
   #assigned(event: ClusterEvent<'assigned'>): void {
@@ -184,7 +219,7 @@ export class Chronicle {
       const key = partitionKey(one)
       uncommitted.set(key, { ...one, isShort: one.end === one.start + 1 && member.shortCommits.has(key) })
     }
-    pushBounded(group.departures, { atMs, memberId, clientId, how, uncommitted }, MAX_DEPARTURES)
+    pushBounded(group.departures, { atMs, memberId, clientId, host: member.host, how, uncommitted }, MAX_DEPARTURES)
   }
 
   #deleted(topic: string): void {

@@ -1,5 +1,6 @@
 import type { Client } from '../client/client.ts'
 import { retrying } from '../client/retry.ts'
+import { abandonedRecords } from './checks/abandoned-records.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { fillingBudgets } from './checks/budgets.ts'
 import { commitsOutOfOrder, offsetsBeyondEnd } from './checks/commits.ts'
@@ -62,6 +63,8 @@ export async function examine(
   // A broker that restarts at this moment must not waste the time of the watch.
   const survey = await (watch ? retrying(client, take) : take())
   const failing = await survey.attempt('Stuck groups', () => failingConsumers(survey))
+  const named = failing?.findings ?? []
+  const abandoned = await survey.attempt('Missed records', () => abandonedRecords(survey))
   const checks: Record<string, Check> = {
     'Advertised addresses': async () => [
       ...(isLikeApplications ? await unreachableBrokers(survey) : []),
@@ -79,10 +82,12 @@ export async function examine(
     'Lost records': lostRecords,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,
-    'Missed records': missedRecords,
-    Rebalances: rebalancingGroups,
+    'Missed records': async () => [...(await missedRecords(survey)), ...(abandoned?.findings ?? [])],
+    Rebalances: () =>
+      rebalancingGroups(survey).filter(
+        ({ kind, groupId }) => !named.some((one) => one.kind === kind && one.groupId === groupId),
+      ),
     'Stuck groups': async () => {
-      const named = failing?.findings ?? []
       const stuck = await stuckGroups(survey, watch)
       return [...named, ...stuck.filter(({ groupId }) => !named.some((one) => one.groupId === groupId))]
     },
@@ -103,6 +108,7 @@ export async function examine(
     : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted, failing?.undecided))
   const undecided = [
     ...(maybeStuck ?? []),
+    ...(abandoned?.undecided ?? []).filter(({ kind }) => !ignore.includes(kind)),
     ...(ignore.includes('idle-members') ? [] : undecidedMembers(survey, wanted)),
   ]
   const refused = ignore.includes('client-refused') ? [] : recentRefusals(survey, wanted)

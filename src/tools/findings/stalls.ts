@@ -100,5 +100,9 @@ export function readerOf(survey: Survey, place: GroupOffset): ReaderPosition | u
 export const isBeginning = ({ spans }: Survey, stall: Stall, reader: ReaderPosition, offset: number): boolean =>
   offset === spans.get(partitionKey(stall))?.start || (offset === reader.from && reader.beganAtEnd)
 
+/** Returns whether a handler has finished during a stall, but could not commit. Its record must not be skipped. */
+export const isCommittingLate = ({ chronicle, nowMs }: Survey, { groupId, forMs }: Stall): boolean =>
+  (chronicle.groups.get(groupId)?.lateCommit?.lastMs ?? 0) >= nowMs - forMs
+
 export const skipCommand = ({ client }: Survey, stall: Omit<Stall, 'forMs' | 'end'>): string =>
   client.commands.skipRecord(stall.groupId, stall, stall.isFetched ? stall.offset : undefined)

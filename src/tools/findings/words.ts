@@ -30,3 +30,14 @@ export function aboutSubjects(request: Pick<Refusal, 'topic' | 'groupId' | 'tran
   const named = Object.entries(subjects).flatMap(([what, name]) => (name === undefined ? [] : `${what} ${name}`))
   return named.length > 0 ? ` for ${named.join(' and ')}` : ''
 }
+
+const SHOWN_BYTES = 100
+
+/** Quotes the start of a record's key and value. */
+export function contentsText({ key, value }: { readonly key: Buffer | null; readonly value: Buffer | null }): string {
+  const text = (bytes: Buffer | null) =>
+    bytes === null
+      ? 'null'
+      : JSON.stringify(bytes.toString('utf8', 0, SHOWN_BYTES)) + (bytes.length > SHOWN_BYTES ? '...' : '')
+  return `the key ${text(key)} and the value ${text(value)}`
+}

@@ -159,3 +159,25 @@ t.test('reloads that disconnect, and instances with ids of their own, are not na
   await reload(t, clientOf(broker, 'standby'), broker, 2)
   t.equal((await doctor(broker.bootstrapServers)).stdout, 'No findings.\n')
 })
+
+t.test('missed records are counted without markers and aborted ones, and many are an upper bound', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  const producer = await producerOf(t, kafka, { transactionalId: 'shop' })
+  for (const end of ['commit', 'abort', 'commit', 'commit'] as const) {
+    const transaction = await producer.transaction()
+    await send(transaction, 'orders', { partition: 1 })
+    await transaction[end]()
+  }
+  await broker.waitForMessages('orders', 3)
+  await (await begin(t, kafka, AT_END)).disconnect()
+  t.equal((await findingOf(broker, 'missed-records')).summary, missed('billing'))
+  await broker.produce(
+    'orders',
+    values(1000).map((value) => ({ value, partition: 0 })),
+  )
+  await begin(t, kafka, { ...AT_END, groupId: 'audit' })
+  t.match(
+    (await broker.findings()).find(({ groupId }) => groupId === 'audit'),
+    { summary: /missed up to 1,008 records/ },
+  )
+})

@@ -8,14 +8,14 @@ import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
 import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
-import { libraryOf } from '../setting-for.ts'
+import { libraryOf, settingFor } from '../setting-for.ts'
 import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
-import { count, duration, listed } from '../words.ts'
+import { contentsText, count, duration, listed } from '../words.ts'
+import { repeatedFetches } from './repeated-fetches.ts'
 
 /** A consumer that has failed at a record this often, and is back at it, is in a crash loop. */
 const FAILURES = 2
-const SHOWN_BYTES = 100
 const NOT_IN_KAFKAJS: readonly number[] = [Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
 /** What kafkajs fetches of a partition by default. */
 const FETCH_BYTES = 1 << 20
@@ -47,21 +47,22 @@ export interface FailingConsumers {
 
 /** Judges consumers by repeats, without waiting for minutes to pass, if odradek.findings.repeats.enable asks for that. */
 export async function failingConsumers(survey: Survey): Promise<FailingConsumers> {
-  const findings: Finding[] = []
+  if (!survey.judgesRepeats) return { findings: [], undecided: [] }
+  const findings = repeatedFetches(survey)
   const undecided: Finding[] = []
-  const all = survey.judgesRepeats ? await attemptsOf(survey) : []
+  const all = await attemptsOf(survey)
   all.sort((one, other) => other.codecs.length - one.codecs.length)
   for (const ofGroup of groupBy(all, ({ groupId }) => groupId).values()) {
     const short = ofGroup.find(commitsTooFew)
     const loops = ofGroup.filter((one) => isLoop(survey, one) && isRunning(survey, one))
-    const certain = loops.find(isCertain)
+    const slow = loops.find((one) => isSlow(survey, one))
+    const certain = loops.find((one) => isCertain(survey, one))
     const dead = ofGroup.find((one) => isDead(survey, one))
-    const dropped = ofGroup.find((one) => isDropped(survey, one))
     if (short) findings.push(findingOfCommits(short))
+    else if (slow) findings.push(findingOfSlowness(survey, slow))
     else if (certain) findings.push(findingOfLoop(survey, certain))
     else if (loops[0]) undecided.push(doubtOfLoop(loops[0]))
     else if (dead) undecided.push(doubtOfEnd(survey, dead))
-    else if (dropped) undecided.push(doubtOfDrop(dropped))
   }
   return { findings, undecided }
 }
@@ -79,9 +80,14 @@ function isLoop({ chronicle }: Survey, one: Attempts): boolean {
     .some(({ began, firstReceivedMs = 0 }) => began.offset <= record.offset && firstReceivedMs > failures.at(-1)!.atMs)
 }
 
+/** Returns whether one of the last members has tried to commit after it had gone. */
+const isSlow = ({ chronicle }: Survey, { groupId, failures }: Attempts): boolean =>
+  (chronicle.groups.get(groupId)!.lateCommit?.lastMs ?? 0) >= failures.at(-FAILURES)!.atMs
+
 /** A group without a commit may need none, so it must also have stopped at the record. */
-const isCertain = ({ isCommitted, hasStopped, failures }: Attempts): boolean =>
-  (isCommitted || hasStopped) && failures.filter(({ how }) => how === 'left').length >= FAILURES
+const isCertain = ({ chronicle }: Survey, { isCommitted, hasStopped, failures }: Attempts): boolean =>
+  (isCommitted || hasStopped) &&
+  failures.filter((one) => one.how === 'left' && chronicle.hasEnded(one)).length >= FAILURES
 
 const isRunning = ({ groups, nowMs }: Survey, { groupId, failures }: Attempts): boolean =>
   groups.get(groupId)?.members.length !== 0 || nowMs - failures.at(-1)!.atMs <= RESTART_MS
@@ -94,13 +100,6 @@ function isDead(survey: Survey, { groupId, span, failures, isCommitted, hasStopp
   // kafkajs asks for more only when it has handled what it got.
   const hasHandled = !isCommitted && !hasStopped && libraryOf(survey, last.clientId) === 'kafkajs'
   return isEmpty && hasEnded && !hasHandled && (span.stable > last.end || codecs.length > 0)
-}
-
-/** Returns whether a member has gone without asking for a later record, and its successor has begun behind this one. */
-function isDropped(survey: Survey, one: Attempts): boolean {
-  const [former, last] = survey.chronicle.readingsOf(one).slice(-2)
-  if (one.isCommitted || last?.began.reason !== 'end' || last.began.offset <= one.record.offset) return false
-  return (survey.positionOf(former!)?.offset ?? Number.POSITIVE_INFINITY) <= one.record.offset
 }
 
 async function attemptsOf(survey: Survey): Promise<Attempts[]> {
@@ -164,13 +163,9 @@ async function unreadCodecs({ client }: Survey, { span, offset }: Suspect, end: 
 
 const placeText = (one: Attempts): string => `offset ${one.record.offset} of ${partitionKey(one)}`
 
-function recordText({ record: { key, value }, codecs }: Attempts): string {
-  const text = (bytes: Buffer | null) =>
-    bytes === null
-      ? 'null'
-      : JSON.stringify(bytes.toString('utf8', 0, SHOWN_BYTES)) + (bytes.length > SHOWN_BYTES ? '...' : '')
+function recordText({ record, codecs }: Attempts): string {
   const codec = ` It came in a response with ${listed(codecs)} compression, which kafkajs reads only with a codec in CompressionCodecs.`
-  return `That record has the key ${text(key)} and the value ${text(value)}.${codecs.length > 0 ? codec : ''}`
+  return `That record has ${contentsText(record)}.${codecs.length > 0 ? codec : ''}`
 }
 
 const loopText = (one: Attempts): string =>
@@ -190,6 +185,23 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
     topic,
     partition,
     ...(!isCommitted && { offset: record.offset }),
+  }
+}
+
+function findingOfSlowness(survey: Survey, one: Attempts): Finding {
+  const { groupId } = one
+  const { clientId, error } = survey.chronicle.groups.get(groupId)!.lateCommit!
+  const limit = settingFor(survey, clientId, 'max.poll.interval.ms', 'sessionTimeout')
+  return {
+    kind: 'group-rebalancing',
+    severity: 'error',
+    summary: `Group ${groupId} keeps rebalancing, and so does not get past ${placeText(one)}.`,
+    evidence: [
+      `Its consumer ${loopText(one)}.`,
+      `Client ${clientId} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
+    ],
+    advice: `The work on one batch takes longer than ${limit}. Raise that limit, or take fewer records at a time.`,
+    groupId,
   }
 }
 
@@ -222,7 +234,7 @@ const doubtOfLoop = (one: Attempts): Finding =>
   doubtAt(
     one,
     `Group ${one.groupId} ${loopText(one)}.`,
-    'Either its consumer fails at this record or a later one, or it is restarted before it commits: see its log.',
+    'Either its consumer fails at this record or a later one, or it is restarted before it commits, or it exceeds max.poll.interval.ms: see its log.',
   )
 
 function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
@@ -235,10 +247,3 @@ function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
       (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : ''),
   )
 }
-
-const doubtOfDrop = (one: Attempts): Finding =>
-  doubtAt(
-    one,
-    `A member of group ${one.groupId} has gone with ${placeText(one)}, and the group, which has no commit, has begun again behind it.`,
-    'Either the consumer has failed at this record, or it was restarted just then: see its log.',
-  )

@@ -21,8 +21,8 @@ const YOUNG_MS = 60 * 60_000
  * start of the topic.
  */
 const MAX_READ = 20
-/** In the first of them, the skipped offsets may hold only transaction markers. */
-const MAX_PARTITIONS_READ = 3
+/** The skipped records of a topic are counted with at most this many reads, or until there are this many. */
+const COUNTED = { reads: 24, records: 1000 }
 
 /** The offsets that a group without a commit has passed over, by beginning at the end. */
 interface Skip extends Offsets {
@@ -32,6 +32,14 @@ interface Skip extends Offsets {
   readonly groupIds: readonly string[]
   /** Whether the group had read the partition before. */
   readonly isAgain: boolean
+}
+
+interface Missed {
+  /** How old the first of the records was when it was skipped. */
+  readonly ageMs: number
+  readonly records: number
+  /** The further offsets. Transaction markers, aborted records and compaction may leave fewer records in them. */
+  readonly unread: number
 }
 
 /** Finds groups that began at the end of a topic for lack of a commit, and so skipped recent records. */
@@ -50,8 +58,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   const byTopic = [...groupBy(unread, (one) => JSON.stringify([one.span.topic, one.groupIds, one.isAgain])).values()]
   const findings: Finding[] = []
   for (const ofTopic of survey.firstOf(byTopic, MAX_READ, 'late subscription')) {
-    const ageMs = await survey.attempt('Missed records', () => ageOfFirst(survey, ofTopic))
-    if (ageMs !== undefined && ageMs <= YOUNG_MS) findings.push(findingOf(survey, ofTopic, ageMs))
+    const missed = await survey.attempt('Missed records', () => countOf(survey, ofTopic))
+    if (missed !== undefined) findings.push(findingOf(survey, ofTopic, missed))
   }
   return findings
 }
@@ -96,24 +104,31 @@ function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly
   })
 }
 
-/** Returns how old the first of the records was when it was skipped, or undefined if there is none. */
-async function ageOfFirst(survey: Survey, skips: readonly Skip[]): Promise<number | undefined> {
-  for (const { span, start, end, began } of skips.slice(0, MAX_PARTITIONS_READ)) {
-    const [first] = await survey.firstRecords(span, start, end)
-    if (first !== undefined) return began.atMs - first.timestamp
+/** Returns undefined if the offsets hold no record, or begin with an old one. */
+async function countOf(survey: Survey, skips: readonly Skip[]): Promise<Missed | undefined> {
+  let [reads, records, unread] = [0, 0, 0]
+  let ageMs: number | undefined
+  for (const { span, start, end, began } of skips) {
+    const stable = Math.min(end, span.stable)
+    let next = start
+    for (; next < stable && reads < COUNTED.reads && records < COUNTED.records; reads++) {
+      const found = await survey.firstRecords(span, next, stable)
+      ageMs ??= found[0] && began.atMs - found[0].timestamp
+      if ((ageMs ?? 0) > YOUNG_MS) return undefined
+      records += found.length
+      next = found.length > 0 ? found.at(-1)!.offset + 1 : stable
+    }
+    unread += end - next
   }
-  return undefined
+  return ageMs === undefined ? undefined : { ageMs, records, unread }
 }
 
-function findingOf(survey: Survey, skips: readonly Skip[], ageMs: number): Finding {
+function findingOf(survey: Survey, skips: readonly Skip[], { ageMs, records, unread }: Missed): Finding {
   const { span, groupIds, began, isAgain } = skips[0]!
   const [{ topic }, { clientId }] = [span, began]
   const groupId = groupIds.length === 1 ? groupIds[0]! : undefined
   const who = groupId === undefined ? `One of the groups ${listed(groupIds)}` : `Group ${groupId}`
-  const missed = count(
-    skips.reduce((sum, { start, end }) => sum + end - start, 0),
-    'record',
-  )
+  const missed = `${unread > 0 ? 'up to ' : ''}${count(records + unread, 'record')}`
   const setting = settingFor(survey, clientId, 'auto.offset.reset=earliest', 'fromBeginning: true in subscribe()')
   const reset = survey.client.commands.moveGroupToStart(groupId ?? 'GROUP', topic)
   const cure = isAgain

@@ -5,6 +5,7 @@ import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
 import {
   isBeginning,
+  isCommittingLate,
   isOwned,
   isReading,
   isRestarting,
@@ -16,6 +17,9 @@ import {
 } from '../stalls.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
+
+const LATE_ADVICE =
+  'The consumer commits when it is no longer a member. Raise max.poll.interval.ms (kafkajs: sessionTimeout), or take fewer records at a time.'
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */
 interface Watch {
@@ -99,6 +103,7 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
     command: mayBeAhead
       ? undefined
       : `"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
+    ...(isCommittingLate(survey, stalls[0]!) && { advice: LATE_ADVICE, command: undefined }),
     groupId,
     topic,
     partition,

@@ -4,6 +4,7 @@ import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import {
   isBeginning,
+  isCommittingLate,
   isOwned,
   isReading,
   isRestarting,
@@ -104,5 +105,11 @@ function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
       'Either its handler hangs and has exceeded max.poll.interval.ms (kafkajs: sessionTimeout), or it has unsubscribed on purpose: see its log.'
     : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
   const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
-  return { ...DOUBT, summary, advice, command: isFetched && !mayBeAhead ? skip : undefined, groupId }
+  return {
+    ...DOUBT,
+    summary,
+    advice,
+    command: isFetched && !mayBeAhead && !isCommittingLate(survey, first) ? skip : undefined,
+    groupId,
+  }
 }

@@ -1,0 +1,48 @@
+import { groupBy } from '../../../base/group-by.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import type { Reading } from '../chronicle.ts'
+import type { Finding } from '../finding.ts'
+import { libraryOf } from '../setting-for.ts'
+import { isReading } from '../stalls.ts'
+import type { Survey } from '../survey.ts'
+import { count } from '../words.ts'
+
+/** The retries of a failing handler stay far below this: kafkajs makes 5, and Spring 9. */
+const MIN_REPEATS = 100
+
+/** Finds members that fetch one offset again and again, without ever leaving their group. */
+export function repeatedFetches(survey: Survey): Finding[] {
+  const loops = [...survey.chronicle.readings.values()].flatMap((readings) =>
+    readings.filter((one) => isLoop(survey, one)),
+  )
+  return Array.from(
+    groupBy(loops, ({ groupIds }) => groupIds[0]!),
+    ([groupId, [first]]) => findingOf(survey, groupId, first!),
+  )
+}
+
+function isLoop(survey: Survey, reading: Reading): boolean {
+  const { began, repeats, groupIds } = reading
+  if (repeats === undefined || repeats.count < MIN_REPEATS || groupIds.length !== 1) return false
+  const place = { ...began, groupId: groupIds[0]! }
+  const isCurrent = survey.chronicle.readingsOf(place).at(-1) === reading && isReading(survey, place)
+  return isCurrent && survey.positionOf(reading)?.offset === repeats.offset
+}
+
+function findingOf(survey: Survey, groupId: string, { began, repeats }: Reading): Finding {
+  const { topic, partition, clientId } = began
+  const ofKafkajs = 'With eachBatchAutoResolve: false, call resolveOffset() for each record that is handled. '
+  return {
+    kind: 'group-stuck',
+    key: [groupId],
+    severity: 'error',
+    summary: `Group ${groupId} keeps fetching offset ${repeats!.offset} of ${partitionKey(began)}.`,
+    evidence: [
+      `Client ${clientId} has received it again ${count(repeats!.count, 'time')}, and asked for no later offset.`,
+    ],
+    advice: `${libraryOf(survey, clientId) === 'kafkajs' ? ofKafkajs : ''}A handler that retries the record without end causes this: see its log.`,
+    groupId,
+    topic,
+    partition,
+  }
+}
