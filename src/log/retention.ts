@@ -98,14 +98,20 @@ export class Retention {
 
   #isBeyondAge(segment: Segment): boolean {
     if (!segment.damage.hasOffsets && !this.#isExpired(segment.largestTimestampMs)) return false
-    return !this.#needsReading(segment) && this.#isExpired(newestTimestampMs(this.#log.segments, segment))
+    const newestMs = this.#newestMs(segment)
+    return newestMs !== undefined && this.#isExpired(newestMs)
   }
 
   /** True if the oldest segment stays only because its batch headers have not been read yet. */
   get awaitsAge(): boolean {
     const { config, segments, dir, logStartOffset, localLogStartOffset } = this.#log
     if (!isDeleted(config) || isFutureDir(dir) || logStartOffset < localLogStartOffset) return false
-    return this.#isExpired(segments.first.largestTimestampMs) && this.#needsReading(segments.first)
+    return this.#isExpired(segments.first.largestTimestampMs) && this.#newestMs(segments.first) === undefined
+  }
+
+  /** Returns undefined until the segment's batch headers have been read. */
+  #newestMs(segment: Segment): number | undefined {
+    return this.#needsReading(segment) ? undefined : newestTimestampMs(this.#log.segments, segment)
   }
 
   /** A full disk cannot wait for that read. */

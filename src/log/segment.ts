@@ -213,6 +213,11 @@ export class Segment {
     return this.#max
   }
 
+  /** False while `maxTimestamp` would read the time index. */
+  get knowsMaxTimestamp(): boolean {
+    return this.#max !== undefined
+  }
+
   /** Time of the last write to the file. */
   get modifiedMs(): number {
     return this.#disk.stat(this.path)?.modifiedMs ?? this.createdMs

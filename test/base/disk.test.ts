@@ -95,6 +95,17 @@ for (const [name, create] of Object.entries(kinds)) {
       t.equal(disk.exists(at('moved/file')), false)
     })
 
+    t.test('a directory can be removed a few files at a time', async (t) => {
+      disk.makeDir(at('folder/inner'))
+      for (const name of 'abcde') disk.replaceFile(at(`folder/${name}`), name)
+      for (const left of [4, 2]) {
+        t.notOk(disk.removeTree(at('folder'), 2))
+        t.equal((await disk.listAsync(at('folder'))).length, left)
+      }
+      t.ok(disk.removeTree(at('folder'), 2))
+      await t.rejects(disk.listAsync(at('folder')), { code: 'ENOENT' })
+    })
+
     t.test('rename replaces an existing file, and fails with ENOENT for a missing source', async (t) => {
       disk.replaceFile(at('old'), 'old')
       disk.replaceFile(at('fresh'), bytes('fresh'), { sync: true })

@@ -771,6 +771,30 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'truncation-in-one-turn',
+    breaks: 'a truncation holds up only its own partition',
+    tests: ['test/log/turns.long.test.ts'],
+    patches: [
+      {
+        file: 'src/log/truncate/truncation.ts',
+        find: 'await log.inSlices(this.#run(target), { isWanted, premise })',
+        replace: 'runAtOnce(this.#run(target))',
+      },
+    ],
+  },
+  {
+    name: 'truncation-always-replays',
+    breaks: 'the usual cost of a truncation follows what is cut',
+    tests: ['test/log/turns.long.test.ts'],
+    patches: [{ file: 'src/log/log.ts', find: 'producers.append(batch)', replace: 'producers.update(batch)' }],
+  },
+  {
+    name: 'folder-removed-in-one-turn',
+    breaks: 'the files of a deleted log go in slices',
+    tests: ['test/log/turns.long.test.ts'],
+    patches: [{ file: 'src/log/disk-work.ts', find: 'removeTree(dir, FILES_PER_STEP)', replace: 'removeTree(dir)' }],
+  },
+  {
     name: 'compaction-checkpoint-before-names',
     breaks: 'the names of compacted segments are synced before a checkpoint calls them compacted',
     simulatorFlags: ['--cleanup'],

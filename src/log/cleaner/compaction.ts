@@ -4,7 +4,9 @@ import { walkRecords } from '../../../protocol/records/walk.ts'
 import type { Steps } from '../../../protocol/steps.ts'
 import { ageMs } from '../../base/time.ts'
 import type { Examiner } from '../damage/examiner.ts'
+import { loadMaxTimestamps } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import type { DiskWork } from '../disk-work.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
@@ -18,6 +20,9 @@ import { type FilterOptions, filterBatch } from './batch-filter.ts'
 import { BatchReader, type Pace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
+
+/** The files of a group are renamed in one step. Later compactions merge the new segments further. */
+const MAX_GROUP_SEGMENTS = 32
 
 /** Describes which offset range of a log is ready for compaction, and how urgent that compaction is. */
 export interface CompactionPlan {
@@ -93,6 +98,21 @@ export class Compaction {
       dirtyBytes: added,
       dirtyRatio: added === 0 || isDamaged ? 0 : added / (compacted + added),
       isOverdue,
+    }
+  }
+
+  /** Reads the timestamps that `plan` needs, in slices. Returns undefined if the log has few segments to look at. */
+  prepare(): Promise<void> | undefined {
+    const { segments, compactedTo = 0 } = this.#log
+    const dirty = segments.from(compactedTo).slice(0, -1)
+    return dirty.length > 1 ? this.#log.inSlices(this.#loadTimestamps(dirty)) : undefined
+  }
+
+  *#loadTimestamps(dirty: readonly Segment[]): DiskWork {
+    if (this.#log.config['min.compaction.lag.ms'] > 0) yield* loadMaxTimestamps(dirty)
+    for (const segment of dirty) {
+      segment.firstTimestamp()
+      yield
     }
   }
 
@@ -257,7 +277,7 @@ export class Compaction {
   }
 
   /** Splits the segments into groups, each of which fits into one new segment. */
-  #groups(segments: readonly Segment[], end: number): Segment[][] {
+  *#groups(segments: readonly Segment[], end: number): Generator<Segment[], void, undefined> {
     const { config } = this.#log
     const limits = [
       segmentBytes(config),
@@ -265,19 +285,19 @@ export class Compaction {
       config['segment.index.bytes'],
       MAX_RELATIVE_OFFSET,
     ]
-    const groups: Segment[][] = []
+    let group: Segment[] = []
     let used = [0, 0, 0, 0]
     for (const [index, segment] of segments.entries()) {
       const { sizeBytes, offsetIndex, timeIndex, baseOffset } = segment
       const offsets = (segments[index + 1]?.baseOffset ?? end) - baseOffset
       const added = [sizeBytes, offsetIndex.sizeBytes, timeIndex.sizeBytes, offsets]
       const merged = used.map((amount, i) => amount + added[i]!)
-      const fits = merged.every((amount, i) => amount <= limits[i]!)
-      if (fits && groups.length > 0) groups.at(-1)!.push(segment)
-      else groups.push([segment])
+      const fits = group.length < MAX_GROUP_SEGMENTS && merged.every((amount, i) => amount <= limits[i]!)
+      if (!fits && group.length > 0) yield group
+      group = fits ? [...group, segment] : [segment]
       used = fits ? merged : added
     }
-    return groups
+    if (group.length > 0) yield group
   }
 
   /** Yields the aborted transactions with records in [from, to). */

@@ -8,6 +8,7 @@ import { Slices } from '../../base/slices.ts'
 import { fitToMemory } from '../../base/system/memory.ts'
 import { listed } from '../../base/words.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import type { DiskWork, DiskWorker } from '../disk-work.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -144,7 +145,7 @@ export class LogCleaner {
     let backlogBytes = 0
     for (const log of [...this.#options.logs()]) {
       if (slices.isOver) await slices.pause()
-      const plan = isCompacted(log.config) && this.#canCompact(log) ? this.#plan(log) : undefined
+      const plan = isCompacted(log.config) && this.#canCompact(log) ? await this.#prepareAndPlan(log) : undefined
       if (plan === undefined) continue
       const { dirtyBytes, dirtyRatio, isOverdue } = plan
       metrics.dirtyBytes += dirtyBytes
@@ -173,6 +174,11 @@ export class LogCleaner {
       this.#failed(log, error)
       return undefined
     }
+  }
+
+  async #prepareAndPlan(log: Log): Promise<CompactionPlan | undefined> {
+    await log.compaction.prepare()?.catch((error: unknown) => this.#failed(log, error))
+    return this.#canCompact(log) ? this.#plan(log) : undefined
   }
 
   #canCompact(log: Log): boolean {
@@ -243,7 +249,7 @@ export class LogCleaner {
       if (slices.isOver) await slices.pause()
       if (!isReady(log) || isCompacted(log.config) !== compacted) continue
       try {
-        const removed = await applyRetention(log, slices)
+        const removed = await applyRetention(log, environment.worker)
         bytes += removed
         if (removed > 0) topics.push(log.topic)
       } catch (error) {
@@ -258,17 +264,22 @@ export class LogCleaner {
   }
 }
 
-async function applyRetention(log: Log, slices: Slices): Promise<number> {
+async function applyRetention(log: Log, worker: DiskWorker): Promise<number> {
   let bytes = 0
-  while (isReady(log)) {
-    const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
-    const reading = log.repair.readDoubtfulAge()
-    bytes += removed
-    if (reading !== undefined) await reading
-    else if (removed === 0) break
-    if (slices.isOver) await slices.pause()
+  function* remove(): DiskWork {
+    for (;;) {
+      const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
+      if (removed === 0) return
+      bytes += removed
+      yield
+    }
   }
-  return bytes
+  for (;;) {
+    await worker.run(remove(), { isWanted: () => isReady(log) })
+    const reading = isReady(log) ? log.repair.readDoubtfulAge() : undefined
+    if (reading === undefined) return bytes
+    await reading
+  }
 }
 
 /** Returns the size of the segments that begin at `offset` or later. */

@@ -1,4 +1,5 @@
-import type { Reading } from '../read/disk-reader.ts'
+import type { DiskWork } from '../disk-work.ts'
+import { briefly, type Reading } from '../read/disk-reader.ts'
 import { walk } from '../read/locate.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
@@ -7,6 +8,8 @@ import { SuspectedDamage } from './suspected-damage.ts'
 
 /** How far the batches behind the last entry of a time index are searched for a later time. */
 const SEARCHED_BYTES = 1024 * 1024
+/** Enough for that search. More are needed only if the time index is wrong. */
+const SEARCH_READS = 100
 /** Records are usually written within this time of their timestamps. */
 const WRITE_DELAY_MS = 60_000
 
@@ -30,12 +33,12 @@ export class SegmentAge {
 
 /**
  * Returns the time of a segment's newest record without trusting its time index. Retention asks before it removes the
- * segment, because all followers then remove their copies too.
+ * segment, because all followers then remove their copies too. Returns undefined if `readInheritedMax` must run first.
  */
-export function newestTimestampMs(segments: Segments, segment: Segment): number {
+export function newestTimestampMs(segments: Segments, segment: Segment): number | undefined {
   if (!segment.damage.hasOffsets) {
     const { inheritedMaxMs } = segment.age
-    if (inheritedMaxMs === undefined) return segment.readSync(readNewestTimestampMs(segment))
+    if (inheritedMaxMs === undefined) return segment.readSync(briefly(readNewestTimestampMs(segment), SEARCH_READS))
     return Math.max(inheritedMaxMs, segment.largestTimestampMs)
   }
   // The damaged records were written before the next segment's last write, whose own timestamps could be of any age.
@@ -75,4 +78,13 @@ export function* readInheritedMax(segment: Segment): Reading<void> {
   if (newest.timestamp > segment.largestTimestampMs && !(yield* isValidAt(newest.position, segment.writtenBytes)))
     throw new SuspectedDamage(segment.path, newest.position)
   segment.age.inheritedMaxMs = newest.timestamp
+}
+
+/** Reads the time indexes that no one has needed since the start, up to the first segment that reaches `untilMs`. */
+export function* loadMaxTimestamps(segments: readonly Segment[], untilMs = Number.POSITIVE_INFINITY): DiskWork<true> {
+  for (const segment of segments) {
+    if (!segment.knowsMaxTimestamp) yield
+    if (segment.maxTimestamp.timestamp >= untilMs) break
+  }
+  return true
 }

@@ -31,9 +31,9 @@ export function runSync<T>(file: DiskFile, reading: Reading<T>): T {
 const BRIEF_READS = 16
 
 /** Gives a search up, with undefined, if it is too long to run synchronously, as in a segment that has lost its index. */
-export function* briefly<T>(reading: Reading<T>): Reading<T | undefined> {
+export function* briefly<T>(reading: Reading<T>, maxReads = BRIEF_READS): Reading<T | undefined> {
   let step = reading.next()
-  for (let count = 0; !step.done && count < BRIEF_READS; count++) step = reading.next(yield step.value)
+  for (let count = 0; !step.done && count < maxReads; count++) step = reading.next(yield step.value)
   return step.done ? step.value : undefined
 }
 

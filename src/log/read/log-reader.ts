@@ -7,7 +7,7 @@ import { DiskError, type DiskFile } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
-import { readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
+import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { runAtOnce } from '../disk-work.ts'
 import type { LogState } from '../log-state.ts'
@@ -291,6 +291,7 @@ export class LogReader {
   }
 
   async #firstFrom(timestamp: Int64): Promise<FoundRecord | undefined> {
+    if (this.#lacksTimestamps) await this.#loadTimestamps(Number(timestamp))
     this.#log.ensureOnline()
     const from = this.#log.logStartOffset
     const segments = this.#log.segments.from(from).filter(({ writtenBytes }) => writtenBytes > 0)
@@ -327,7 +328,17 @@ export class LogReader {
     return this.#readSegment(segment, () => readInheritedMax(segment))
   }
 
+  get #lacksTimestamps(): boolean {
+    return this.#log.segments.all.some(({ knowsMaxTimestamp }) => !knowsMaxTimestamp)
+  }
+
+  async #loadTimestamps(untilMs?: number): Promise<void> {
+    const log = this.#log
+    while (!(await log.inSlices(loadMaxTimestamps(log.segments.all, untilMs)))) log.ensureOnline()
+  }
+
   async maxTimestamp(): Promise<FoundRecord | undefined> {
+    if (this.#lacksTimestamps) await this.#loadTimestamps()
     const { all } = this.#log.segments
     const largest = all.reduce((max, segment) => Math.max(max, segment.maxTimestamp.timestamp), -1)
     if (largest < 0) return undefined

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { Slices } from '../../base/slices.ts'
+import type { DiskWork } from '../disk-work.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment.ts'
@@ -11,6 +11,12 @@ import { writerOf } from './volume.ts'
 const KEY = 'odradek.log.dir.retention.bytes'
 /** Segments roll at this share of the limit. Otherwise one removal could take all records of the directory. */
 const MAX_SEGMENT_SHARE = 0.1
+
+interface Candidate {
+  readonly log: Log
+  readonly segment: Segment
+  readonly newestMs: number
+}
 
 const mayShrink = ({ isClosed, hasTopicConfig, isFuture, config, topic }: Log): boolean =>
   !isClosed &&
@@ -37,7 +43,7 @@ export class DirLimit {
     if (open.some(({ hasTopicConfig, isFuture }) => !hasTopicConfig && !isFuture)) return
     for (const [dir, inDir] of groupBy(open, (log) => path.dirname(log.dir))) {
       try {
-        await this.#applyTo(dir, inDir, limitBytes)
+        await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
         this.#environment.logger.warn(`cannot apply ${KEY}`, { dir, reason: error.message })
@@ -45,18 +51,17 @@ export class DirLimit {
     }
   }
 
-  async #applyTo(dir: string, logs: readonly Log[], limitBytes: number): Promise<void> {
+  *#applyTo(dir: string, logs: readonly Log[], limitBytes: number): DiskWork {
     const { logger, removals } = this.#environment
     const shrinkable = logs.filter(mayShrink)
     for (const log of shrinkable) if (log.segments.at(-1)!.sizeBytes > MAX_SEGMENT_SHARE * limitBytes) log.roll()
     let excessBytes = sizeOf(logs) - limitBytes
     // If the other logs alone exceed the limit, every new record would go at once, and in vain.
     const canBeMet = excessBytes < sizeOf(shrinkable)
-    const candidates = canBeMet ? shrinkable.flatMap((log) => [...firstSegments(log, excessBytes)]) : []
-    const slices = new Slices(this.#environment)
+    const candidates = canBeMet ? yield* firstSegments(shrinkable, excessBytes) : []
     for (const { log, segment } of candidates.sort((one, other) => one.newestMs - other.newestMs)) {
       if (excessBytes <= 0) break
-      if (slices.isOver) await slices.pause()
+      yield
       if (log.isTiered) {
         segment.isSurplus = true
         excessBytes -= segment.sizeBytes
@@ -99,16 +104,22 @@ const removableEnd = (log: Log): number => (log.isTiered ? log.tiering.uploadedE
 const sizeOf = (logs: readonly Log[]): number => logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
 
 /**
- * Yields the first committed segments of a log, until they have `wantedBytes`. Their age is that of the last write,
+ * Returns the first committed segments of each log, until they have `wantedBytes`. Their age is that of the last write,
  * since producers choose the timestamps. A segment counts as no older than those before it.
  */
-function* firstSegments(log: Log, wantedBytes: number): Generator<{ log: Log; segment: Segment; newestMs: number }> {
-  const end = removableEnd(log)
-  let [newestMs, bytes] = [Number.NEGATIVE_INFINITY, 0]
-  for (const [index, segment] of log.segments.entries()) {
-    if (bytes >= wantedBytes || endOf(log, index) > end || segment.baseOffset === log.logEndOffset) return
-    newestMs = Math.max(newestMs, segment.modifiedMs)
-    bytes += segment.sizeBytes
-    yield { log, segment, newestMs }
+function* firstSegments(logs: readonly Log[], wantedBytes: number): DiskWork<Candidate[]> {
+  const found: Candidate[] = []
+  for (const log of logs) {
+    const end = removableEnd(log)
+    let [newestMs, bytes] = [Number.NEGATIVE_INFINITY, 0]
+    for (const [index, segment] of log.segments.entries()) {
+      if (log.isClosed || bytes >= wantedBytes || endOf(log, index) > end || segment.baseOffset === log.logEndOffset)
+        break
+      newestMs = Math.max(newestMs, segment.modifiedMs)
+      bytes += segment.sizeBytes
+      found.push({ log, segment, newestMs })
+      yield
+    }
   }
+  return found
 }

@@ -91,3 +91,32 @@ t.test('after any change of leaders, a broker fetches each partition that it fol
     )
   }
 })
+
+t.test(
+  'a truncation that waits for the disk holds up no other partition, and ends if its replica is elected',
+  async (t) => {
+    const c = await clusterWithTopic()
+    c.createTopic('other', { replicas: [2, 1] })
+    await c.settled(c.append(['a'], { acks: 1 }))
+    await c.run(ROUNDS_MS)
+    c.pause(2, 3)
+    await c.run(ROUNDS_MS)
+    await c.settled(c.append(['b'], { acks: 1 }))
+    const { log } = c.node(1).partition()
+    let endSync: (() => void) | undefined
+    log.segments[0]!.flush = () =>
+      new Promise((resolve) => {
+        endSync = resolve
+      })
+    c.change({ leader: 2 })
+    c.resume(2, 3)
+    await c.run(ROUNDS_MS)
+    const written = c.append(['x'], { topic: 'other', timeoutMs: 100 })
+    await c.run(100)
+    t.equal((await written).errorCode, ErrorCode.NONE)
+    c.change({ leader: 1 })
+    endSync!()
+    await c.run(ROUNDS_MS)
+    t.same([log.logEndOffset, log.highWatermark], [2, 2])
+  },
+)

@@ -5,6 +5,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { bytesOf } from '../../../src/base/chunks.ts'
+import { endOfTurn } from '../../../src/base/time.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
@@ -448,13 +449,17 @@ t.test(
     const w = await world({ replicas: [1, 2], isr: [1] })
     await w.produce(batchOf(1000))
     forgetTails(w)
-    const fetched = w.fetchOne({}, { maxWaitMs: 0 })
     const partition = w.partition('t', 0)
+    const segment = partition.log.segments[0]!
+    const read = segment.readLending.bind(segment)
+    segment.readLending = (...args) => endOfTurn(w.time).then(() => read(...args))
+    const fetched = w.fetchOne({}, { maxWaitMs: 0 })
     w.change('t', 0, { leader: 2 })
     await partition.truncate({ kind: 'cut', to: 0 })
     w.change('t', 0, { leader: 1 })
     void w.append([{ records: batchOf(777) }])
     partition.log.write()
+    await w.time.settle()
     const { errorCode, records } = await fetched
     t.same([errorCode, records], [ErrorCode.NOT_LEADER_OR_FOLLOWER, []])
   },
