@@ -45,6 +45,8 @@ export function flow(tab) {
   }
 
   scenario('flow: the picture follows the records, has rates and lag, and stands still under traffic', async () => {
+    // In this window the chain fits one row.
+    await page.setViewportSize({ ...DESKTOP, width: 1680 })
     await open('flow')
     const chain = ['client checkout', 'topic orders,', /^group billing/, 'topic orders.retry', /^group retries/, 'dlq']
     await sees('lag 600', picture)

@@ -40,6 +40,22 @@ t.test('the routes tell who writes and reads, what has happened, and where a key
   t.same((await get<Flow>('flow')).writes, [], 'a reset leaves no arrow')
 })
 
+t.test("a topic with a record precedes a group's many empty ones, which lack no commit", async (t) => {
+  const topics = [...Array.from({ length: 39 }, (_, at) => `idle-${at}`), 'users']
+  const { broker, kafka } = await start(t, Object.fromEntries(topics.map((name) => [name, 1])), { console: true })
+  await broker.produce('users', [{ value: 'ada' }])
+  const consumer = kafka.consumer({ groupId: 'all', maxWaitTimeInMs: 500 })
+  t.teardown(() => consumer.disconnect())
+  await consumer.subscribe({ topics })
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} })
+  const flow = await routesAt(broker.consoleUrl).until<Flow>('flow', ({ reads }) => reads.length === 40)
+  t.equal(flow.topics[0]!.name, 'users')
+  t.same(
+    flow.reads.flatMap(({ topic, isUncommitted }) => (isUncommitted ? topic : [])),
+    ['users'],
+  )
+})
+
 t.test('without traffic in the journal, the flow has writers, commits and lag, and says what it lacks', async (t) => {
   const config = { 'odradek.journal.traffic.enable': 'false' }
   const { broker, kafka } = await start(t, { orders: 1 }, { console: true, config })

@@ -205,8 +205,12 @@ const Members = ({ members }: Group) => (
     columns={[
       { name: 'Client', style: 'name', cell: ({ clientId }) => <a href={clientLink(clientId)}>{named(clientId)}</a> },
       { name: 'Host', style: 'minor', cell: ({ host }) => host.replace(/^\//, '') },
-      { name: 'Assignment', style: 'name', cell: (member) => assignment(member) || <span class="muted">none</span> },
-      { name: 'Member id', style: 'fill mono minor muted', cell: ({ id }) => id },
+      {
+        name: 'Assignment',
+        style: 'wrap fill',
+        cell: (member) => assignment(member) || <span class="muted">none</span>,
+      },
+      { name: 'Member id', style: 'name narrow mono minor muted', cell: ({ id }) => id },
     ]}
   />
 )
