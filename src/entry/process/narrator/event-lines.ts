@@ -101,6 +101,13 @@ function whyOf({ reason, commit }: Began): string {
 
 const topicsIn = (starts: readonly Began[]): string => listed(starts.map(({ topic }) => topic).sort())
 
+function lossOf(starts: readonly Began[], how: 'skipped' | 'abandoned'): string[] {
+  const losing = starts.filter((one) => one[how])
+  const offsets = losing.reduce((sum, one) => sum + one[how]!.end - one[how]!.start, 0)
+  const again = how === 'abandoned' ? ' again, which it has received and not committed' : ''
+  return offsets > 0 ? [`${count(offsets, 'offset')} of ${topicsIn(losing)}${again}`] : []
+}
+
 function startText(starts: Began[]): string {
   if (starts.length === 1) return textOf(starts[0]!)
   starts.sort((one, other) => one.partition - other.partition)
@@ -110,8 +117,7 @@ function startText(starts: Began[]): string {
     ([why, alike]) =>
       `${alike.length === 1 ? partitionKey(alike[0]!) : `${topicsIn(alike)} (${alike.length} partitions)`} at ${why}`,
   )
-  const skipping = starts.filter(({ skipped }) => skipped)
-  const offsets = skipping.reduce((sum, { skipped }) => sum + skipped!.end - skipped!.start, 0)
-  const loss = offsets > 0 ? `. It will not get ${count(offsets, 'offset')} of ${topicsIn(skipping)}` : ''
+  const losses = [...lossOf(starts, 'skipped'), ...lossOf(starts, 'abandoned')]
+  const loss = losses.length > 0 ? `. It will not get ${losses.join(', nor ')}` : ''
   return `${groupIds.length > 1 ? 'one of ' : ''}${listed(groupIds)} began ${clauses.join('; ')}${loss}`
 }

@@ -84,7 +84,8 @@ export class Narrator {
     const chronicle = new Chronicle(client, (events) => {
       for (const event of events) {
         this.#events.add(event)
-        if (event.kind === 'began' && event.skipped && isStart(event)) this.#urgentLeft = URGENT.examinations
+        if (event.kind === 'began' && (event.skipped ?? event.abandoned) && isStart(event))
+          this.#urgentLeft = URGENT.examinations
         if (this.#stage.hasOthers && fits(event, {})) this.#noted(event.kind)
       }
     })
@@ -121,7 +122,7 @@ export class Narrator {
    * it asks them in each round.
    */
   async #rest(): Promise<void> {
-    if (this.#urgentLeft > 0) return sleep(Math.max(ROUND_MS, this.#examineMs - performance.now())).over
+    if (this.#urgentLeft > 0) return sleep(Math.max(ROUND_MS, this.#paces.urgent.dueMs - performance.now())).over
     await sleep(Math.max(ROUND_MS, this.#paces.read.dueMs - performance.now()) - SAMPLE_MS).over
     if (this.#hasNews || this.#events.isWaiting || this.#stage.hasOthers) return
     const { over, wake } = sleep(this.#examineMs - performance.now() - SAMPLE_MS)

@@ -66,6 +66,13 @@ t.test("a client's new topics share a line, and so do the topics of a group's st
   ])
 })
 
+t.test('a start in several partitions names the uncommitted offsets that it passes', async (t) => {
+  const lines = new EventLines(0)
+  for (const partition of [0, 1])
+    lines.add(began({ partition, reason: 'end', commit: -1, abandoned: { start: 2, end: 5 } }))
+  t.match(lines.take(true), [/It will not get 6 offsets of orders again, which it has received/])
+})
+
 t.test('a member without a subscription gets one line, unless it subscribes at once', async (t) => {
   const lines = new EventLines(0)
   const joined: ClusterEvent<'assigned'> = {

@@ -15,7 +15,7 @@ export interface Size {
 export interface Place extends Point, Size {}
 
 /** The picture in one row: its boxes, and the points of each arrow. */
-export interface Strip {
+interface Strip {
   readonly boxes: readonly Place[]
   readonly lines: readonly (readonly Point[])[]
 }

@@ -6,7 +6,7 @@ import { type Box, boxKey } from './box.ts'
 
 type Group = Flow['groups'][number]
 
-export interface Services {
+interface Services {
   readonly ofGroup: ReadonlyMap<string, Box>
   readonly ofClient: ReadonlyMap<string, Box>
   /** The clients that have a box of their own, although they are members of a group. */
