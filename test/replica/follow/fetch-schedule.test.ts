@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
@@ -109,6 +110,21 @@ t.test('a throttle begins when a response without records shows that the partiti
   c.resume(2)
   await c.run(ROUNDS_MS)
   t.strictSame(said, ['forget'])
+})
+
+t.test('a partition that waits for tiered storage leaves the session, and the others go on', async (t) => {
+  const [c, said] = await withQuietTopic()
+  c.node(2).partition('quiet').log.tiering.historyFor = () => new Promise(() => {})
+  const link = [...c.node(2).links][0]!
+  const { fetch } = link
+  link.fetch = async (...args) => {
+    link.fetch = fetch
+    const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE }]
+    return { ...(await fetch(...args)), responses: [{ topicId: c.topic('quiet').id, partitions }] } as never
+  }
+  await c.run(ROUNDS_MS)
+  await c.settled(c.append(['x'], { acks: 1 }))
+  t.strictSame([said, c.node(2).partition().writtenEnd], [['forget'], 1])
 })
 
 t.test('without a session, a partition with a backlog starves no other', async (t) => {
