@@ -9,3 +9,12 @@ export function memoized<Key, Value>(compute: (key: Key) => Value): (key: Key) =
     return values.get(key)!
   }
 }
+
+/** Like `memoized`, but keeps a result only as long as its key lives, such as a part of the metadata image. */
+export function weaklyMemoized<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const values = new WeakMap<Key, Value>()
+  return (key) => {
+    if (!values.has(key)) values.set(key, compute(key))
+    return values.get(key)!
+  }
+}

@@ -18,6 +18,8 @@ interface OpenFile {
   dropped: boolean
   /** The number of unreleased leases on this file. Each lease keeps the file open. */
   leases: number
+  /** The value of `#moves` when the file was last put at the end of the order. */
+  movedAt: number
 }
 
 /**
@@ -27,8 +29,9 @@ interface OpenFile {
 export class OpenFiles {
   readonly #disk: Pick<Disk, 'open'>
   readonly #limit: number
-  /** The open files by path, least recently used first. */
+  /** The open files by path, roughly the least recently used first. */
   readonly #files = new Map<string, OpenFile>()
+  #moves = 0
   /** The number of files that `lease` is holding open, including files that have since been renamed or removed. */
   #leasedFiles = 0
   readonly #badBlocksByLogDir = new Map<string, Set<string>>()
@@ -112,11 +115,15 @@ export class OpenFiles {
     let open = this.#files.get(path)
     if (open === undefined) {
       this.#makeRoom()
-      open = { file: this.#open(path, create), users: 0, dropped: false, leases: 0 }
-    } else {
-      this.#files.delete(path)
+      open = { file: this.#open(path, create), users: 0, dropped: false, leases: 0, movedAt: Number.NEGATIVE_INFINITY }
     }
-    this.#files.set(path, open)
+    // A file in the newer half stays in place. Deleting and setting one key again and again takes V8 time in
+    // proportion to the size of the map.
+    if (this.#moves - open.movedAt >= this.#files.size / 2) {
+      open.movedAt = ++this.#moves
+      this.#files.delete(path)
+      this.#files.set(path, open)
+    }
     open.users++
     return open
   }

@@ -1,4 +1,5 @@
-import type { MetadataImage } from '../../metadata/image.ts'
+import { weaklyMemoized } from '../../base/memoized.ts'
+import type { MetadataImage, TopicsImage } from '../../metadata/image.ts'
 import type { PlanRole } from './view.ts'
 
 /**
@@ -82,14 +83,17 @@ export class Presence {
   }
 }
 
-/** Returns the ids of all brokers that are registered or hold a replica, in ascending order. */
-function idsOf(image: MetadataImage): Set<number> {
-  const ids = new Set(image.cluster.brokers.keys())
-  for (const { partitions } of image.topics.byName.values()) {
+const replicaHoldersOf = weaklyMemoized((topics: TopicsImage): ReadonlySet<number> => {
+  const ids = new Set<number>()
+  for (const { partitions } of topics.byName.values()) {
     for (const { replicas } of partitions.values()) for (const id of replicas) ids.add(id)
   }
-  return new Set([...ids].sort((one, other) => one - other))
-}
+  return ids
+})
+
+/** Returns the ids of all brokers that are registered or hold a replica, in ascending order. */
+const idsOf = ({ cluster, topics }: MetadataImage): Set<number> =>
+  new Set([...cluster.brokers.keys(), ...replicaHoldersOf(topics)].sort((one, other) => one - other))
 
 function isPresent(image: MetadataImage, id: number): boolean {
   const broker = image.cluster.brokers.get(id)

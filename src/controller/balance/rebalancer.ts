@@ -6,9 +6,10 @@ import type {
 } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { ErrorCode, errorName, ProtocolError } from '../../../protocol/errors.ts'
 import type { Logger } from '../../base/logger.ts'
+import { weaklyMemoized } from '../../base/memoized.ts'
 import type { System } from '../../base/ports.ts'
 import type { Timer } from '../../base/time.ts'
-import type { MetadataImage, PartitionImage } from '../../metadata/image.ts'
+import type { MetadataImage, PartitionImage, TopicsImage } from '../../metadata/image.ts'
 import type { ControllerConfig } from '../config.ts'
 import { isReassigning } from '../reassign-partitions.ts'
 import { copied, planRebalance } from './plan.ts'
@@ -135,7 +136,7 @@ export class Rebalancer {
    * broker. Such a reassignment would never finish.
    */
   async #cancelLost(image: MetadataImage): Promise<void> {
-    const lost = reassigning(image).filter(({ partition }) =>
+    const lost = reassigning(image.topics).filter(({ partition }) =>
       partition.adding.some((id) => this.#presence.role(id) === 'drained'),
     )
     if (lost.length > 0) await this.#alter(lost.map(({ topic, partition: { index } }) => ({ topic, index, to: null })))
@@ -143,12 +144,12 @@ export class Rebalancer {
 
   async #startMoves(): Promise<void> {
     const { target, config } = this.#options
-    const free = config['odradek.rebalance.max.moves'] - reassigning(target.image).length
+    const free = config['odradek.rebalance.max.moves'] - reassigning(target.image.topics).length
     if (free <= 0) return
     await this.#updateQueue()
     const next = this.#nextMoves(free)
     if (next.length === 0) {
-      this.#wanted = reassigning(target.image).length > 0
+      this.#wanted = reassigning(target.image.topics).length > 0
       return
     }
     for (const move of next) this.#running.set(keyOf(move), move)
@@ -249,11 +250,11 @@ function currentTarget(image: MetadataImage, move: Move): string | undefined {
   return partition && targetOf(partition).join()
 }
 
-function reassigning(image: MetadataImage): { topic: string; partition: PartitionImage }[] {
-  return [...image.topics.byName.values()].flatMap(({ name: topic, partitions }) =>
+const reassigning = weaklyMemoized((topics: TopicsImage): readonly { topic: string; partition: PartitionImage }[] =>
+  [...topics.byName.values()].flatMap(({ name: topic, partitions }) =>
     [...partitions.values()].filter(isReassigning).map((partition) => ({ topic, partition })),
-  )
-}
+  ),
+)
 
 /**
  * Looks for signs that an earlier rebalance is unfinished: a running reassignment, or a broker with less than half the

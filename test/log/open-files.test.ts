@@ -1,0 +1,11 @@
+import t from 'tap'
+import { OpenFiles } from '../../src/log/open-files.ts'
+import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+
+t.test('a busy file stays open while many others are used once', async (t) => {
+  const disk = new MemoryDisk({ wallMs: () => 0 })
+  const opens = t.capture(disk, 'open', disk.open)
+  const files = new OpenFiles(disk, 8)
+  for (let i = 0; i < 50; i++) for (const path of ['/busy', `/quiet-${i}`]) files.use(path, () => {}, true)
+  t.strictSame([opens.calls.length, files.size], [51, 8])
+})
