@@ -79,7 +79,9 @@ export class QuietCluster {
     const layout = { numPartitions, replicationFactor: this.#bootstrap.length, assignments: [], configs: [] }
     const request = { topics: names.map((name) => ({ name, ...layout })), timeoutMs: TIMEOUT_MS }
     const { topics } = await (await this.#connection(1)).call(API_KEY.CREATE_TOPICS, 4, request)
-    const failed = topics.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+    // An overloaded cluster may carry out a forwarded request twice.
+    const created: readonly number[] = [ErrorCode.NONE, ErrorCode.TOPIC_ALREADY_EXISTS]
+    const failed = topics.find(({ errorCode }) => !created.includes(errorCode))
     if (failed !== undefined) throw new Error(`${failed.name} was not created: ${errorName(failed.errorCode)}`)
     await this.#poll(async () => {
       const led = (await this.#describe(names)).filter(({ leaderId }) => leaderId > 0)
