@@ -37,12 +37,26 @@ export function sessionRequest(
     sessionEpoch: request.sessionEpoch,
     byTopicId,
     fromFollower: replicaId >= 0,
-    partitions: distinct(partitions, ({ topic, topicId, partition }) =>
-      request.topics.length === 1 ? partition : `${topicId}:${topic}:${partition}`,
-    ),
+    partitions: namesTwice(request) ? distinct(partitions, keyOf) : partitions,
     forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
       partitions.map((partition) => ({ topic: byTopicId ? nameOf(topicId) : topic, topicId, partition })),
     ),
     nameOf,
   }
+}
+
+const keyOf = ({ topic, topicId, partition }: SessionPartition): string => `${topicId}:${topic}:${partition}`
+
+/** This runs for each Fetch, so it builds no key for each partition. */
+function namesTwice({ topics }: FetchRequest): boolean {
+  if (topics.length <= 1 && (topics[0]?.partitions.length ?? 0) <= 1) return false
+  const seen = new Map<string, Set<number>>()
+  for (const { topic, topicId, partitions } of topics) {
+    const key = topic || topicId
+    const indexes = seen.get(key) ?? seen.set(key, new Set()).get(key)!
+    const { size } = indexes
+    for (const { partition } of partitions) indexes.add(partition)
+    if (indexes.size < size + partitions.length) return true
+  }
+  return false
 }
