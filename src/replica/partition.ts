@@ -108,6 +108,8 @@ export class Partition {
   awaitsRepair: boolean
   /** True while a new leader compares its log with tiered storage, which may have more records. It serves no one then. */
   awaitsStore = false
+  /** Set by a watcher that wants `makeDue` at the next change. Further appends then cost nothing for each watcher. */
+  hasQuietWatcher = false
   #log: Log
   /**
    * The id of the log directory that the metadata names for this replica. It is undefined if the partition is not
@@ -158,6 +160,8 @@ export class Partition {
   /** The one place where fetches learn that a read of this partition may have a new result (ADR 33). */
   #changed(): void {
     if (!this.isLeader) this.#context.changed?.(this)
+    if (!this.hasQuietWatcher) return
+    this.hasQuietWatcher = false
     for (let watcher = this.#firstWatcher; watcher !== undefined; ) {
       const { nextWatcher } = watcher
       watcher.makeDue()

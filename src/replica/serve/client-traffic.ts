@@ -48,6 +48,13 @@ export class ClientTraffic extends TopicTraffic {
     if (code !== ErrorCode.NONE) traffic.failedFetchRequests += 1
   }
 
+  /** Like `answered`, for a partition that has not been looked up. Returns false if its topic has no counters yet. */
+  answeredEmpty(topic: string): boolean {
+    const traffic = this.topics.get(topic)
+    if (traffic !== undefined) traffic.fetchRequests += 1
+    return traffic !== undefined
+  }
+
   fetched(topic: string, bytes: number): void {
     this.bytesOut += bytes
     this.#of(topic).bytesOut += bytes

@@ -64,6 +64,7 @@ export class FetchEntry implements FetchPartition, PartitionWatcher, QuietFetch 
   /** From now on, each Fetch of the set shows that `follower` is caught up. */
   makeQuiet(follower: RemoteReplica | undefined): void {
     this.state = 'quiet'
+    this.watched!.hasQuietWatcher = true
     this.#follower = follower
     follower?.beginQuiet(this)
   }

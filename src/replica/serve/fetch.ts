@@ -143,16 +143,15 @@ class FetchOperation {
   #count(results: readonly FetchPartitionResult[]): void {
     const { traffic, clientTraffic } = this.#manager
     for (const result of results) {
-      if (result.errorCode !== ErrorCode.NONE) clientTraffic.failedFetchRequests += 1
-      else if (result.records.length === 0 && clientTraffic.topics.has(result.topic)) {
-        clientTraffic.answered(result.topic, ErrorCode.NONE)
-        continue
-      }
+      const { errorCode, topic, records } = result
+      if (errorCode !== ErrorCode.NONE) clientTraffic.failedFetchRequests += 1
+      const isCounted = errorCode === ErrorCode.NONE && records.length === 0 && clientTraffic.answeredEmpty(topic)
+      if (isCounted) continue
       const partition = this.#manager.find(result)
       if (typeof partition === 'number') continue
-      clientTraffic.answered(partition.topic, result.errorCode)
-      if (result.records.length === 0) continue
-      const bytes = bytesOf(result.records)
+      clientTraffic.answered(partition.topic, errorCode)
+      if (records.length === 0) continue
+      const bytes = bytesOf(records)
       if (isFollower(this.#request)) traffic.sent(partition, this.#request.replicaId, bytes)
       else clientTraffic.fetched(partition.topic, bytes)
     }
