@@ -77,6 +77,13 @@ export interface PartitionWatcher {
   tryComplete(): void
 }
 
+/** The offsets that a Fetch response reports for a partition. */
+export interface ReadOffsets {
+  readonly highWatermark: Offset
+  readonly lastStableOffset: Offset
+  readonly logStartOffset: Offset
+}
+
 /** Receives the outcome of a write to the log. Either `written` or `failed` is called, exactly once. */
 export interface WriteWaiter {
   written(partition: Partition): void
@@ -135,6 +142,7 @@ export class Partition {
   #writtenEnd: Offset
   #writeWaiters: WriteWaiter[] = []
   #firstWatcher: PartitionWatcher | undefined
+  #stableOffsets: ReadOffsets | undefined
   #truncations = 0
   readonly #context: PartitionContext
 
@@ -159,6 +167,7 @@ export class Partition {
 
   /** The one place where fetches learn that a read of this partition may have a new result (ADR 33). */
   #changed(): void {
+    this.#stableOffsets = undefined
     if (!this.isLeader) this.#context.changed?.(this)
     if (!this.hasQuietWatcher) return
     this.hasQuietWatcher = false
@@ -284,6 +293,21 @@ export class Partition {
 
   get lastStableOffset(): Offset {
     return this.log.lastStableOffset(this.log.highWatermark)
+  }
+
+  get logStartOffset(): Offset {
+    return this.log.logStartOffset
+  }
+
+  /**
+   * Undefined while a transaction is open. The offsets are kept until the next change, because clients without a session
+   * ask for those of all their partitions in each Fetch, and the way into each log misses the CPU's caches.
+   */
+  get stableOffsets(): ReadOffsets | undefined {
+    if (this.#stableOffsets !== undefined) return this.#stableOffsets
+    const { highWatermark, lastStableOffset, logStartOffset } = this
+    if (lastStableOffset === highWatermark) this.#stableOffsets = { highWatermark, lastStableOffset, logStartOffset }
+    return this.#stableOffsets
   }
 
   get writtenEnd(): Offset {

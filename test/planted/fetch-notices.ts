@@ -17,6 +17,7 @@ const NOTICES = [
   ['end', PARTITION, 'this.#state = state\n    «this.#changed()»'],
   ['move', PARTITION, 'this.#attachLog()\n    «this.#changed()»'],
   ['moved-log', PARTITION, '«this.#attachLog()»\n    this.#changed()'],
+  ['stable-offsets', PARTITION, '«this.#stableOffsets = undefined»'],
   ['request', 'src/replica/serve/fetch-entry.ts', '«this.makeDue()»'],
   ['late-fetch', REMOTE, '«this.#quiet?.makeDue()»\n    if ('],
   ['added-lag', REMOTE, '«this.#quiet?.makeDue()»\n    this.#lastCaughtUpMs = ms'],

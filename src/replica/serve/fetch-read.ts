@@ -8,7 +8,7 @@ import { giveBack } from '../../base/slabs.ts'
 import type { EpochEnd } from '../../log/leader-epochs.ts'
 import type { FetchSlice } from '../../log/read/log-read.ts'
 import { errorCodeOf } from '../error-code.ts'
-import type { Partition } from '../partition.ts'
+import type { Partition, ReadOffsets } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 import { downConvertResult } from './fetch-convert.ts'
@@ -239,6 +239,28 @@ class ReadPass {
     }
     const preferred = preferredReadReplica(partition, this.#rackId, asked.fetchOffset, this.#manager.image)
     if (preferred !== NO_PREFERENCE) return { ...emptyResult(asked, partition), preferredReadReplica: preferred }
+    const atEnd = this.#resultAtEnd(partition, asked)
+    const refusal = atEnd === undefined ? this.#checkOffset(partition, asked) : undefined
+    if (refusal !== undefined) return refusal
+    const read = atEnd ?? this.#readInRange(partition, asked)
+    this.#onAccepted?.(place, partition)
+    return read
+  }
+
+  /** Answers a consumer's full Fetch at the high watermark without a look at the log. */
+  #resultAtEnd(partition: Partition, asked: FetchPartition): FetchPartitionResult | undefined {
+    const { replicaId, isolationLevel } = this.#request
+    if (replicaId !== -1 || asked.sentHighWatermark !== -1 || asked.lastFetchedEpoch >= 0) return undefined
+    const offsets = partition.stableOffsets
+    if (offsets?.highWatermark !== asked.fetchOffset) return undefined
+    const result = emptyResult(asked, offsets)
+    if (isolationLevel === READ_COMMITTED) result.abortedTransactions = []
+    return result
+  }
+
+  /** Returns the result for a fetch offset from which the client cannot go on. */
+  #checkOffset(partition: Partition, asked: FetchPartition): FetchPartitionResult | undefined {
+    const request = this.#request
     const { logStartOffset, logEndOffset } = partition.log
     if (asked.fetchOffset < logStartOffset) this.#maybeSkipCleared(partition, asked)
     const diverging = checkedDivergence(partition, asked)
@@ -253,9 +275,7 @@ class ReadPass {
     if (isFollower(request)) noteEmptyFollower(partition, request.replicaId, asked)
     if (isFollower(request) && asked.fetchOffset < partition.log.localLogStartOffset)
       return this.#refuse(asked, ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE)
-    const read = this.#readInRange(partition, asked)
-    this.#onAccepted?.(place, partition)
-    return read
+    return undefined
   }
 
   #maybeSkipCleared(partition: Partition, asked: FetchPartition): void {
@@ -448,15 +468,15 @@ class ReadPass {
   }
 }
 
-function emptyResult(asked: FetchPartition, partition: Partition | undefined): FetchPartitionResult {
+function emptyResult(asked: FetchPartition, offsets: ReadOffsets | undefined): FetchPartitionResult {
   return {
     topic: asked.topic,
     topicId: asked.topicId,
     partition: asked.partition,
     errorCode: ErrorCode.NONE,
-    highWatermark: partition?.highWatermark ?? -1,
-    lastStableOffset: partition?.lastStableOffset ?? -1,
-    logStartOffset: partition?.log.logStartOffset ?? -1,
+    highWatermark: offsets?.highWatermark ?? -1,
+    lastStableOffset: offsets?.lastStableOffset ?? -1,
+    logStartOffset: offsets?.logStartOffset ?? -1,
     abortedTransactions: null,
     preferredReadReplica: -1,
     records: [],

@@ -85,7 +85,7 @@ class FetchOperation {
     if (request.isRepair || (this.#set.isIncremental && !isKnown(entry, partition))) return false
     if (isFollower(request))
       return entry.fetchOffset === partition.log.logEndOffset && partition.isr.includes(request.replicaId)
-    if (entry.fetchOffset < partition.highWatermark) return false
+    if (entry.fetchOffset < (partition.stableOffsets ?? partition).highWatermark) return false
     return this.#rackId === '' || followersInRack(partition, this.#rackId, this.#manager.image).length === 0
   }
 
