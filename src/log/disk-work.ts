@@ -1,6 +1,7 @@
 // Work that grows with the bytes of a segment or the files of a folder is written once, as a generator. A serving node
 // runs it in slices, and a start or a command runs it at once (ADR 2).
 import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import type { OpenFiles } from './open-files.ts'
@@ -63,7 +64,13 @@ export function* listFiles(disk: Disk, dir: string): DiskWork<string[]> {
 }
 
 export function* removeTree(disk: Disk, dir: string): DiskWork {
-  while (!disk.removeTree(dir, FILES_PER_STEP)) yield
+  if (disk.removeTree(dir, FILES_PER_STEP)) return
+  // Opening a large directory anew for each step would cost several times as much as the removals.
+  for (const name of yield* listFiles(disk, dir)) {
+    disk.remove(fileIn(dir, name))
+    yield
+  }
+  disk.removeTree(dir)
 }
 
 /** Blocks until the work has ended. */

@@ -39,7 +39,7 @@ export interface TruncationOptions {
   afterCut?(): void
 }
 
-export interface TruncationParts {
+interface TruncationParts {
   readonly log: LogState
   readonly truncator: LogTruncator
   readonly examiner: Examiner
