@@ -104,10 +104,17 @@ export function candidates(reader: Reader, former: Reader | undefined, fact: See
 }
 
 /** Weighs whether a start is that of a consumer with one of these claims, and not of another program with its id. */
-export function weigh(fetcher: Fetcher, claims: readonly Claim[], { atMs, offset, hasTraffic }: Seen<'began'>): void {
-  const isExpected = ({ sinceMs, lookUp, readers }: Claim) =>
-    atMs - Math.max(sinceMs, lookUp?.atMs ?? 0) <= START_MS ||
-    readers.some((one) => one.position === offset && one.fetcher.proof !== 'none')
+export function weigh(fetcher: Fetcher, claims: readonly Claim[], fact: Seen<'began'>): void {
+  const { atMs, offset, nodeId, hasTraffic } = fact
+  const earlier = claims.flatMap(({ readers }) => readers).filter((one) => one.fetcher.proof !== 'none')
+  // Some libraries close the connection to a former leader.
+  for (const one of earlier) if (one.position === offset && one.nodeId !== nodeId) one.fetcher.outlivedMs = undefined
+  // The reader of another group may have taken the place of a closed one.
+  const continues = earlier.some(
+    (one) => one.position === offset || (one.start === offset && one.isOpen && one.groupIds.length > 1),
+  )
+  const isExpected = ({ sinceMs, lookUp }: Claim) =>
+    continues || atMs - Math.max(sinceMs, lookUp?.atMs ?? 0) <= START_MS
   if (claims.some(({ member }) => member?.connection === fetcher.key)) fetcher.proof = 'certain'
   // Without traffic, no commit could end the doubt.
   else if (!hasTraffic) fetcher.proof = 'certain'

@@ -54,6 +54,7 @@ interface TopicHistory {
 }
 
 interface KnownMember {
+  readonly groupId: string
   readonly clientId: string
   /** From this time on, the journals have its assignments. */
   knownMs: number
@@ -66,6 +67,8 @@ export class Ledger {
   readonly #standings: ReadonlyMap<string, GroupStanding>
   /** The members of each group by their ids. */
   readonly #members = new Map<string, Map<string, KnownMember>>()
+  /** The members that had joined before the journals begin. */
+  readonly #older: readonly KnownMember[]
   /** When each connection first began a partition. */
   readonly #beganMs = new Map<string, number>()
   readonly #producers = new Map<number, Write>()
@@ -91,6 +94,9 @@ export class Ledger {
       for (const topic of topics) commitsIn(topic)
       for (const { topic, partition, offset } of offsets) commitsIn(topic).set(partition, offset)
     }
+    this.#older = [...this.#members.values()].flatMap((members) =>
+      [...members.values()].filter(({ knownMs }) => knownMs > 0),
+    )
   }
 
   fateOf(record: PlacedRecord): Fate {
@@ -137,7 +143,7 @@ export class Ledger {
   /** A read may lack its group if a journal has lost the assignment. Then only its client id can rule a group out. */
   #mayBeOf(read: Read, groupId: string): boolean {
     const hasNoGroup = read.groupIds.length === 0
-    const alike = this.#alike(read, groupId)
+    const alike = [...(this.#members.get(groupId)?.values() ?? [])].filter(({ clientId }) => clientId === read.clientId)
     const beganMs = this.#beganMs.get(connectionKey(read)) ?? 0
     if (beganMs < this.#coverage.sinceMs) return alike.length > 0 || (hasNoGroup && !this.#members.has(groupId))
     const isOfService =
@@ -147,19 +153,20 @@ export class Ledger {
 
   /** Whether another group of the topic had a member with this client id, whose assignment was unknown. */
   #isContested(read: Read): boolean {
-    const others = [...this.#historyOf(read.topic).commits.keys()].filter((id) => !read.groupIds.includes(id))
-    return others.some((id) =>
-      this.#alike(read, id).some(({ knownMs, goneMs }) => read.atMs < Math.min(knownMs, goneMs)),
+    const { commits } = this.#historyOf(read.topic)
+    return this.#older.some(
+      ({ groupId, clientId, knownMs, goneMs }) =>
+        read.atMs < Math.min(knownMs, goneMs) &&
+        clientId === read.clientId &&
+        commits.has(groupId) &&
+        !read.groupIds.includes(groupId),
     )
-  }
-
-  #alike({ clientId }: Read, groupId: string): KnownMember[] {
-    return [...(this.#members.get(groupId)?.values() ?? [])].filter((one) => one.clientId === clientId)
   }
 
   #memberOf({ groupId, memberId, clientId }: { groupId: string; memberId: string; clientId: string }) {
     const members = entryOf(this.#members, groupId, () => new Map())
     return entryOf(members, memberId, () => ({
+      groupId,
       clientId,
       knownMs: Number.POSITIVE_INFINITY,
       goneMs: Number.POSITIVE_INFINITY,
