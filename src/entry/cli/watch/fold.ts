@@ -19,22 +19,33 @@ export class TrafficFold {
   readonly #steadyUntilMs = new BoundedMap<string, number>(MAX_TRACKED)
   /** By subject, the oldest first. */
   readonly #open = new Map<string, { readonly summary: Summary; readonly dueMs: number }>()
+  /** The repeats of each reader that are not yet told. */
+  readonly #repeats = new BoundedMap<string, ClusterEvent<'repeated'>>(MAX_TRACKED)
+  #repeatsDueMs = 0
 
   /** Folds each stretch of steady traffic into a single summary, which stands at the end of the stretch. */
   past(events: readonly ClusterEvent[]): Entry[] {
     const entries = events.flatMap((event) => this.#take(event, 0))
     const summaries = [...this.#open.keys()].flatMap((subject) => this.#close(subject))
-    return [...entries, ...summaries].sort((one, other) => one.atMs - other.atMs)
+    return [...entries, ...summaries, ...this.#takeRepeats()].sort((one, other) => one.atMs - other.atMs)
   }
 
   /** @param nowMs on any monotonic clock, since that of the brokers may differ or jump */
   next(events: readonly ClusterEvent[], nowMs: number): Entry[] {
     const entries = events.flatMap((event) => this.#take(event, nowMs))
     const due = [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs).slice(0, SUMMARIES_AT_ONCE)
-    return [...entries, ...due.flatMap(([subject]) => this.#close(subject))]
+    const repeats = this.#repeatsDueMs <= nowMs ? this.#takeRepeats() : []
+    if (repeats.length > 0) this.#repeatsDueMs = nowMs + SUMMARY_MS
+    return [...entries, ...repeats, ...due.flatMap(([subject]) => this.#close(subject))]
   }
 
   #take(event: ClusterEvent, nowMs: number): Entry[] {
+    if (event.kind === 'repeated') {
+      const key = `${event.nodeId} ${event.connection} ${event.topic} ${event.partition} ${event.start}`
+      this.#repeats.set(key, { ...event, count: event.count + (this.#repeats.get(key)?.count ?? 0) })
+      return []
+    }
+    if (event.kind === 'departed') return [...this.#takeRepeats(), event]
     if (event.kind === 'topic-deleted') {
       this.#steadyUntilMs.delete(event.topic)
       return [...this.#close(event.topic), event]
@@ -48,6 +59,12 @@ export class TrafficFold {
     if (open) open.summary.add(event)
     else this.#open.set(subject, { summary: new Summary(event), dueMs: nowMs + SUMMARY_MS })
     return []
+  }
+
+  #takeRepeats(): Entry[] {
+    const all = [...this.#repeats.values()]
+    this.#repeats.clear()
+    return all
   }
 
   #isRepeat(event: Traffic): boolean {

@@ -52,3 +52,10 @@ t.test('a hundred busy topics take turns, and no record goes uncounted', async (
     9800,
   )
 })
+
+t.test('the repeats of one offset are told at once, and then added up', async (t) => {
+  const fold = new TrafficFold()
+  const repeated = { ...received(0, 0), kind: 'repeated', count: 40 } as const
+  const countsAt = (nowMs: number) => fold.next([repeated], nowMs).map((one) => one.kind === 'repeated' && one.count)
+  t.same([0, 500, 1000, 5000].map(countsAt), [[40], [], [], [120]])
+})
