@@ -108,7 +108,7 @@ export async function examine(
     : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted, failing?.undecided))
   const undecided = [
     ...(maybeStuck ?? []),
-    ...(abandoned?.undecided ?? []).filter(({ kind }) => !ignore.includes(kind)),
+    ...(ignore.includes('group-stuck') || ignore.includes('missed-records') ? [] : (abandoned?.undecided ?? [])),
     ...(ignore.includes('idle-members') ? [] : undecidedMembers(survey, wanted)),
   ]
   const refused = ignore.includes('client-refused') ? [] : recentRefusals(survey, wanted)

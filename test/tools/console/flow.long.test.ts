@@ -31,9 +31,17 @@ t.test('the routes tell who writes and reads, what has happened, and where a key
   t.match((await get<Findings>('findings')).refused, [/shop got MESSAGE_TOO_LARGE/])
 
   const traced = { topic: 'orders', offset: 1, writer: { clientId: 'shop' }, groups: [{ state: 'received' }] }
-  for (const query of ['key=b', 'header=id&value=b', 'topic=orders&place=0:1'])
+  for (const query of ['key=b', 'header=id&value=b', 'where=key%3Db', 'text=B&where=key%3Db', 'topic=orders&place=0:1'])
     t.has(await get(`trace?${query}`), { records: [traced], searched: 4, remaining: 0 }, query)
-  for (const path of ['trace', 'trace?key=a&header=b', 'trace?key=a&maxMs=0', 'journal?limit=0', 'journal?kinds=x'])
+  for (const path of [
+    'trace',
+    'trace?key=a&header=b',
+    'trace?text=',
+    'trace?where=a%3D',
+    'trace?key=a&maxMs=0',
+    'journal?limit=0',
+    'journal?kinds=x',
+  ])
     t.match(await refusal('GET', path), /^400 /, path)
   t.match(await refusal('GET', 'trace?topic=orders&place=0:9'), /^404 /)
   await broker.reset()

@@ -8,7 +8,7 @@ import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
 import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
-import { libraryOf, settingFor } from '../setting-for.ts'
+import { libraryOf } from '../setting-for.ts'
 import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
 import { contentsText, count, duration, listed } from '../words.ts'
@@ -191,7 +191,6 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
 function findingOfSlowness(survey: Survey, one: Attempts): Finding {
   const { groupId } = one
   const { clientId, error } = survey.chronicle.groups.get(groupId)!.lateCommit!
-  const limit = settingFor(survey, clientId, 'max.poll.interval.ms', 'sessionTimeout')
   return {
     kind: 'group-rebalancing',
     severity: 'error',
@@ -200,7 +199,8 @@ function findingOfSlowness(survey: Survey, one: Attempts): Finding {
       `Its consumer ${loopText(one)}.`,
       `Client ${clientId} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
     ],
-    advice: `The work on one batch takes longer than ${limit}. Raise that limit, or take fewer records at a time.`,
+    advice:
+      'The work on one batch takes longer than max.poll.interval.ms (kafkajs: sessionTimeout). Raise that limit, or take fewer records at a time.',
     groupId,
   }
 }
