@@ -27,7 +27,7 @@ const SHARDS = 8
  * The maximum number of partitions that all fetch sessions together may hold. A limit on the number of sessions is not
  * enough, since one session may name as many partitions as fit into a request.
  */
-export const MAX_CACHED_PARTITIONS = 500_000
+export const MAX_CACHED_PARTITIONS = 400_000
 const IDS_PER_SHARD = Math.floor(MAX_INT32 / SHARDS)
 
 /** Incremental fetch sessions of one broker (KIP-227). */
