@@ -272,6 +272,15 @@ export class World {
   }
 }
 
+/** Returns whether any Fetch or fetch session watches the partition. */
+export function isWatched(partition: Partition): boolean {
+  const probe = { previousWatcher: undefined, nextWatcher: undefined, makeDue() {}, tryComplete() {} }
+  partition.addWatcher(probe)
+  const { nextWatcher } = probe
+  partition.removeWatcher(probe)
+  return nextWatcher !== undefined
+}
+
 type BatchOptions = Omit<Partial<BatchInput>, 'records'> & { timestamp?: number; key?: string }
 
 /**

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { ACL_CODES } from '../../../src/metadata/acls.ts'
 import { REPLICA_SELECTOR } from '../../../src/replica/serve/preferred-replica.ts'
-import { batch, batchOf, World } from '../world.ts'
+import { batch, batchOf, isWatched, World } from '../world.ts'
 import { type Asked, SessionClient } from './session-client.ts'
 
 const LAG_MS = 30_000
@@ -294,23 +294,16 @@ t.test('a busy partition lets the others go first', async (t) => {
 
 t.test('answered fetches, closed sessions and abandoned ones leave no watcher on a busy partition', async (t) => {
   const { w } = await sessionOf(1)
-  const isWatched = () => {
-    const probe = { previousWatcher: undefined, nextWatcher: undefined, makeDue() {}, tryComplete() {} }
-    w.partition('t').addWatcher(probe)
-    const { nextWatcher } = probe
-    w.partition('t').removeWatcher(probe)
-    return nextWatcher !== undefined
-  }
-  t.ok(isWatched())
+  t.ok(isWatched(w.partition('t')))
   await write(w)
-  t.notOk(isWatched(), 'abandoned while quiet')
+  t.notOk(isWatched(w.partition('t')), 'abandoned while quiet')
   const client = new SessionClient(w)
   await client.fetch([{}])
   await client.fetch()
-  t.notOk(isWatched(), 'abandoned while due')
+  t.notOk(isWatched(w.partition('t')), 'abandoned while due')
   await client.fetch([AT_END])
   await client.fetch([AT_END], { sessionEpoch: -1 })
-  t.notOk(isWatched(), 'closed')
+  t.notOk(isWatched(w.partition('t')), 'closed')
 })
 
 t.test('after any writes, deletions and seeks, a session knows what a full Fetch returns', async (t) => {

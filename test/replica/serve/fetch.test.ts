@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { bytesOf } from '../../../src/base/chunks.ts'
 import { endOfTurn } from '../../../src/base/time.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
-import { batch, batchOf, offsets, size, World } from '../world.ts'
+import { batch, batchOf, isWatched, offsets, size, World } from '../world.ts'
 
 async function world(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
   const made = await World.start()
@@ -117,7 +117,7 @@ t.test('a fetch at the high watermark is answered empty after the maximum wait',
   t.equal(fetched.value, undefined)
   await w.time.run(1)
   t.match(fetched.value, [{ errorCode: 0, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0, records: [] }])
-  t.same([w.replicas.fetches.size, w.replicas.fetches.watchedKeys, w.time.pending], [0, 0, w.time.pending])
+  t.same([w.replicas.fetches.size, isWatched(w.partition('t'))], [0, false])
 })
 
 t.test(
@@ -407,10 +407,11 @@ t.test('a fetch waiting in the purgatory is answered when the topic is deleted o
   for (const again of [false, true]) {
     const w = await world()
     const fetched = watch(w.fetch([{}], { maxWaitMs: 1000 }))
+    const deleted = w.partition('t')
     w.apply(w.deleteRecord('t'), ...(again ? w.topicRecords('t') : []))
     await w.time.settle()
     t.match(fetched.value, [{ errorCode: again ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, records: [] }])
-    t.same([w.replicas.fetches.size, w.replicas.fetches.watchedKeys], [0, 0])
+    t.same([w.replicas.fetches.size, isWatched(deleted)], [0, false])
   }
 })
 
