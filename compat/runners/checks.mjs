@@ -29,6 +29,7 @@ const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolv
  * Without recipes it runs the files of `suite`.
  */
 const CHECKS = [
+  ['Vitest: a running application', ['billing.test.ts'], [...VITEST, 'billing']],
   ['Vitest: a broker for a file', ['orders.test.ts'], [...VITEST, 'orders']],
   ['Vitest: NestJS', ['nest.test.ts'], [...VITEST, 'nest']],
   ['Vitest: a shared broker', ['vitest.config.ts', 'global-setup.ts', 'shared.test.ts'], [...VITEST, 'shared']],

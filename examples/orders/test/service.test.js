@@ -1,30 +1,24 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { startBroker } from 'odradek'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { createPublisher } from '../src/publisher.js'
 import { startService } from '../src/service.js'
 
+const ORDERS = [
+  { id: 'order-1', customer: 'ada', cents: 1250 },
+  { id: 'order-2', customer: 'franz', cents: 800 },
+].map((value) => ({ value, valueSubject: 'orders-value' }))
+
+const charge = vi.fn(async (order) => `payment-${order.id}`)
 let broker
-let charge
 let stopService
 
-// Each test gets its own broker, which has the schema, and the two orders of the seed file.
-beforeEach(async () => {
+// All tests share the broker and the running service.
+beforeAll(async () => {
   broker = await startBroker({
     schemaRegistry: { schemas: { 'orders-value': 'order.avsc' } },
-    topics: { orders: { seed: 'test/orders.jsonl' }, invoices: 1, 'orders.dlq': 1 },
+    topics: ['orders', 'invoices', 'orders.dlq'],
   })
-  charge = vi.fn(async (order) => `payment-${order.id}`)
-})
-
-afterEach(async () => {
-  await stopService?.()
-  stopService = undefined
-  await broker.stop()
-})
-
-/** Starts the service, and waits until it has committed the offsets of all orders. */
-async function handleAllOrders() {
   stopService = await startService({
     brokers: [broker.bootstrapServers],
     registryUrl: broker.schemaRegistryUrl,
@@ -32,13 +26,29 @@ async function handleAllOrders() {
     onFatal: (error) => expect.unreachable(error.message),
     logLevel: logLevel.NOTHING,
   })
-  await broker.waitForNoLag('billing')
+  await broker.waitForGroup('billing')
+})
+
+beforeEach(async () => {
+  await broker.clear()
+  charge.mockReset()
+})
+
+afterAll(async () => {
+  await stopService?.()
+  await broker.stop()
+})
+
+/** Writes records to `orders`, and waits until the service has finished with them. */
+async function handle(records) {
+  await broker.produce('orders', records)
+  await broker.waitForIdle()
 }
 
 const keysOf = async (topic) => (await broker.messages(topic)).map(({ key }) => key)
 
 test('each order gets an invoice', async () => {
-  await handleAllOrders()
+  await handle(ORDERS)
   expect((await broker.messages('invoices')).map(({ value }) => JSON.parse(value))).toEqual([
     { orderId: 'order-1', cents: 1250, paymentId: 'payment-order-1' },
     { orderId: 'order-2', cents: 800, paymentId: 'payment-order-2' },
@@ -47,40 +57,37 @@ test('each order gets an invoice', async () => {
 
 test('a charge that fails once is retried', async () => {
   charge.mockRejectedValueOnce(new Error('timeout'))
-  await handleAllOrders()
+  await handle(ORDERS)
   expect(await keysOf('invoices')).toEqual(['order-1', 'order-2'])
 })
 
 test('an order that is declined three times goes to the dead-letter topic', async () => {
   charge.mockRejectedValue(new Error('card declined'))
-  await handleAllOrders()
+  await handle(ORDERS)
   expect(charge).toHaveBeenCalledTimes(6)
+  expect(await broker.messages('invoices')).toEqual([])
   expect(await broker.messages('orders.dlq', { decode: true })).toMatchObject([
-    { value: { customer: 'ada' }, headers: { error: 'card declined', source: 'orders-0@0' } },
+    { value: { customer: 'ada' }, headers: { error: 'card declined', source: expect.stringMatching(/^orders-0@/) } },
     { value: { customer: 'franz' } },
   ])
 })
 
 test('a record that is not an order goes to the dead-letter topic, and does not block the next order', async () => {
-  await broker.produce('orders', [
-    { key: 'garbage', value: 'not Avro' },
-    { value: { id: 'order-3', customer: 'milena', cents: 99 }, valueSubject: 'orders-value' },
-  ])
-  await handleAllOrders()
+  await handle([{ key: 'garbage', value: 'not Avro' }, ...ORDERS])
   expect(await keysOf('orders.dlq')).toEqual(['garbage'])
-  expect(await keysOf('invoices')).toEqual(['order-1', 'order-2', 'order-3'])
+  expect(await keysOf('invoices')).toEqual(['order-1', 'order-2'])
 })
 
 test('an invoice is stored once, although the response of the broker is lost', async () => {
   const fault = broker.faults.disconnect('Produce', { topic: 'invoices', handled: true, times: 1 })
-  await handleAllOrders()
+  await handle(ORDERS)
   expect(fault.hits).toBe(1)
   expect(await keysOf('invoices')).toEqual(['order-1', 'order-2'])
 })
 
 test('no order is committed while the broker refuses its invoice', async () => {
   const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'invoices' })
-  const handled = handleAllOrders()
+  const handled = handle(ORDERS)
   await fault.hit(3)
   expect(broker.activity.requests({ api: 'OffsetCommit' })).toEqual([])
   fault.remove()
