@@ -3,10 +3,10 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { RequestHeader } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
-import type { Cursor, Facts, Link, Member } from '../witness/facts.ts'
+import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
 
-/** A member that has not fetched by then is paused, or does not poll. Test runners give a test 5 seconds. */
-const FETCHES_WITHIN_MS = 2000
+/** A member that makes no progress for this long is paused, or does not poll. Test runners give a test 5 seconds. */
+const STEP_WITHIN_MS = 2000
 const MAX_TRACKED = 10_000
 
 interface TopicPartition {
@@ -24,8 +24,8 @@ const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}
 interface Assignment {
   readonly clientId: string
   readonly atMs: number
-  /** When the member first asked for its committed offsets. */
-  lookedUpMs?: number
+  /** When its client last asked for an offset that it had not asked for since the assignment. */
+  lastStepMs: number
 }
 
 /** The last Fetch of a connection, with the partitions that its session implies. */
@@ -52,6 +52,8 @@ export class Positions implements Facts {
   readonly #clock: Clock
   /** By group id and member id. */
   readonly #assignments = new BoundedMap<string, Map<string, Assignment>>(MAX_TRACKED)
+  /** The assignments whose members may still be finding their positions, with the offsets asked for so far. */
+  readonly #starting = new BoundedMap<Assignment, Set<string>>(MAX_TRACKED)
   readonly #fetches = new BoundedMap<Link, LastFetch>(MAX_TRACKED)
 
   constructor(clock: Clock) {
@@ -60,7 +62,10 @@ export class Positions implements Facts {
 
   assigned({ clientId }: Link, { groupId, memberId }: Member): void {
     const members = this.#assignments.get(groupId) ?? new BoundedMap<string, Assignment>(MAX_TRACKED)
-    this.#assignments.set(groupId, members.set(memberId, { clientId, atMs: this.#clock.monotonicMs() }))
+    const atMs = this.#clock.monotonicMs()
+    const assignment = { clientId, atMs, lastStepMs: atMs }
+    this.#assignments.set(groupId, members.set(memberId, assignment))
+    this.#starting.set(assignment, new Set())
   }
 
   /** A classic group is Stable with the SyncGroup of its leader, which may come before that of this member. */
@@ -72,9 +77,24 @@ export class Positions implements Facts {
     this.#assignments.get(groupId)?.delete(memberId)
   }
 
-  lookedUp({ clientId }: Link, groupId: string): void {
-    for (const assignment of this.#assignments.get(groupId)?.values() ?? [])
-      if (assignment.clientId === clientId) assignment.lookedUpMs ??= this.#clock.monotonicMs()
+  lookedUp(link: Link, _groupId: string, { topic, index }: Place): void {
+    this.#step(link, `${topic} ${index} commit`)
+  }
+
+  listed(link: Link, { topic, index }: Place, _offset: number, isEnd: boolean): void {
+    this.#step(link, `${topic} ${index} ${isEnd ? 'end' : 'start'}`)
+  }
+
+  /** Sarama needs three requests for each partition, and each may wait for a Fetch on the same connection. */
+  #step({ clientId }: Link, step: string): void {
+    const nowMs = this.#clock.monotonicMs()
+    for (const [assignment, steps] of this.#starting) {
+      if (nowMs - assignment.lastStepMs > STEP_WITHIN_MS) this.#starting.delete(assignment)
+      else if (assignment.clientId === clientId && !steps.has(step)) {
+        steps.add(step)
+        assignment.lastStepMs = nowMs
+      }
+    }
   }
 
   requested(link: Link, { apiKey }: RequestHeader, request: unknown): void {
@@ -121,7 +141,7 @@ export class Positions implements Facts {
     const nowMs = this.#clock.monotonicMs()
     for (const { memberId, partitions } of group.members) {
       const assignment = this.#assignments.get(group.groupId)?.get(memberId)
-      if (assignment === undefined || nowMs - (assignment.lookedUpMs ?? assignment.atMs) > FETCHES_WITHIN_MS) continue
+      if (assignment === undefined || nowMs - assignment.lastStepMs > STEP_WITHIN_MS) continue
       const missing = partitions
         .map(partitionKey)
         .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)

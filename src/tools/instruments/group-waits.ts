@@ -1,6 +1,5 @@
 import type { Positions } from '../../api/activity/positions.ts'
 import { GROUP_METADATA_TOPIC } from '../../api/internal-topics.ts'
-import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { GroupInfo } from '../client/group-types.ts'
 import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
@@ -13,14 +12,11 @@ import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
 /** The number of bytes to read in order to find the first batch after an offset. */
 const PEEK_BYTES = 4096
 
-/** Bounds the wait for positions also for a member that joins again and again. */
-const POSITIONS_WITHIN_MS = 3500
 const NO_COORDINATOR = 'it has no coordinator'
 
 /** Resolves when every member of a group has its partitions, and a position in each unless it does not fetch. */
 export async function waitForGroup(
   view: ClusterView,
-  clock: Clock,
   positions: Positions,
   groupId: string,
   options: GroupWaitOptions = {},
@@ -29,7 +25,7 @@ export async function waitForGroup(
   const { members = 1 } = options
   let last: GroupState = { groupId, state: 'Dead', members: [] }
   let cause: string | undefined
-  let assignedMs: number | undefined
+  let isAssigned = false
   const look = async () => {
     const group = await findGroup(view, groupId)
     const { state, members: joined } = group ?? last
@@ -37,10 +33,8 @@ export async function waitForGroup(
     if (lacksCoordinator(view, group)) cause = NO_COORDINATOR
     else if (state === 'Dead') cause = await describeMissing(view, groupId)
     else cause = missingInput(view, group) ?? (await shareGroupDelay(view, groupId))
-    const isAssigned = state === 'Stable' && joined.length >= members && cause === undefined
-    assignedMs = isAssigned ? (assignedMs ?? clock.monotonicMs()) : undefined
-    if (assignedMs === undefined) return undefined
-    if (clock.monotonicMs() - assignedMs > POSITIONS_WITHIN_MS) return last
+    isAssigned = state === 'Stable' && joined.length >= members && cause === undefined
+    if (!isAssigned) return undefined
     cause = await missingPosition(view, positions, group!)
     return cause === undefined ? last : undefined
   }
@@ -49,7 +43,7 @@ export async function waitForGroup(
     return await view.waits.until(look, () => [state(), withRefusal(view, cause)], options, { groupId })
   } catch (error) {
     // A paused member never fetches, which must not fail a wait with a short time limit.
-    if (error instanceof WaitTimeout && assignedMs !== undefined) return last
+    if (error instanceof WaitTimeout && isAssigned) return last
     throw error
   }
 }

@@ -11,12 +11,14 @@ import { heldBack } from './message-waits.ts'
 const DEFAULT_QUIET_MS = 100
 /** Of a longer gap between two looks only this much counts as quiet: the broker may not have read its sockets. */
 const MAX_STEP_MS = 25
+/** Spring creates its producer at the first send, and commits while that producer connects and backs off. */
+const START_FACTOR = 10
 const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /** A time without writes, at whose beginning all groups had caught up. */
 interface Quiet {
   readonly ends: ReadonlyMap<string, number>
-  readonly steps: number
+  readonly attempts: number
   lookedMs: number
   leftMs: number
 }
@@ -42,7 +44,9 @@ export async function waitForIdle(
   const writeSince = (before: Quiet, ends: Quiet['ends']): string | undefined => {
     const grown = [...ends.keys()].find((name) => ends.get(name) !== before.ends.get(name))
     if (grown !== undefined) return `went to ${grown}`
-    return groups || coming.steps === before.steps ? undefined : `attempt was that of client ${coming.lastClientId}`
+    return groups || coming.attempts === before.attempts
+      ? undefined
+      : `attempt was that of client ${coming.lastClientId}`
   }
   const obstacle = async (): Promise<string | undefined> => {
     if (quiet !== undefined && !hasPassed(quiet, clock.monotonicMs())) return notQuiet()
@@ -50,12 +54,12 @@ export async function waitForIdle(
     quiet = undefined
     const topics = await finishedTopics(view, groups)
     if (typeof topics === 'string') return withRefusal(view, topics)
-    const ends = (groups ? undefined : unansweredProduce(view, coming)) ?? endsOf(view, topics)
+    const ends = (groups ? undefined : comingWrite(view, coming, quietMs)) ?? endsOf(view, topics)
     if (typeof ends === 'string') return ends
     const write = before && writeSince(before, ends)
     if (write !== undefined) lastWrite = `; the last ${write}`
     else if (before !== undefined) return undefined
-    quiet = { ends, steps: coming.steps, lookedMs: clock.monotonicMs(), leftMs: quietMs }
+    quiet = { ends, attempts: coming.attempts, lookedMs: clock.monotonicMs(), leftMs: quietMs }
     return notQuiet()
   }
   await view.waits.untilNo(obstacle, 'the application is not idle', options)
@@ -67,7 +71,9 @@ function hasPassed(quiet: Quiet, nowMs: number): boolean {
   return quiet.leftMs <= 0
 }
 
-function unansweredProduce(view: ClusterView, coming: ComingWrites): string | undefined {
+function comingWrite(view: ClusterView, coming: ComingWrites, quietMs: number): string | undefined {
+  const starting = coming.startingClient(START_FACTOR * quietMs)
+  if (starting !== undefined) return `client ${starting} has just connected, and may be about to write`
   const waiting = view.brokers.flatMap(({ server }) => [...server.connections]).find((one) => coming.awaitsAnswer(one))
   return waiting && `a Produce request of client ${waiting.clientId} is not answered`
 }

@@ -73,7 +73,7 @@ export class Instruments {
   readonly #activity: ActivityLog
   readonly #positions: Positions
   readonly #cleared: ClearedOffsets
-  readonly #comingWrites = new ComingWrites()
+  readonly #comingWrites: ComingWrites
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
@@ -88,6 +88,7 @@ export class Instruments {
     })
     this.#view = new ClusterView(nodes, waits, options.faultyNodes)
     this.#positions = new Positions(system.clock)
+    this.#comingWrites = new ComingWrites(system.clock)
     this.#cleared = new ClearedOffsets(this.#view)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
@@ -187,7 +188,7 @@ export class Instruments {
       messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
         waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
-      waitForGroup: (...args) => waitForGroup(view, clock, this.#positions, ...args),
+      waitForGroup: (...args) => waitForGroup(view, this.#positions, ...args),
       waitForIdle: (options = {}) => waitForIdle(view, clock, this.#comingWrites, options),
       waitForNoLag: (...args) => waitForNoLag(view, ...args),
       waitForPartition: (...args) => waitForPartition(view, ...args),

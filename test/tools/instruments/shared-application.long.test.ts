@@ -148,6 +148,17 @@ t.test('waitForIdle follows a loop, outlasts a write after the commit, and names
   t.same([await broker.messages('orders'), (await broker.messages('invoices')).length], [[], 1])
 })
 
+t.test('waitForIdle gives a producer that has just connected time for its first write', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const producer = kafka.producer({ idempotent: true })
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  const wait = () => broker.waitForIdle({ ...SOON, quietMs: 60_000 })
+  await t.rejects(wait(), { message: /client kafkajs has just connected/ })
+  await producer.send({ topic: 'orders', messages: [{ value: 'a' }] })
+  await t.rejects(wait(), { message: /there were no 60000 ms without writes/ })
+})
+
 t.test('a running consumer cannot create a topic during reset or restore, and resumes from the snapshot', async (t) => {
   const { broker, kafka } = await start(t, { orders: { partitions: 3, seed: [{ partition: 2, value: 'seed' }] } })
   const { received } = await service(t, kafka, 'billing', 'orders')
