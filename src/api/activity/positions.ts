@@ -7,6 +7,9 @@ import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
 
 /** A member that makes no progress for this long is paused, or does not poll. Test runners give a test 5 seconds. */
 const STEP_WITHIN_MS = 2000
+/** A wait must also have looked this often, since on a busy machine the broker itself may use up that time. */
+const STEP_WITHIN_LOOKS = 50
+const STARTED_WITHIN_MS = 30_000
 const MAX_TRACKED = 10_000
 
 interface TopicPartition {
@@ -26,6 +29,7 @@ interface Assignment {
   readonly atMs: number
   /** When its client last asked for an offset that it had not asked for since the assignment. */
   lastStepMs: number
+  looksSinceStep: number
 }
 
 /** The last Fetch of a connection, with the partitions that its session implies. */
@@ -63,7 +67,7 @@ export class Positions implements Facts {
   assigned({ clientId }: Link, { groupId, memberId }: Member): void {
     const members = this.#assignments.get(groupId) ?? new BoundedMap<string, Assignment>(MAX_TRACKED)
     const atMs = this.#clock.monotonicMs()
-    const assignment = { clientId, atMs, lastStepMs: atMs }
+    const assignment = { clientId, atMs, lastStepMs: atMs, looksSinceStep: 0 }
     this.#assignments.set(groupId, members.set(memberId, assignment))
     this.#starting.set(assignment, new Set())
   }
@@ -89,10 +93,11 @@ export class Positions implements Facts {
   #step({ clientId }: Link, step: string): void {
     const nowMs = this.#clock.monotonicMs()
     for (const [assignment, steps] of this.#starting) {
-      if (nowMs - assignment.lastStepMs > STEP_WITHIN_MS) this.#starting.delete(assignment)
+      if (nowMs - assignment.lastStepMs > STARTED_WITHIN_MS) this.#starting.delete(assignment)
       else if (assignment.clientId === clientId && !steps.has(step)) {
         steps.add(step)
         assignment.lastStepMs = nowMs
+        assignment.looksSinceStep = 0
       }
     }
   }
@@ -139,15 +144,17 @@ export class Positions implements Facts {
   missingIn(group: Group, others: readonly Group[]): string | undefined {
     const claims = this.#claimsOf([group, ...others])
     const nowMs = this.#clock.monotonicMs()
+    let first: string | undefined
     for (const { memberId, partitions } of group.members) {
       const assignment = this.#assignments.get(group.groupId)?.get(memberId)
-      if (assignment === undefined || nowMs - assignment.lastStepMs > STEP_WITHIN_MS) continue
+      if (assignment === undefined) continue
+      if (++assignment.looksSinceStep > STEP_WITHIN_LOOKS && nowMs - assignment.lastStepMs > STEP_WITHIN_MS) continue
       const missing = partitions
         .map(partitionKey)
         .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)
-      if (missing !== undefined) return `member ${memberId} has not fetched from ${missing} yet`
+      if (missing !== undefined) first ??= `member ${memberId} has not fetched from ${missing} yet`
     }
-    return undefined
+    return first
   }
 
   #claimsOf(groups: readonly Group[]): Map<string, Claims> {
