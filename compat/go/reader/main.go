@@ -15,9 +15,10 @@ type printer struct{}
 
 func (printer) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (printer) Cleanup(sarama.ConsumerGroupSession) error { return nil }
-func (printer) ConsumeClaim(_ sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
+func (printer) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for message := range claim.Messages() {
 		fmt.Println(string(message.Value))
+		session.MarkMessage(message, "")
 	}
 	return nil
 }

@@ -137,6 +137,15 @@ t.test('a share group', async (t) => {
     },
   )
 
+  await t.test('is idle after clear(), and then gets only the next record', async (t) => {
+    await broker.produce(TOPIC, ['cleared'])
+    await t.rejects(broker.waitForIdle({ groups: [GROUP], timeoutMs: 1 }), /group workers has not caught up/)
+    await broker.clear()
+    await broker.waitForIdle({ groups: [GROUP], quietMs: 0 })
+    await broker.produce(TOPIC, ['next'])
+    t.equal(await odradek('consume', TOPIC, '--group', GROUP, '-n', '1'), 'next\n')
+  })
+
   await t.test('can be deleted with the command "odradek groups delete"', async (t) => {
     await odradek('groups', 'delete', GROUP)
     t.notMatch(await odradek('groups', 'list'), /workers/)
