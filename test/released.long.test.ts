@@ -176,13 +176,16 @@ for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(
   })
 
   t.test(`the store of release ${release} is restored without its disk`, async (t) => {
-    const tieredStorage = join(unpack(t, folder, TIERED), 'store')
+    const home = unpack(t, folder, TIERED)
+    const tieredStorage = join(home, 'store')
+    // The store ends where the only local segment begins.
+    const local = readdirSync(join(home, 'data', 'events-0')).find((name) => name.endsWith('.log'))!
     const broker = await startBroker({ tieredStorage, restore: true, config: QUICK_TIERING, logLevel: 'error' })
     t.teardown(() => broker.stop())
     const numbers = (await broker.messages('events')).map(({ value }) => Number(value))
     t.strictSame(
       numbers,
-      Array.from({ length: 3940 }, (_, index) => index + 1),
+      Array.from({ length: Number.parseInt(local, 10) }, (_, index) => index + 1),
     )
   })
 }
