@@ -116,8 +116,8 @@ export class Account {
   }
 
   #began(fact: Seen<'began'>): void {
-    const { reader, claims } = this.#readers.began(fact)
     const newLeaderMs = this.#newLeaders.get(`${fact.topic} ${fact.partition}`) ?? 0
+    const { reader, claims } = this.#readers.began(fact, newLeaderMs)
     const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim), newLeaderMs))
     for (const [at, claim] of claims.entries()) {
       const progress = this.#progressOf(claim)

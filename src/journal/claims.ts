@@ -46,6 +46,8 @@ export interface Claim extends OfPartition {
   sinceMs: number
   /** The commit that the client has looked up and not yet read from. */
   lookUp: { readonly offset: number; readonly atMs: number } | undefined
+  /** The last commit of its member. */
+  commit?: number
   /** The readers that may serve it, of which only the last ones are kept when they have closed. */
   readers: Reader[]
   readonly spot: Spot
@@ -89,15 +91,24 @@ export function close(reader: Reader): void {
   reader.spot.readers.delete(reader)
 }
 
-/** Returns the claims of the first of these kinds that has any. */
-export function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>): Claim[] {
+/**
+ * Returns the claims of the first of these kinds that has any.
+ * @param newLeaderMs when the partition's leader last changed
+ */
+export function candidates(
+  reader: Reader,
+  former: Reader | undefined,
+  fact: Seen<'began'>,
+  newLeaderMs: number,
+): Claim[] {
   const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.fetcher.readers))?.groupIds ?? []
   const free = freeClaims(reader.spot, reader.nodeId).filter((claim) => fitsSoftware(claim, reader.fetcher))
   const own = free.filter(
     ({ groupId, member }) => ofConnection.includes(groupId) || member?.connection === reader.fetcher.key,
   )
   const ofMembers = free.filter(({ member }) => member?.connection)
-  const fitting = (claims: Claim[]) => claims.filter((claim) => fitsOffset(claim, fact))
+  const fitting = (claims: Claim[]) =>
+    claims.filter((claim) => fitsOffset(claim, fact) || isAnywhere(claim, newLeaderMs))
   const isCurrent = ({ member, lookUp }: Claim) => !member && fact.atMs - (lookUp?.atMs ?? fact.atMs) <= LOOK_UP_MS
   const kinds = [fitting(own), own, fitting(ofMembers), fitting(free.filter(isCurrent)), ofMembers]
   return kinds.find((claims) => claims.length > 0) ?? []
@@ -171,8 +182,12 @@ export function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
   return [...claims.values()].filter(({ groupId }) => !taken.has(groupId))
 }
 
-function fitsOffset({ lookUp, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
-  if (readers.some(({ position }) => position === offset)) return true
+/** A member may have begun at a former leader, or before the journals, and so be at any offset. */
+const isAnywhere = ({ member, readers, lookUp, sinceMs }: Claim, newLeaderMs: number): boolean =>
+  member !== undefined && readers.length === 0 && (lookUp?.atMs ?? sinceMs) <= newLeaderMs
+
+function fitsOffset({ lookUp, commit, readers }: Claim, { offset, logStart, logEnd, isEnd }: Seen<'began'>): boolean {
+  if (commit === offset || readers.some(({ position }) => position === offset)) return true
   if (lookUp === undefined) return false
   const isValid = logStart <= lookUp.offset && lookUp.offset <= logEnd
   return isValid ? offset === lookUp.offset : offset === logStart || isEnd

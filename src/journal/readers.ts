@@ -95,12 +95,12 @@ export class Readers {
   }
 
   /** Returns the new reader, and the claims that it may serve as they were before. */
-  began(fact: Seen<'began'>): { readonly reader: Reader; readonly claims: readonly Claim[] } {
+  began(fact: Seen<'began'>, newLeaderMs: number): { readonly reader: Reader; readonly claims: readonly Claim[] } {
     const fetcher = this.#fetcherOf(fact)
     fetcher.software = fact.software
     const former = fetcher.readers.get(partitionKey(fact))
     const reader = this.#open(fact, fact.offset)
-    const claims = candidates(reader, former, fact)
+    const claims = candidates(reader, former, fact, newLeaderMs)
     weigh(fetcher, claims, fact)
     reader.isAdopted = claims.some(
       ({ member, sinceMs }) => member && sinceMs === 0 && member.connection !== fetcher.key,
@@ -130,10 +130,12 @@ export class Readers {
     const { groupId, offset } = fact
     const spot = this.#spots.get(spotKey(fact))
     if (spot === undefined) return
+    const claim = spot.claims.get(groupId)
+    if (claim?.member) claim.commit = offset
     const readers = [...spot.readers]
     const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
     const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))
-    const served = new Set([...ofGroup, ...(spot.claims.get(groupId)?.readers ?? [])])
+    const served = new Set([...ofGroup, ...(claim?.readers ?? [])])
     const come = [...served].filter(
       (one) => hasCome(one) && one.start < offset && (one.isOpen || !one.fetcher.hasDefaultId),
     )
@@ -145,8 +147,8 @@ export class Readers {
     )
     if (only === undefined || other !== undefined || only.start === offset) return
     // A group can commit its first position before it has a reader.
-    const lacksReader = freeClaims(spot, only.nodeId).some((claim) => claim.groupId === groupId && claim.member)
-    const { offset: lookedUp = -1 } = spot.claims.get(groupId)?.lookUp ?? {}
+    const lacksReader = claim?.member !== undefined && freeClaims(spot, only.nodeId).includes(claim)
+    const { offset: lookedUp = -1 } = claim?.lookUp ?? {}
     const hasReadOn = only.start <= lookedUp && lookedUp < offset
     if (lacksReader && (ofGroup.length > 0 || (only.fetcher.hasDefaultId && !hasReadOn))) return
     narrow(only, [groupId])

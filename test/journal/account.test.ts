@@ -213,6 +213,15 @@ t.test('a reader that began at a leader whose journal is lost has skipped nothin
   t.equal(scene.tell().at(-1), 'billing continued orders-0 at 3, on a new connection to broker 2')
 })
 
+t.test('a member whose reads are lost with the former leader may be at any offset', async (t) => {
+  const scene = new Scene()
+  scene.commits.set('audit', 0).set('billing', 2)
+  for (const groupId of ['audit', 'billing']) scene.consumer(groupId).join()
+  scene.note(1, 'replicas', { ...PLACE, topicId: 'id', partitionEpoch: 1, leader: 1, formerLeader: 2, isr: [1] })
+  scene.begin(scene.connect(), 2)
+  t.match(scene.tell().at(-1), /^one of audit, billing /)
+})
+
 t.test('the end of a first connection, which another follows at once, is not told', async (t) => {
   const scene = new Scene()
   scene.note(1, 'connected', { connection: 1 })
