@@ -97,6 +97,7 @@ export class Retention {
   }
 
   #isBeyondAge(segment: Segment): boolean {
+    if (segment.needsTimestampScan) return false
     if (!segment.damage.hasOffsets && !this.#isExpired(segment.largestTimestampMs)) return false
     const newestMs = this.#newestMs(segment)
     return newestMs !== undefined && this.#isExpired(newestMs)
@@ -106,6 +107,7 @@ export class Retention {
   get awaitsAge(): boolean {
     const { config, segments, dir, logStartOffset, localLogStartOffset } = this.#log
     if (!isDeleted(config) || isFutureDir(dir) || logStartOffset < localLogStartOffset) return false
+    if (segments.first.needsTimestampScan) return true
     return this.#isExpired(segments.first.largestTimestampMs) && this.#newestMs(segments.first) === undefined
   }
 
@@ -128,6 +130,7 @@ export class Retention {
   #warnOfFutureTimestamp(): void {
     const { segments, environment, dir } = this.#log
     const { first } = segments
+    if (first.needsTimestampScan) return
     const { timestamp } = first.maxTimestamp
     if (first === this.#warnedOf || timestamp <= environment.clock.wallMs() + CLOCK_SKEW_MS) return
     this.#warnedOf = first

@@ -208,9 +208,14 @@ export class Segment {
    * that timestamp first appears.
    */
   get maxTimestamp(): TimestampOffset {
-    this.#max ??=
-      this.timeIndex.count === 0 && this.timeIndex.hasBadBlock ? this.#readMaxTimestamp() : this.timeIndex.last()
+    if (this.needsTimestampScan) this.readSync(this.scanMaxTimestamp())
+    this.#max ??= this.timeIndex.last()
     return this.#max
+  }
+
+  /** True while `maxTimestamp` would block for `scanMaxTimestamp`, because the disk cannot read the time index. */
+  get needsTimestampScan(): boolean {
+    return this.#max === undefined && this.timeIndex.count === 0 && this.timeIndex.hasBadBlock
   }
 
   /** False while `maxTimestamp` would read the time index. */
@@ -569,20 +574,15 @@ export class Segment {
     this.#sharedBytes = 0
   }
 
-  /**
-   * Finds the segment's largest timestamp by checking the last entry of the time index and the batches that follow that
-   * entry.
-   */
-  #readMaxTimestamp(): TimestampOffset {
-    let max = this.timeIndex.last()
-    const from = this.offsetIndex.lookup(max.offset).position
-    this.readSync(
-      this.find(from, (batch) => {
-        if (batch.maxTimestamp > max.timestamp) max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
-        return false
-      }),
-    )
-    return max
+  /** Takes `maxTimestamp` from the batch headers. */
+  *scanMaxTimestamp(): Reading<void> {
+    let max = { timestamp: -1, offset: this.baseOffset }
+    yield* this.find(0, (batch) => {
+      if (batch.maxTimestamp > max.timestamp) max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
+      return false
+    })
+    // An append or a truncation may have set it meanwhile.
+    this.#max ??= max
   }
 
   /**

@@ -450,10 +450,16 @@ export class Partition {
     const { offset, logStartOffset } = stored
     const { leaderEpoch } = this
     const history = logStartOffset < offset ? stored : undefined
+    let end = this.log.logEndOffset
+    const afterCut = () => {
+      end = this.log.logEndOffset
+    }
     // Only a leader that serves no one may be seen between two slices.
-    const options = { keepAs: 'outdated', isWanted: () => this.awaitsStore } as const
+    const options = { keepAs: 'outdated', isWanted: () => this.awaitsStore, afterCut } as const
     const isDone = this.awaitsStore && (await this.truncate({ kind: 'restart', at: offset, history }, options))
     if (!this.isLeader || this.#leaderEpoch !== leaderEpoch || this.log.isClosed) return
+    // The wait for the store has run out meanwhile, and the leader has taken records.
+    if (this.log.logEndOffset !== end) return
     if (!isDone) this.restartAt(offset, 'outdated', history)
     this.#epochStartOffset = offset
     this.log.assignEpoch(this.#leaderEpoch, offset)

@@ -188,6 +188,23 @@ staysLevel('a search by timestamp', MANY_SEGMENTS, async (t, s) => {
   t.equal(await s.countRunning(() => s.log.offsetForTimestamp(s.c.time.wallMs())), undefined)
 })
 
+async function restartWithUnreadableTimeIndex(s: Scene): Promise<void> {
+  s.log.roll()
+  await s.restart()
+  s.c.node(1).disk.failReads(s.log.segments[0]!.timeIndex.path, { start: 0, end: 1 })
+}
+
+staysLevel('retention with a bad block in a time index', LARGE_SEGMENT, async (t, s) => {
+  await restartWithUnreadableTimeIndex(s)
+  await s.countRunning(() => s.c.node(1).logs.cleaner.removeOldSegments())
+  t.same([s.log.logStartOffset, s.log.segments[0]!.knowsMaxTimestamp], [0, true])
+})
+
+staysLevel('a search by timestamp with a bad block in a time index', LARGE_SEGMENT, async (t, s) => {
+  await restartWithUnreadableTimeIndex(s)
+  t.match(await s.countRunning(() => s.log.offsetForTimestamp(1)), { offset: 0 })
+})
+
 staysLevel('a repair', { ...LARGE_SEGMENT, batches: 36 }, async (t, s) => {
   const { path, sizeBytes } = s.log.segments[0]!
   const { disk } = s.c.node(1)

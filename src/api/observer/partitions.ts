@@ -158,8 +158,9 @@ function dueEnd(log: Log, ageMs: (timestampMs: number) => number): number | unde
   const { segments, config } = log
   const from = compactedTo(log)
   const minLagMs = config['min.compaction.lag.ms']
-  const isRecent = ({ baseOffset, largestTimestampMs }: Log['segments'][number]) =>
-    baseOffset >= from && minLagMs > 0 && ageMs(largestTimestampMs) < minLagMs
+  // The timestamp comes last, because it loads the segment's time index.
+  const isRecent = (segment: Log['segments'][number]) =>
+    segment.baseOffset >= from && minLagMs > 0 && ageMs(segment.largestTimestampMs) < minLagMs
   const to = (segments.find(isRecent) ?? segments.at(-1)!).baseOffset
   return sizeBetween(log, from, to) > sizeBetween(log, 0, to) * config['min.cleanable.dirty.ratio'] ? to : undefined
 }

@@ -109,7 +109,7 @@ export class Compaction {
   }
 
   *#loadTimestamps(dirty: readonly Segment[]): DiskWork {
-    if (this.#log.config['min.compaction.lag.ms'] > 0) yield* loadMaxTimestamps(dirty)
+    if (this.#log.config['min.compaction.lag.ms'] > 0) yield* loadMaxTimestamps(this.#log.environment.files, dirty)
     for (const segment of dirty) {
       segment.firstTimestamp()
       yield

@@ -1,5 +1,6 @@
-import type { DiskWork } from '../disk-work.ts'
-import { briefly, type Reading } from '../read/disk-reader.ts'
+import { type DiskWork, reads } from '../disk-work.ts'
+import type { OpenFiles } from '../open-files.ts'
+import { briefly, inFile, type Reading } from '../read/disk-reader.ts'
 import { walk } from '../read/locate.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
@@ -81,9 +82,14 @@ export function* readInheritedMax(segment: Segment): Reading<void> {
 }
 
 /** Reads the time indexes that no one has needed since the start, up to the first segment that reaches `untilMs`. */
-export function* loadMaxTimestamps(segments: readonly Segment[], untilMs = Number.POSITIVE_INFINITY): DiskWork<true> {
+export function* loadMaxTimestamps(
+  files: OpenFiles,
+  segments: readonly Segment[],
+  untilMs = Number.POSITIVE_INFINITY,
+): DiskWork<true> {
   for (const segment of segments) {
     if (!segment.knowsMaxTimestamp) yield
+    if (segment.needsTimestampScan) yield* reads(files, inFile(segment.path, segment.scanMaxTimestamp()))
     if (segment.maxTimestamp.timestamp >= untilMs) break
   }
   return true

@@ -22,6 +22,7 @@ import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { readSegmentEnds, type SegmentEnds } from './own-segments.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
@@ -583,14 +584,19 @@ export class LogManager {
   }
 
   /** Takes the present segments for this node's own, in development. Call it before the logs take records. */
-  listOwnSegments(): void {
+  listOwnSegments(ends?: SegmentEnds): void {
     const { ownSegments } = this.environment
     for (const { path: dir } of this.#dirs.online) {
       const logs = [...this.#everyLog()].filter((log) => path.dirname(log.dir) === dir)
       this.#guardDir(dir, () =>
-        this.config['odradek.auto.recover.enable'] ? ownSegments.list(dir, logs) : ownSegments.forget(dir),
+        this.config['odradek.auto.recover.enable'] ? ownSegments.list(dir, logs, ends) : ownSegments.forget(dir),
       )
     }
+  }
+
+  *#renewOwnSegments(): DiskWork {
+    if (this.#dirs.online.some((dir) => this.environment.ownSegments.isDue(dir.path)))
+      this.listOwnSegments(yield* readSegmentEnds([...this.#everyLog()]))
   }
 
   /**
@@ -693,9 +699,7 @@ export class LogManager {
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.#tasks.everyAsync(SET_ASIDE_CHECK_MS, () => this.#inSlices(this.environment.setAside.expire()))
     this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
-    this.#tasks.every(OWN_SEGMENTS_CHECK_MS, () => {
-      if (this.#dirs.online.some((dir) => this.environment.ownSegments.isDue(dir.path))) this.listOwnSegments()
-    })
+    this.#tasks.everyAsync(OWN_SEGMENTS_CHECK_MS, () => this.#inSlices(this.#renewOwnSegments()))
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {

@@ -3,6 +3,7 @@ import { crc32c } from '../../../protocol/checksum.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { type Disk, DiskError, type DiskFile, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import type { DiskWork } from '../disk-work.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
 import type { Segment } from '../segment.ts'
 
@@ -35,6 +36,9 @@ interface ListedLog {
   readonly logStartOffset: number
   readonly segments: readonly Segment[]
 }
+
+/** The lines for the ends of segments. Each holds until its segment grows or is cut. */
+export type SegmentEnds = Map<Segment, Pick<Segment, 'writtenBytes' | 'truncations'> & { lines: string[] }>
 
 /**
  * Lists the segments that a node has written, so that a start in development notices those of another run (ADR 30).
@@ -84,11 +88,11 @@ export class OwnSegments {
   }
 
   /** Takes all logs of a directory for the node's own. Call it when the start has acted on `hasForeignFiles`. */
-  list(logDir: string, logs: readonly ListedLog[]): void {
+  list(logDir: string, logs: readonly ListedLog[], ends?: SegmentEnds): void {
     this.#stored.delete(logDir)
     this.#write(logDir, { create: true }, (file) => {
       const head = this.brokerEpoch === undefined ? '' : `${REGISTERED} ${this.brokerEpoch}\n`
-      const lines = Buffer.from(head + logs.map((log) => linesOf(log.dir, contentOf(log))).join(''))
+      const lines = Buffer.from(head + logs.map((log) => linesOf(log.dir, contentOf(log, ends))).join(''))
       // A rename would need a sync. The version comes last, so that a list which a kill has cut is none.
       file.truncate(0)
       if (lines.length > 0) file.write(VERSION.length, [lines])
@@ -181,10 +185,29 @@ const nameOf = (dir: string): string => partitionDirName(parseDirName(path.basen
 const linesOf = (dir: string, fields: readonly string[]): string =>
   fields.map((field) => `${nameOf(dir)} ${field}\n`).join('')
 
-const contentOf = ({ logStartOffset, segments }: ListedLog): string[] => [
+const contentOf = ({ logStartOffset, segments }: ListedLog, ends?: SegmentEnds): string[] => [
   ...(logStartOffset > 0 ? [String(logStartOffset)] : []),
-  ...segments.flatMap((segment) => endOf(segment)),
+  ...segments.flatMap((segment) => {
+    const known = ends?.get(segment)
+    if (known?.writtenBytes !== segment.writtenBytes || known.truncations !== segment.truncations) return endOf(segment)
+    return known.lines
+  }),
 ]
+
+/** Reads ahead for `list`, which then reads only the segments that have changed since. */
+export function* readSegmentEnds(logs: readonly (ListedLog & { readonly isClosed: boolean })[]): DiskWork<SegmentEnds> {
+  const ends: SegmentEnds = new Map()
+  for (const log of logs) {
+    for (const segment of [...log.segments]) {
+      if (log.isClosed || segment.isRemoved) continue
+      const { writtenBytes, truncations } = segment
+      // `list` meets a disk error again, and handles it.
+      unlessFailed(undefined, () => void ends.set(segment, { writtenBytes, truncations, lines: endOf(segment) }))
+      yield
+    }
+  }
+  return ends
+}
 
 /** This sample holds only until the next append, which must therefore add its own. */
 function endOf(segment: Segment, end = segment.writtenBytes): string[] {

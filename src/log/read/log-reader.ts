@@ -325,7 +325,9 @@ export class LogReader {
   }
 
   readAge(segment: Segment): Promise<void> {
-    return this.#readSegment(segment, () => readInheritedMax(segment))
+    return this.#readSegment(segment, () =>
+      segment.needsTimestampScan ? segment.scanMaxTimestamp() : readInheritedMax(segment),
+    )
   }
 
   get #lacksTimestamps(): boolean {
@@ -334,7 +336,8 @@ export class LogReader {
 
   async #loadTimestamps(untilMs?: number): Promise<void> {
     const log = this.#log
-    while (!(await log.inSlices(loadMaxTimestamps(log.segments.all, untilMs)))) log.ensureOnline()
+    while (!(await log.inSlices(loadMaxTimestamps(log.environment.files, log.segments.all, untilMs))))
+      log.ensureOnline()
   }
 
   async maxTimestamp(): Promise<FoundRecord | undefined> {

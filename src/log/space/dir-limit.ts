@@ -59,6 +59,8 @@ export class DirLimit {
     // If the other logs alone exceed the limit, every new record would go at once, and in vain.
     const canBeMet = excessBytes < sizeOf(shrinkable)
     const candidates = canBeMet ? yield* firstSegments(shrinkable, excessBytes) : []
+    // Retention or the deletion of a topic may have made room meanwhile.
+    excessBytes = Math.min(excessBytes, sizeOf(logs.filter(({ isClosed }) => !isClosed)) - limitBytes)
     for (const { log, segment } of candidates.sort((one, other) => one.newestMs - other.newestMs)) {
       if (excessBytes <= 0) break
       yield
@@ -110,6 +112,7 @@ const sizeOf = (logs: readonly Log[]): number => logs.reduce((sum, { sizeBytes }
 function* firstSegments(logs: readonly Log[], wantedBytes: number): DiskWork<Candidate[]> {
   const found: Candidate[] = []
   for (const log of logs) {
+    if (log.isClosed) continue
     const end = removableEnd(log)
     let [newestMs, bytes] = [Number.NEGATIVE_INFINITY, 0]
     for (const [index, segment] of log.segments.entries()) {

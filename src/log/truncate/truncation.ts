@@ -33,6 +33,8 @@ export interface TruncationOptions {
   readonly keepAs?: SetAsideReason | undefined
   /** The truncation is given up as soon as this returns false. */
   isWanted?(): boolean
+  /** Called if the disk had no room for the copy that is set aside. The cut follows, unless it is no longer wanted. */
+  onNoRoom?(): void
   /** Called once, just before the first record goes. */
   beforeCut?(): void
   /** Called in the same step as each change of the log's end or of its leader epochs. */
@@ -157,8 +159,13 @@ export class LogTruncation {
     try {
       const { cut, producers } = yield* this.#plan(segment, offset, replayed)
       const { path: file, baseOffset, sizeBytes } = segment
-      if (this.#aside !== undefined && cut.batchPosition < sizeBytes)
+      if (this.#aside !== undefined && cut.batchPosition < sizeBytes) {
         yield* this.#aside.add([{ file, baseOffset, copy: { from: cut.batchPosition, to: sizeBytes } }])
+        if (this.#aside.dir === undefined) {
+          this.#options.onNoRoom?.()
+          yield
+        }
+      }
       yield* truncator.expectCut(cut.endOffset)
       // The sync of the cut may have to block, and must not find the records of the last minute unwritten.
       if (cut.position < sizeBytes && !segment.isSynced) yield* this.#sync(() => segment.flush(false))

@@ -19,6 +19,8 @@ import { findOtherHistory } from './history-check.ts'
 
 type Cause = 'refetched' | 'diverged'
 
+const NO_ROOM = 'the disk is too full to set aside the records that the leader lacks'
+
 /** Truncates or restarts the logs of a fetcher that do not continue into the leader's. */
 export class FollowerTruncator {
   readonly #context: FetcherContext
@@ -125,14 +127,21 @@ export class FollowerTruncator {
       return
     }
     if (truncation.kind === 'cut' && keepAs === 'diverged' && !partition.log.canSetAside(truncation.to)) {
-      this.#schedule.refuse(state, 'the disk is too full to set aside the records that the leader lacks')
+      this.#schedule.refuse(state, NO_ROOM)
       return
     }
     const beforeCut = () => {
       // A follower that the leader makes fetch the whole log again has not diverged.
       if (truncation.kind === 'cut' && !isRefetched) this.#context.onDivergence?.(partition, truncation.to)
     }
-    await state.truncate(truncation, { keepAs, beforeCut, isWanted: () => this.#schedule.isCurrent(state) })
+    // Appends and the copies of other partitions may take the room meanwhile.
+    let lacksRoom = false
+    const onNoRoom = () => {
+      lacksRoom = keepAs === 'diverged'
+    }
+    const isWanted = () => !lacksRoom && this.#schedule.isCurrent(state)
+    await state.truncate(truncation, { keepAs, beforeCut, onNoRoom, isWanted })
+    if (lacksRoom && this.#schedule.isCurrent(state)) this.#schedule.refuse(state, NO_ROOM)
     const to = state.fetchOffset
     if (to === logEndOffset) return
     const { topic, index } = partition

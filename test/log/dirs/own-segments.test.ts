@@ -1,6 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
+import { readSegmentEnds } from '../../../src/log/dirs/own-segments.ts'
+import { runAtOnce } from '../../../src/log/disk-work.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
+import { CountingDisk } from '../counting-disk.ts'
 import { batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
 
 const FILE = '/data/own-segment-checkpoint'
@@ -32,6 +35,12 @@ t.test('no change that a log makes itself looks foreign after a kill', async (t)
     rewrite: async (w, n) => w.log.segments[n]?.sizeBytes && w.log.repair.rewrite(w.log.segments[n]),
     roll: (w) => w.log.roll(),
     list,
+    listAfterChanges: (w, n) => {
+      const ends = runAtOnce(readSegmentEnds([w.log]))
+      w.log.truncateTo(Math.max(w.log.logStartOffset, w.log.logEndOffset - (n % 2)))
+      append(w, n % 3)
+      w.environment.ownSegments.list('/data', [w.log], ends)
+    },
   }
   const history = fc.array(fc.tuple(fc.constantFrom('append', 'append', 'kill', ...Object.keys(steps)), fc.nat(5)), {
     size: 'medium',
@@ -111,4 +120,17 @@ t.test('a long list is due to be written anew', async (t) => {
   list(w)
   t.equal(String(w.disk.peek(FILE)), '0\n')
   t.notOk(ownSegments.isDue('/data'))
+})
+
+t.test('a new list reads the segments in slices', async (t) => {
+  const w = listedLog()
+  const { ownSegments, worker } = w.environment
+  const disk = new CountingDisk(w.disk, w.time)
+  append(w, 600)
+  await w.time.settle()
+  disk.reset()
+  const listing = worker.run(readSegmentEnds([w.log])).then((ends) => ownSegments.list('/data', [w.log], ends))
+  await Promise.all([listing, w.time.settle()])
+  t.ok(disk.worstTurn.operations < w.log.segments.length / 2)
+  t.notOk(isForeignAfterKill(w))
 })
