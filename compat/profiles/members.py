@@ -43,7 +43,9 @@ class Member:
         return options | {"group_id": self.name, "enable_auto_commit": self.commits_itself}
 
     def kafka_python(self):
-        consumer = kafka.KafkaConsumer(self.name, **self.python_options())
+        # Version 2 gives up after 2 s for its first answer, which a late or stalled broker exceeds.
+        patience = {"api_version_auto_timeout_ms": 30_000} if self.protocol else {}
+        consumer = kafka.KafkaConsumer(self.name, **self.python_options(), **patience)
         if self.mode == "once":
             self.say("waits")
             for records in consumer.poll(10_000).values():

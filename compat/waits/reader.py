@@ -11,7 +11,9 @@ def show(value):
 if client == "kafka-python":
     from kafka import KafkaConsumer
 
-    for record in KafkaConsumer(name, bootstrap_servers=bootstrap, group_id=name):
+    # Version 2 gives up after 2 s for its first answer, which a busy machine can exceed.
+    patience = {key: 30_000 for key in ["api_version_auto_timeout_ms"] if key in KafkaConsumer.DEFAULT_CONFIG}
+    for record in KafkaConsumer(name, bootstrap_servers=bootstrap, group_id=name, **patience):
         show(record.value)
 elif client == "aiokafka":
     import asyncio

@@ -27,7 +27,8 @@ async function forEachClient(clients, flags, play) {
   const failures = (await Promise.allSettled(plays)).flatMap(({ reason }) => reason ?? [])
   broker.signal('SIGTERM')
   await broker.exited
-  if (failures.length > 0) throw new AggregateError(failures, `${failures.length} clients have failed`)
+  if (failures.length > 0)
+    throw new AggregateError(failures, `${failures.length} clients have failed\n${broker.stderr}`)
 }
 
 /** Sends `signal` to a reader of each client, and waits until its successor has read. */
@@ -74,7 +75,8 @@ replacing('a killed reader makes way at once', { ...KILLED, clients: Object.keys
 // Here the connections of one client lead to different brokers.
 replacing('a killed reader makes way at once on three brokers', { ...KILLED, clients: ALL, flags: ['--brokers', '3'] })
 restarting('a killed reader makes way beside a second service', ['kcat', 'confluent-kafka', ...OLD], 1)
-restarting('each library restarts early 8 times beside a second service', [...ALL, ...OLD], 8)
+for (const client of [...ALL, ...OLD])
+  restarting(`${client} restarts early 8 times beside a second service`, [client], 8)
 replacing('a dead reader of an unknown library keeps its session', {
   ...KILLED,
   clients: [UNKNOWN],

@@ -39,6 +39,15 @@ const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs', 'Platformatic'
 const KAFKA_GO_TIMEOUT_MS = 4500
 /** No connection counts as idle sooner. librdkafka closes one up to 2 s before its limit. */
 const MIN_IDLE_MS = 2500
+/** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
+const USUAL_SPREAD_MS = 250
+export const MAX_SPREAD_MS = 2000
+
+/** A longer gap counts only if no request came in it, and one of the two was busy fetching, and so was not idle. */
+export const areTogether = (first: Conversation, second: Conversation): boolean =>
+  second.endMs - first.endMs <= USUAL_SPREAD_MS ||
+  (second.lastActiveMs - first.endMs <= USUAL_SPREAD_MS &&
+    [first, second].some((talk) => talk.fetches && silenceMs(talk) <= MIN_IDLE_MS))
 
 export function isEndOfProcess(
   talk: Conversation,

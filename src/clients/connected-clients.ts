@@ -3,14 +3,12 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
-import { type Closing, type Conversation, isEndOfProcess } from './closings.ts'
+import { areTogether, type Closing, type Conversation, isEndOfProcess, MAX_SPREAD_MS } from './closings.ts'
 import { LibraryClues } from './library.ts'
 import type { Link } from './link.ts'
 import { Presence } from './presence.ts'
 import { SHORTCUT } from './shortcuts.ts'
 
-/** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
-const TOGETHER_MS = 250
 const MAX_TOGETHER = 100
 /** Before 3.0 it shows itself only on its first connection, and closes that before it uses the next. */
 const CLOSES_BOOTSTRAP: Library = 'kafka-python'
@@ -160,9 +158,9 @@ export class ConnectedClients {
     const closing = { lastNumber: this.#count, connections: 0, fetchers: 0 }
     tracked.closing = closing
     include(closing, tracked)
-    client.closed = client.closed.filter(({ endMs }) => tracked.endMs - endMs <= TOGETHER_MS).slice(-MAX_TOGETHER)
+    client.closed = client.closed.filter(({ endMs }) => tracked.endMs - endMs <= MAX_SPREAD_MS).slice(-MAX_TOGETHER)
     for (const other of client.closed) {
-      if (tracked.number > other.closing!.lastNumber) continue
+      if (tracked.number > other.closing!.lastNumber || !areTogether(other, tracked)) continue
       include(closing, other)
       include(other.closing!, tracked)
     }

@@ -50,6 +50,23 @@ t.test('a connection that has closed just before a kill does not split the closi
   }
 })
 
+t.test(
+  'a fetching connection that ends a second later counts, unless it was idle or has been used since',
+  async (t) => {
+    for (const state of ['cut off', 'idle', 'used']) {
+      const clients = new Clients()
+      java(clients)
+      const { group, fetcher } = java(clients)
+      if (state === 'idle') clients.nowMs += 5000
+      group.close()
+      clients.nowMs += 1000
+      if (state === 'used') fetcher.send('FETCH/18')
+      fetcher.close()
+      t.equal(group.hasGone(), state === 'cut off', state)
+    }
+  },
+)
+
 t.test('a client that closes its idle connections lives while it has the one that fetches', async (t) => {
   const clients = new Clients()
   const { bootstrap, group, fetcher } = java(clients)
