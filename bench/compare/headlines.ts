@@ -11,6 +11,7 @@ const HEADLINES = [
   ['The same with TLS', 'TLS, Java producer', 'MB/s'],
   ['The same to 100 partitions', 'Java producer, 100 partitions', 'MB/s'],
   ['The same to three replicas', '3 nodes, Java producer, defaults', 'MB/s'],
+  ['Single replicated writes beside 3,000 quiet partitions', '3 nodes, 3,000 quiet partitions: writes', 'writes/s'],
   ['Latency on three nodes, with `linger.ms=0`', '3 nodes, 1,000 records a second, linger.ms=0', 'p99 ms'],
   ['kcat reads old records', 'kcat -C', 'MB/s'],
   ['A Java consumer catches up beside a producer, batches of 550 kB', `${CATCH_UP}, Java, batches of 550 kB`, 'MB/s'],
