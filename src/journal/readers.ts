@@ -76,6 +76,10 @@ export class Readers {
       if (fact.atMs - (fetcher.outlivedMs ?? fact.atMs) <= CLOSING_MS) fetcher.outlivedMs = undefined
     const isRead = (claim: Claim) => claim.readers.some(({ isOpen }) => isOpen)
     for (const claim of claims) if (fact.how !== 'disconnected' || !isRead(claim)) withdraw(claim)
+    // A removed member that was about to begin does so, since it learns of its removal only with a heartbeat.
+    for (const claim of fact.how === 'expelled' ? claims : [])
+      if (claim.lookUp && claim.member?.connection && !isRead(claim) && !claim.spot.claims.has(claim.groupId))
+        put({ ...claim, member: undefined, lookUp: { ...claim.lookUp, atMs: fact.atMs } })
     if (fact.how !== 'disconnected') this.#members.delete(memberKey(fact))
     else if (claims[0]) claims[0].member!.connection = ''
     return claims

@@ -222,6 +222,15 @@ t.test('a member whose reads are lost with the former leader may be at any offse
   t.match(scene.tell().at(-1), /^one of audit, billing /)
 })
 
+t.test('a member that is removed just before its first Fetch still reads for its group', async (t) => {
+  const scene = new Scene()
+  scene.consumer('audit').join()
+  scene.note(COORDINATOR, 'departed', { groupId: 'audit', memberId: 'm0', how: 'expelled' })
+  scene.note(COORDINATOR, 'looked-up', { groupId: 'billing', ...PLACE, offset: -1 })
+  scene.begin(scene.connect(), 0)
+  t.match(scene.tell().at(-1), /^one of audit, billing /)
+})
+
 t.test('the end of a first connection, which another follows at once, is not told', async (t) => {
   const scene = new Scene()
   scene.note(1, 'connected', { connection: 1 })
