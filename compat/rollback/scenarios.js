@@ -12,6 +12,9 @@ const CONFIG = {
 const TOPICS = { orders: 'retention.ms=3600000', brief: 'retention.ms=1', latest: 'cleanup.policy=compact' }
 const LONG = { deadlineMs: 900_000 }
 
+// Each started program is killed at the exit.
+process.setMaxListeners(0)
+
 function release(commit) {
   const { binary, remove } = buildCommit(`${process.env.BUILDS ?? ''}${commit}`)
   process.once('exit', remove)
@@ -39,6 +42,8 @@ async function inTurn(programs, ending, judge) {
         for (const pair of Object.entries(TOPICS)) await command(`topics create ${pair.join(' --config ')}`)
       before ??= await configs()
       for (const topic of ['orders', 'brief']) await command(`produce ${topic}`, program)
+      // Only a segment that the first run has not written to can look foreign.
+      if (turn === 1) await command('produce latest -K :', `writer:${program}`)
       if (turn < programs.length - 1) await command('groups reset-offsets app --topic orders --to-latest --execute')
     }
     await judge({ ask, command, before, after: await configs() })
@@ -53,6 +58,7 @@ for (const other of ['0514b25', '1b26303', 'apache']) {
       const read = (topic) => command(`consume ${topic} --from-beginning --exit`)
       assert.deepEqual(after, before)
       assert.equal(await read('orders'), `odradek\n${other}\nodradek\n`)
+      assert.equal(await read('latest'), `${other}\n`)
       assert.match(await command('groups describe app'), /orders\s+0\s+2\s+3\s+1/)
       await eventually('retention deletes', async () => (await read('brief')) === '')
       assert.match(await command('doctor'), /No findings/)
@@ -68,7 +74,8 @@ for (const other of ['0514b25', '1b26303', 'apache']) {
 scenario(
   'a finding names the configs that 1b26303 has overwritten',
   () =>
-    inTurn(['1b26303', '0514b25', '1b26303', 'odradek'], 'stop', async ({ ask }) => {
+    inTurn(['1b26303', '0514b25', '1b26303', 'odradek'], 'stop', async ({ ask, before, after }) => {
+      assert.notDeepEqual(after, before)
       assert.match((await ask('doctor')).stdout, /turned off retention and compaction in 3 topics/)
     }),
   LONG,
