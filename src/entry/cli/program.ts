@@ -17,10 +17,7 @@ export function createProgram(
   args: readonly string[],
   addTools?: (program: Argv, args: readonly string[]) => void,
 ): Argv {
-  const program = yargs(prepareWords(args))
-    .scriptName(NAME)
-    .usage('$0 <command>: a Kafka-wire-compatible broker and its tools')
-    .command(startCommand)
+  const program = yargs(prepareWords(args)).scriptName(NAME).usage('$0 <command>').command(startCommand)
   addTools?.(program, args)
   program
     .completion('completion', 'print a script that makes bash or zsh complete commands and options')
@@ -47,8 +44,11 @@ interface Usage {
   getUsage(): [usage: string, description: string][]
   getCommands(): [command: string, description: string][]
 }
-interface ParsedProgram {
-  getInternalMethods(): { getUsageInstance(): { cacheHelpMessage(): void } }
+export interface ParsedProgram {
+  getInternalMethods(): {
+    getUsageInstance(): { cacheHelpMessage(): void; help(): string }
+    getContext(): { commands: string[] }
+  }
   getOptions(): { key: Readonly<Record<string, unknown>> }
   parsed: false | { argv: { _: (string | number)[] } }
 }

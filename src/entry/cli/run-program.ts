@@ -12,7 +12,8 @@ export async function runProgram(args: readonly string[]): Promise<boolean> {
     if (runTool) return await runTool(args.slice(1))
     // If the command is `start`, which is the default, skip loading the other commands. The broker is then ready sooner
     // and uses less memory.
-    const tools = args.length === 0 || args[0] === 'start' ? undefined : await import('./tools.ts')
+    const onlyStarts = (args[0] ?? 'start') === 'start' && !args.includes('--help') && !args.includes('-h')
+    const tools = onlyStarts ? undefined : await import('./tools.ts')
     await createProgram(args, tools?.addTools).parseAsync()
     return true
   } catch (thrown) {

@@ -14,8 +14,8 @@ import { electCommand } from './elect.ts'
 import { featuresCommand } from './features.ts'
 import { groupsCommand } from './groups/groups.ts'
 import { healthcheckCommand } from './healthcheck.ts'
+import { arrangeHelp } from './help/help.ts'
 import { imageConfigCommand } from './image-config.ts'
-import { KAFKA_TOOL_NAMES } from './kafka-tools/names.ts'
 import { produceCommand } from './produce/produce.ts'
 import { quorumCommand } from './quorum.ts'
 import { quotasCommand } from './quotas.ts'
@@ -62,5 +62,5 @@ export function addTools(program: Argv, words: readonly string[]): void {
     .command(scrubCommand)
     .command(healthcheckCommand)
     .command(imageConfigCommand)
-    .epilogue(`Apache Kafka's tools are commands too: ${KAFKA_TOOL_NAMES.join(', ')}.`)
+  arrangeHelp(program)
 }

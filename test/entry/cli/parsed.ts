@@ -26,3 +26,14 @@ export async function parsed(line: readonly string[]): Promise<Readonly<Record<s
   }
   throw new Error('no command was run')
 }
+
+/** Returns the output of `--help`, with each option on a single line. */
+export const printed = (line: readonly string[]): Promise<string> =>
+  new Promise((resolve, reject) => {
+    void createProgram(line, addTools)
+      .exitProcess(false)
+      .wrap(null)
+      .parse([...line], (error: Error | undefined, _: unknown, output: string) =>
+        error ? reject(error) : resolve(output),
+      )
+  })

@@ -2,10 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { createProgram } from '../../../src/entry/cli/program.ts'
-import { addTools } from '../../../src/entry/cli/tools.ts'
 import { releasedLines } from '../../released/releases.ts'
-import { parsed } from './parsed.ts'
+import { parsed, printed } from './parsed.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'odradek-flags-'))
 const file = join(home, 'empty.properties')
@@ -23,17 +21,6 @@ const TEXTS = ['k=v', '7', file, '3.9', '1s']
  * scraped from the `--help` output of earlier releases, so it includes flags that a help text merely mentions.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
-
-/** Returns the output of `--help`, with each option on a single line. */
-const printed = (line: readonly string[]): Promise<string> =>
-  new Promise((resolve, reject) => {
-    void createProgram(line, addTools)
-      .exitProcess(false)
-      .wrap(null)
-      .parse([...line], (error: Error | undefined, _: unknown, output: string) =>
-        error ? reject(error) : resolve(output),
-      )
-  })
 
 interface Option {
   readonly flags: readonly string[]

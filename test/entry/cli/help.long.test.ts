@@ -1,0 +1,45 @@
+import t from 'tap'
+import { EXAMPLES } from '../../../src/entry/cli/help/examples.ts'
+import { run } from '../../node/broker-process.ts'
+import { parsed, printed } from './parsed.ts'
+
+const helpOf = (command: string) => printed([...command.split(' '), '--help'])
+const headingsOf = async (command: string) => (await helpOf(command)).match(/^[A-Z][a-z ]+:$/gm)
+
+async function commandsBelow(...path: string[]): Promise<string[]> {
+  const help = await printed([...path, '--help'])
+  const [listed = '', examples] = help.split('Examples:')
+  if (!examples?.includes(['odradek', ...path].join(' '))) throw new Error(`${path.join(' ')} has no example`)
+  const names = [...listed.matchAll(new RegExp(`^  ${['odradek', ...path].join(' ')} ([a-z-]+)`, 'gm'))]
+  const found = []
+  for (const [, name] of names) found.push([...path, name].join(' '), ...(await commandsBelow(...path, name!)))
+  return found
+}
+
+t.test('the overview fits a screen, and names every command but no option of start', async (t) => {
+  const help = await printed(['--help'])
+  const lines = help.split('\n')
+  t.ok(lines.length <= 50)
+  t.strictSame(
+    lines.filter(({ length }) => length > 80),
+    [],
+  )
+  t.notMatch(help, '--data-dir')
+  const completed = (await run(['--get-yargs-completions', 'odradek', ''])).stdout.match(/^[a-z][a-z-]+/gm)!
+  t.ok(completed.includes('doctor'))
+  t.strictSame(
+    completed.filter((name) => !help.includes(`odradek ${name}`)),
+    [],
+  )
+})
+
+t.test('every command has an example, and every example parses', async (t) => {
+  t.ok((await commandsBelow()).includes('groups reset-offsets'))
+  for (const line of EXAMPLES) await t.resolves(parsed(line.replace(/ <.*/, '').split(' ')), line)
+})
+
+t.test('the options of a command precede the shared ones, and all those of start are in groups', async (t) => {
+  t.strictSame(await headingsOf('topics create'), ['Positionals:', 'Options:', 'Connection:', 'Help:', 'Examples:'])
+  t.match(await headingsOf('start'), ['Broker:', 'Configuration:'])
+  t.match(await helpOf('chaos'), /--seed .*--kill-app.*Broker:/s)
+})
