@@ -9,7 +9,19 @@ import { runDrawnBugs } from './drawn-run.ts'
 import { runKnownBugs } from './known-run.ts'
 
 /** The folders that guard data. */
-const FOLDERS = ['log', 'replica', 'raft', 'quorum', 'controller', 'coordinator', 'tiered']
+const FOLDERS = [
+  'log',
+  'replica',
+  'raft',
+  'quorum',
+  'controller',
+  'coordinator',
+  'tiered',
+  'clients',
+  'journal',
+  'node/storage',
+  'node/recovery',
+]
 const QUICK_TESTS = [...FOLDERS, 'api', 'node', 'security'].map((folder) => `test/${folder}`)
 /** The other long tests start the bundled program, which has no switches for bugs. */
 const LONG_TESTS = [...FOLDERS, 'security', 'scenarios', 'sim/crash-points'].map((folder) => `test/${folder}`)

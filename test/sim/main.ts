@@ -22,7 +22,7 @@ async function replay({ trace, crashPoints, ...options }: SimOptions): Promise<b
     ...countLines(outcome.counts),
   )
   if (violation) print(`VIOLATION (${violation.kind}): ${violation.message}`)
-  return violation === undefined
+  return hasReached(options.reaches, outcome.counts) && violation === undefined
 }
 
 async function replayCrashPoints(seed: number): Promise<boolean> {
@@ -96,7 +96,13 @@ async function sweep(options: SimOptions): Promise<boolean> {
     const shown = `--minutes ${minutes}${brokers === undefined ? '' : ` --brokers ${brokers}`}${kind}`
     print(`step by step: npm run sim -- --seed ${failures[0]!.seed} ${shown} --trace`)
   }
-  return failures.length === 0
+  return hasReached(options.reaches, counts) && failures.length === 0
+}
+
+function hasReached(events: readonly string[], counts: Readonly<Record<string, number>>): boolean {
+  const missed = events.filter((event) => !counts[event])
+  for (const event of missed) print(`NOT REACHED: no seed has counted "${event}"; add one that does to --also`)
+  return missed.length === 0
 }
 
 const countLines = (counts: Readonly<Record<string, number>>): string[] =>

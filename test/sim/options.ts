@@ -3,6 +3,8 @@ export interface SimOptions {
   readonly seeds: number
   /** Further seeds, outside the range. */
   readonly also: readonly number[]
+  /** Events that some seed must count, so that pinned seeds cannot drift from their case unnoticed. */
+  readonly reaches: readonly string[]
   readonly minutes: number
   readonly jobs: number
   readonly brokers: number | undefined
@@ -22,11 +24,12 @@ const DISK_CRASH_MINUTES = 0.25
 const DISK_DAMAGE_MINUTES = 0.1
 const TIERED_MINUTES = 0.07
 
-const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
+const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--reaches EVENT] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
   --seeds K     number of seeds, from N to N+K-1 (default: 1)
   --also A,B    these seeds too
+  --reaches EVENT  fail unless a seed counts this event, as the end of a run names it; may be repeated
   --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES},
                 with --disk-damage ${DISK_DAMAGE_MINUTES}, with --tiered ${TIERED_MINUTES})
   --jobs J      parallel processes (default: 2)
@@ -48,12 +51,14 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
   const values = new Map<string, number>()
   const switches = new Set<string>()
   const also: number[] = []
+  const reaches: string[] = []
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (/^--(trace|transactions|cleanup|groups|disk-crashes|disk-damage|tiered|crash-points)$/.test(word))
       switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
     else if (word === '--also') also.push(...String(rest.shift()).split(',').map(number))
+    else if (word === '--reaches' && rest.length > 0) reaches.push(rest.shift()!)
     else throw new Error(USAGE)
   }
   const groups = switches.has('--groups')
@@ -65,6 +70,7 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
     seed: values.get('seed') ?? randomSeed,
     seeds: values.get('seeds') ?? 1,
     also,
+    reaches,
     minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : (diskMinutes ?? (tiered ? TIERED_MINUTES : 1))),
     jobs: values.get('jobs') ?? 2,
     brokers: values.get('brokers'),

@@ -78,7 +78,7 @@ export async function restoreTwoNodes(scene: RestoreScene): Promise<void> {
   await start([third])
   await world.sleep(500 + random.below(1500))
   await waitUntil(world, `${third.host} has all records`, () => scene.isComplete(third))
-  if (hasEnded(nodes)) return
+  if (hasEnded([third])) return
   const { latestEpoch, logEndOffset } = logOf(third)!
   killAll()
   for (const [index, { disk }] of restored.entries()) {
