@@ -1,12 +1,12 @@
 // The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
 import { once } from 'node:events'
-import fc from 'fast-check'
 import t from 'tap'
-import { PROPERTY_SEED } from '../dist/test/property-seed.js'
+import './seed-properties.js'
 
 const CLEAN_UP_MS = 10_000
 
-fc.configureGlobal({ seed: PROPERTY_SEED })
+// Node would pass it on to each program that a test starts. This process has begun to record.
+delete process.env.NODE_V8_COVERAGE
 
 for (const file of JSON.parse(process.env.TEST_FILES)) {
   const before = process.cpuUsage()

@@ -55,8 +55,8 @@ export async function runTestProcess(files, options) {
   return { counts: { ...counts, failed: Math.max(counts.failed, 1) }, rest: unfinished }
 }
 
-function start(files, { grep, bail }) {
-  const env = { ...process.env, TAP_TIMEOUT: '0', TEST_FILES: JSON.stringify(files) }
+function start(files, { grep, bail, variables }) {
+  const env = { ...process.env, ...variables, TAP_TIMEOUT: '0', TEST_FILES: JSON.stringify(files) }
   if (grep !== undefined) env.TAP_GREP = grep
   if (bail) env.TAP_BAIL = '1'
   const flags = files.length === 1 && isLong(files[0]) ? [] : SHARED_FLAGS

@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compile } from './compile.js'
+import { beginCoverage, reportCoverage } from './coverage.js'
 import { isLong, runTestProcess } from './test-process.js'
 
 /** A process is worth its start for this number of files. */
@@ -29,7 +30,8 @@ process.stdout.on('error', () => process.exit(1))
 
 const { values: options, positionals } = readArguments()
 /** Quick tests wait much, so even two cores get four processes. Clusters in real time need a core for each. */
-const processes = options.long ? Math.max(availableParallelism(), 2) : Math.min(Math.max(availableParallelism(), 4), 8)
+const processes =
+  options.long || options.all ? Math.max(availableParallelism(), 2) : Math.min(Math.max(availableParallelism(), 4), 8)
 const parts = positionals
   .map((part) => part.replaceAll('\\', '/').replace(/^\.\/|\/$/g, ''))
   .map((part) => part.replace(/^dist\/(.*?)(\.js)?$/, (_, path, js) => (js ? `${path}.ts` : path)))
@@ -39,7 +41,7 @@ if (missing !== undefined) fail(`${missing} does not exist. Name folders or file
 const files = readdirSync('test', { recursive: true })
   .map((file) => `test/${file.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
-  .filter((file) => parts.includes(file) || (isLong(file) === options.long && isIn(parts, file)))
+  .filter((file) => parts.includes(file) || ((options.all || isLong(file) === options.long) && isIn(parts, file)))
   .filter((file) => !options.properties || names([file], NAMES_SEED))
   .sort()
 if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
@@ -47,22 +49,33 @@ if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests i
 await compile()
 if (names(files, NAMES_BUNDLE)) await (await import('./bundle.js')).bundle()
 
+const variables = options.coverage ? beginCoverage() : {}
 const started = performance.now()
 const totals = await runAll(grouped(files))
 console.log(
   `# ${files.length} ${files.length === 1 ? 'file' : 'files'} in ${((performance.now() - started) / 1000).toFixed(1)} s`,
 )
+if (options.coverage) reportCoverage()
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`)
 process.exitCode = totals.failed > 0 ? 1 : 0
 
 function readArguments() {
   const flag = { type: 'boolean', default: false }
   try {
-    const options = { long: flag, bail: flag, verbose: flag, times: flag, properties: flag, grep: { type: 'string' } }
+    const options = {
+      long: flag,
+      all: flag,
+      coverage: flag,
+      bail: flag,
+      verbose: flag,
+      times: flag,
+      properties: flag,
+      grep: { type: 'string' },
+    }
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
     return fail(
-      `${error.message.split('. ')[0]}. The options are --grep=TITLE, --properties, --bail, --verbose and --times.`,
+      `${error.message.split('. ')[0]}. The options are --grep=TITLE, --all, --coverage, --properties, --bail, --verbose and --times.`,
     )
   }
 }
@@ -74,7 +87,11 @@ async function runAll(groups) {
   const waiting = [...groups]
   const work = async () => {
     while (waiting.length > 0 && !(options.bail && totals.failed > 0)) {
-      const { counts, rest } = await runTestProcess(waiting.shift(), { ...options, printsTitles: parts.length > 0 })
+      const { counts, rest } = await runTestProcess(waiting.shift(), {
+        ...options,
+        variables,
+        printsTitles: parts.length > 0,
+      })
       if (rest.length > 0) waiting.unshift(rest)
       for (const key of Object.keys(totals)) totals[key] += counts[key]
     }
