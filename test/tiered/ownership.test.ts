@@ -3,6 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
 import { unavailable } from '../../src/tiered/failures.ts'
+import { notedClaims } from '../../src/tiered/owner/notes.ts'
 import { Ownership } from '../../src/tiered/owner/ownership.ts'
 import { LocalLayout } from '../../src/tiered/store/local-layout.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
@@ -70,6 +71,7 @@ t.test('a store without a claim is adopted, and no client sees or removes the no
   await topic.rounds(30)
   t.equal(topic.keys().length, 5)
   t.ok([...bucket.objects.keys()].filter((key) => key.includes('/owners/')).length <= 2, 'old claims are removed')
+  t.ok(notedClaims(cluster.components(1).loader.image).length <= 2, 'and so are their notes')
 })
 
 t.test('no segment leaves the disk while the store cannot be listed', async (t) => {

@@ -93,3 +93,8 @@ t.test(
     t.equal(planFactor(view([null, null], [[1]]), 't', 3, inSync), undefined)
   },
 )
+
+t.test('the brokers get equal numbers of replicas, also where the first choices would not give that', async (t) => {
+  const moves = planFactor(view([null, null, null], [[2], [1], [3]]), 't', 2, inSync)!
+  t.strictSame(moves.flatMap(({ to }) => to).sort(), [1, 1, 2, 2, 3, 3])
+})
