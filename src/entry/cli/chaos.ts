@@ -91,7 +91,7 @@ const chaosFlags = (yargs: Argv) =>
  */
 export const chaosCommand = command(
   'chaos',
-  'run a program against a cluster that fails, and say which records it lost or doubled',
+  'run a program against a cluster that fails, and say which records it lost or duplicated',
   chaosFlags,
   chaos,
 )

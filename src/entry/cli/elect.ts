@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { count } from '../../base/words.ts'
 import { checkAll, hasSucceeded } from '../../tools/client/outcomes.ts'
 import { electLeaders } from '../../tools/client/replicas.ts'
 import { ledPartitions } from '../../tools/client/topic-partitions.ts'
@@ -48,6 +49,6 @@ async function elect({
     const named = partition.map((index) => ({ topic, partition: index }))
     return electLeaders(client, type, named.length > 0 ? named : ledPartitions(await client.topics([topic])))
   })
-  process.stdout.write(`${outcomes.filter(hasSucceeded).length} leaders elected.\n`)
+  process.stdout.write(`${count(outcomes.filter(hasSucceeded).length, 'leader')} elected.\n`)
   checkAll(outcomes, [ErrorCode.ELECTION_NOT_NEEDED])
 }

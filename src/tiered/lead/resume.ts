@@ -42,7 +42,7 @@ export async function resume(context: TieringContext, partition: Partition, asks
   await partition.continueAfter(history)
   if (partition.log.logEndOffset < history.offset) return
   replicas.changed(partition)
-  logger.info('the log continues behind its records in tiered storage; any that were not uploaded are lost', {
+  logger.info('the log continues after its records in tiered storage; any that were not uploaded are lost', {
     topic,
     partition: index,
     localEnd: logEndOffset,

@@ -150,7 +150,7 @@ t.test('commands for clusters', async (t) => {
         [1, 2, 3].map((id) => held(even, id)),
         [4, 4, 4],
       )
-      t.match(await odradek('elect', '--preferred', '--all'), /^\d leaders elected\.\n$/)
+      t.match(await odradek('elect', '--preferred', '--all'), /^\d leaders? elected\.\n$/)
       t.same(
         [1, 2, 3].map((id) => led(even, id)),
         [2, 2, 2],

@@ -146,7 +146,7 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
     // Close standard input, since a pending read would keep the process alive.
     process.stdin.destroy()
     if (!(error instanceof ExpectedError)) throw error
-    throw new CommandError(`${messageOf(error)}\nRecords written before this error: ${producer.sent}.`, {
+    throw new CommandError(`${messageOf(error)}\nRecords acknowledged before this error: ${producer.sent}.`, {
       cause: error,
     })
   }

@@ -30,7 +30,7 @@ export async function fittingOffsets(client: Client, topics: readonly string[], 
       return { ...committed, offset: Math.min(Math.max(committed.offset, start), ends.get(key)!.offset) }
     })
     if (unread.length > 0)
-      logger.warn(`group ${group.groupId} continues at the log start, behind records that are gone: ${listed(unread)}`)
+      logger.warn(`group ${group.groupId} continues at the log start, past records that are gone: ${listed(unread)}`)
     return { ...group, offsets }
   }
 }
