@@ -17,6 +17,8 @@ const MAX_CURSORS = 100_000
 const piecesOf = (records: unknown): readonly (Buffer | FileRange)[] =>
   Array.isArray(records) ? records : [records as Buffer]
 
+export type Replicas = Pick<ReplicaManager, 'partition'> & Partial<Pick<ReplicaManager, 'clearedOffsetOf'>>
+
 type Asked = FetchRequest['topics'][number]['partitions']
 
 /** One connection that fetches. */
@@ -54,7 +56,7 @@ class Followed implements Cursor {
 
 /** Follows where the connections of consumers read. */
 export class Fetches {
-  readonly #replicas: () => Pick<ReplicaManager, 'partition'>
+  readonly #replicas: () => Replicas
   readonly #mayRead: (link: Link, topic: string) => boolean
   readonly #fetchers = new Map<Link, Fetcher>()
   #count = 0
@@ -65,7 +67,7 @@ export class Fetches {
   /** The cursors to tell of in the current request. */
   readonly #changed: Followed[] = []
 
-  constructor(replicas: () => Pick<ReplicaManager, 'partition'>, mayRead: (link: Link, topic: string) => boolean) {
+  constructor(replicas: () => Replicas, mayRead: (link: Link, topic: string) => boolean) {
     this.#replicas = replicas
     this.#mayRead = mayRead
   }
@@ -85,6 +87,7 @@ export class Fetches {
     for (const cursor of this.#changed.splice(0)) {
       // A session names only what has changed. A follower can become the leader without a sign in its answers.
       if (request.sessionEpoch !== NO_SESSION || !cursor.replica.isLeader) cursor.toldIn = 0
+      this.#skipCleared(cursor)
       tell.fetching(link, cursor, options)
     }
   }
@@ -158,10 +161,16 @@ export class Fetches {
         const cursor = ofLink?.get(name)?.get(partitionIndex)
         if (cursor === undefined) continue
         cursor.toldIn = 0
+        this.#skipCleared(cursor)
         if (errorCode) tell.fetchFailed(link, cursor)
         else tell.delivered(link, cursor, piecesOf(records))
       }
     }
+  }
+
+  /** A Fetch from an offset that a test has cleared is served from the new log start, also if it was already waiting. */
+  #skipCleared(cursor: Followed): void {
+    if (cursor.offset >= 0) cursor.offset = Math.max(cursor.offset, this.#replicas().clearedOffsetOf?.(cursor) ?? 0)
   }
 
   #add(fetcher: Fetcher, replica: Partition, tell: Scene['tell']): Followed | undefined {

@@ -7,14 +7,13 @@ import { type ClientConnection, type IncomingRequest, isFromNode, NODE_SOFTWARE_
 import { claimedRole } from '../../clients/identity.ts'
 import { Link } from '../../clients/link.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Operation } from '../../security/authorizer.ts'
 import { mayOnCluster, rightTo } from '../authorize.ts'
 import { CloseConnection } from '../handler.ts'
 import type { Services } from '../services.ts'
 import { allOf, type Facts } from './facts.ts'
 import { type Failure, isNormalStep, subjectOf } from './failure.ts'
-import { Fetches } from './fetches.ts'
+import { Fetches, type Replicas } from './fetches.ts'
 import { firstError } from './first-error.ts'
 import { GROUP_READINGS } from './group-readings.ts'
 import type { Reading, Scene } from './reading.ts'
@@ -33,7 +32,7 @@ export interface WitnessOptions {
   /** Returns the listener of a chaos run, while one records. */
   guest(): Facts | undefined
   image(): MetadataImage
-  replicas(): Pick<ReplicaManager, 'partition'>
+  replicas(): Replicas
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
 }

@@ -87,6 +87,9 @@ t.test('a consumer that was paused or stopped during clear gets the next record,
   await broker.waitForIdle()
   t.same([paused.received, restarted.received], [['first', 'next'], ['next']])
   t.same([broker.activity.groupEvents('paused'), await broker.findings()], [[], []])
+  const reads = await broker.activity.events({ kind: 'received' })
+  t.same([...new Set(reads.map(({ start, end }) => `${start} to ${end}`))], ['4 to 5'])
+  t.equal(new Set(reads.map(({ connection }) => connection)).size, 2, 'the journal has the reads of both')
 })
 
 t.test('a fetch session reads on after clear, although its next request names no offset', async (t) => {
@@ -101,6 +104,7 @@ t.test('a fetch session reads on after clear, although its next request names no
   await broker.produce('orders', ['next'])
   const { responses } = await wire.send(API_KEY.FETCH, 12, { ...request, sessionId, sessionEpoch: 1, topics: [] })
   t.same(String(responses[0]!.partitions[0]!.records).match(/cleared|next/g), ['next'])
+  t.match(await broker.activity.events({ kind: 'received' }), [{ start: 1, end: 2 }])
 })
 
 t.test('clear and waitForIdle wait for an open transaction, and then name it', async (t) => {
