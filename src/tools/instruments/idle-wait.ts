@@ -13,6 +13,8 @@ const DEFAULT_QUIET_MS = 100
 const MAX_STEP_MS = 25
 /** Spring creates its producer at the first send, and commits while that producer connects and backs off. */
 const START_FACTOR = 10
+/** A client may connect and never write, which must not use up the time limit of the wait. */
+const MAX_START_MS = 3000
 const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /** A time without writes, at whose beginning all groups had caught up. */
@@ -72,7 +74,7 @@ function hasPassed(quiet: Quiet, nowMs: number): boolean {
 }
 
 function comingWrite(view: ClusterView, coming: ComingWrites, quietMs: number): string | undefined {
-  const starting = coming.startingClient(START_FACTOR * quietMs)
+  const starting = coming.startingClient(Math.min(START_FACTOR * quietMs, Math.max(MAX_START_MS, quietMs)))
   if (starting !== undefined) return `client ${starting} has just connected, and may be about to write`
   const waiting = view.brokers.flatMap(({ server }) => [...server.connections]).find((one) => coming.awaitsAnswer(one))
   return waiting && `a Produce request of client ${waiting.clientId} is not answered`
