@@ -92,6 +92,28 @@ t.test('a consumer that was paused or stopped during clear gets the next record,
   t.equal(new Set(reads.map(({ connection }) => connection)).size, 2, 'the journal has the reads of both')
 })
 
+t.test('a read after clear has its group before the next heartbeat', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const consumer = kafka.consumer({ groupId: 'billing', heartbeatInterval: 60_000, sessionTimeout: 120_000 })
+  t.teardown(() => consumer.disconnect())
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage: async () => {} })
+  for (const start of [0, 1, 2]) {
+    await broker.clear()
+    await broker.produce('orders', ['a'])
+    await broker.waitForNoLag('billing')
+    t.match(await broker.activity.events({ groupId: 'billing', kind: 'received' }), [{ start }])
+  }
+})
+
+t.test('a client that connects and never writes does not fail waitForIdle with a long quietMs', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const producer = kafka.producer()
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  await t.resolves(broker.waitForIdle({ quietMs: 2000, timeoutMs: 20_000 }))
+})
+
 t.test('a fetch session reads on after clear, although its next request names no offset', async (t) => {
   const { broker } = await start(t, { orders: 1 })
   const wire = await Wire.open(broker.port)
