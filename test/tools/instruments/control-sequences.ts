@@ -4,8 +4,8 @@ import type { Producer } from 'kafkajs'
 import type { RunningCluster, TestControls } from '../../../src/index.ts'
 
 export const GROUP = 'billing'
-export const PARTITIONS = [0, 1, 2]
-export const BROKERS = [1, 2, 3]
+const PARTITIONS = [0, 1, 2]
+const BROKERS = [1, 2, 3]
 export const PATIENT = { timeoutMs: 60_000 }
 const AT_ONCE = { timeoutMs: 0 }
 const DAY_MS = 86_400_000
