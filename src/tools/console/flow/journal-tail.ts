@@ -10,10 +10,10 @@ import type { Journal } from '../answers.ts'
 const MAX_EVENTS = 2000
 const MAX_COUNTS = 20_000
 
-const SHOWN_KINDS = {
+const SHOWN_KINDS: Record<'all' | 'changes' | 'refusals', (event: ClusterEvent) => boolean> = {
   all: () => true,
-  changes: (event: ClusterEvent) => !isTraffic(event),
-  refusals: ({ kind }: ClusterEvent) => kind === 'refused' || kind === 'gap',
+  changes: (event) => !isTraffic(event),
+  refusals: ({ kind }) => kind === 'refused' || kind === 'gap',
 }
 
 /** The records that have passed between a topic and a writer, a group, or a reader outside of groups. */
