@@ -29,6 +29,7 @@ interface WriterOptions {
   readonly sync: boolean
   freeName(): string
   hasRoom(bytes: number): boolean
+  onReport(written: Written): void
   /** Gets undefined if nothing was to be kept. */
   onClose(written: Written | undefined): void
 }
@@ -37,6 +38,7 @@ interface WriterOptions {
 export class SetAsideWriter {
   readonly #options: WriterOptions
   #written: Written | undefined
+  #reported: 'kept' | 'full' | undefined
 
   constructor(options: WriterOptions) {
     this.#options = options
@@ -82,8 +84,18 @@ export class SetAsideWriter {
     yield
   }
 
-  /** Lists the entry, and logs one line. */
+  /** Logs one line, and another if the disk has filled since. Call it in each step that takes records out of the log. */
+  report(): void {
+    const written = this.#written
+    if (written === undefined || !(written.exists || written.wasFull)) return
+    const outcome = written.wasFull ? 'full' : 'kept'
+    if (outcome !== this.#reported) this.#options.onReport(written)
+    this.#reported = outcome
+  }
+
+  /** Reports and lists the entry. */
   close(): void {
+    this.report()
     this.#options.onClose(this.#written)
   }
 
@@ -91,6 +103,7 @@ export class SetAsideWriter {
   discard(): void {
     const { disk, onClose } = this.#options
     const written = this.#written
-    onClose(written?.exists && !unlessFailed(false, () => disk.removeTree(written.dir)) ? written : undefined)
+    if (written?.exists && !unlessFailed(false, () => disk.removeTree(written.dir))) this.close()
+    else onClose(undefined)
   }
 }

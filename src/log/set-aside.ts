@@ -143,17 +143,18 @@ export class SetAside {
     const entries = this.load(logDir)
     const open = { topic, isDeleted: false }
     this.#open.add(open)
-    const list = ({ dir, exists, bytes, wasFull }: Written): void => {
+    const onReport = ({ dir, wasFull }: Written): void => {
       const fields = { topic, partition, start, end, reason, dir }
       if (wasFull)
         this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
+      else if (IS_LOSS[reason]) this.#logger.error('set aside records that may have been committed', fields)
+      else this.#logger.info('set aside records as a precaution', fields)
+    }
+    const list = ({ dir, exists, bytes }: Written): void => {
       if (!exists) return
       const entry = { ...entryAt(dir)!, bytes }
       entries.add(entry)
       if (open.isDeleted && isPrecaution(entry)) this.#unwanted.add(entry)
-      if (wasFull) return
-      if (entry.isLoss) this.#logger.error('set aside records that may have been committed', fields)
-      else this.#logger.info('set aside records as a precaution', fields)
     }
     return new SetAsideWriter({
       disk: this.#disk,
@@ -162,6 +163,7 @@ export class SetAside {
       freeName: () =>
         this.#freeName(logDir, `${topic.slice(0, MAX_TOPIC_LENGTH)}-${partition}.${start}-${end}.${reason}`),
       hasRoom: (bytes) => this.#volumes?.of(partitionDir)?.hasRoom('internal', bytes) !== false,
+      onReport,
       onClose: (written) => {
         if (this.#open.delete(open) && written !== undefined) list(written)
       },

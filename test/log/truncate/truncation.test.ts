@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { batch, batchOf, LogWorld, NOW_MS } from '../world.ts'
 
@@ -69,4 +70,19 @@ t.test('a truncation is given up if a record is appended meanwhile', async (t) =
   const truncating = w.log.truncate({ kind: 'cut', to: 2 })
   w.append(batch())
   t.same([await truncating, w.log.logEndOffset], [false, 6])
+})
+
+t.test('records that are set aside are reported once, in the step of the first cut', async (t) => {
+  const errors = t.capture(silentLogger, 'error')
+  for (const [count, to] of [
+    [2, 1],
+    [2, 0],
+    [80, 1],
+  ] as const) {
+    const w = new LogWorld({ 'internal.segment.bytes': 200 })
+    for (let i = 0; i < count; i++) w.append(batchOf(100))
+    const reports: number[] = []
+    await w.log.truncate({ kind: 'cut', to }, { keepAs: 'diverged', afterCut: () => reports.push(errors().length) })
+    t.same([reports[0], Math.max(...reports.slice(1), errors().length)], [1, 0])
+  }
 })
