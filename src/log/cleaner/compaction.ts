@@ -84,7 +84,7 @@ export class Compaction {
     // the old value was removed. A damaged log is not compacted at all: the damage may hold a value
     // whose tombstone must stay, or the marker that aborts a newer value.
     const isDamaged = this.#log.damage.ranges.length > 0 || this.#log.isRepairing
-    const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint)
+    const safe = Math.min(this.#stableOffset(), this.#flusher.recoveryPoint)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
     const to = segments.holding(Math.max(from, bound))?.baseOffset ?? from
     const compacted = sizeOf(segments.all.filter(({ baseOffset }) => baseOffset < from))
@@ -99,6 +99,12 @@ export class Compaction {
       dirtyRatio: added === 0 || isDamaged ? 0 : added / (compacted + added),
       isOverdue,
     }
+  }
+
+  /** Returns an offset below which no truncation of uncommitted markers can reopen a transaction. */
+  #stableOffset(): number {
+    const log = this.#log
+    return log.highWatermark < log.producers.untrackedMarkersEnd ? log.logStartOffset : log.lastStableOffset()
   }
 
   /** Reads the timestamps that `plan` needs, in slices. Returns undefined if the log has few segments to look at. */

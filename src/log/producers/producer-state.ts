@@ -64,6 +64,7 @@ export class ProducerState {
    */
   #unreplicated = new Map<number, number>()
   #endOffset = 0
+  #untrackedMarkersEnd = 0
   /** True if the state was replayed across damage. It is then never saved, so that all snapshots can be trusted. */
   isPartial = false
   #memory: ProducerMemory | undefined
@@ -233,6 +234,7 @@ export class ProducerState {
     this.#producers = other.#producers
     this.#ongoing = other.#ongoing
     this.#unreplicated = other.#unreplicated
+    this.#untrackedMarkersEnd = other.#untrackedMarkersEnd
     this.#hashCapacity = Math.max(this.#hashCapacity, other.#hashCapacity)
     this.isPartial = other.isPartial
     this.#memory?.adopted(this)
@@ -311,6 +313,14 @@ export class ProducerState {
     return first
   }
 
+  /**
+   * A snapshot omits the transactions that have ended, even if their markers are not committed. So
+   * `firstUnstableOffset` may be too high until the high watermark has reached this offset.
+   */
+  get untrackedMarkersEnd(): number {
+    return this.#untrackedMarkersEnd
+  }
+
   /** Stops tracking the completed transactions whose markers are now below the high watermark. */
   onHighWatermark(highWatermark: number): void {
     this.#undo.forgetBelow(highWatermark)
@@ -373,6 +383,7 @@ export class ProducerState {
     this.#producers = new Map()
     this.#ongoing.clear()
     this.#unreplicated.clear()
+    this.#untrackedMarkersEnd = 0
     this.isPartial = false
     this.#endOffset = endOffset
   }
@@ -439,6 +450,7 @@ export class ProducerState {
     this.clear(offset)
     for (const row of [...entries].sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)) {
       const txnFirstOffset = row.currentTxnFirstOffset >= 0 ? row.currentTxnFirstOffset : undefined
+      if (row.coordinatorEpoch >= 0) this.#untrackedMarkersEnd = offset
       if (this.#isExpired(row.timestamp, txnFirstOffset, nowMs)) continue
       const entry = this.#entryFor(row.producerId)
       const { lastSequence, lastOffset, offsetDelta, timestamp } = row

@@ -433,3 +433,21 @@ t.test('a batch that decompresses to 140 MiB can be searched by timestamp and ca
   await compact(w)
   t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
 })
+
+t.test('after a restart, compaction does not pass a transaction whose marker is uncommitted', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }
+  put(w, 'a=1')
+  put(w, 'b=1', { ...producer, baseSequence: 0 })
+  put(w, 'a=2')
+  await endSegment(w)
+  const marker = buildMarker({ ...producer, isCommit: true, coordinatorEpoch: 0, timestamp: NOW_MS })
+  w.append(marker, { origin: 'coordinator' })
+  await w.reopenClean()
+  w.log.highWatermark = 3
+  await run(w)
+  t.equal(content(w), '0:a=1 1:b=1 2:a=2')
+  w.log.highWatermark = 4
+  await run(w)
+  t.equal(content(w), '1:b=1 2:a=2')
+})
