@@ -270,7 +270,7 @@ class ReadPass {
       return this.#refuse(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
     if (isFollower(request) && lacksLogStart(partition, request.replicaId, asked)) {
-      return this.#demandCopy(partition, asked)
+      return this.#demandCopy(partition, asked, asked.logStartOffset)
     }
     if (isFollower(request)) noteEmptyFollower(partition, request.replicaId, asked)
     if (isFollower(request) && asked.fetchOffset < partition.log.localLogStartOffset)
@@ -429,16 +429,23 @@ class ReadPass {
     // began before that check became necessary, it may have returned file ranges instead. In that case, send nothing
     // and let the follower fetch again.
     if (records.some(isFileRange)) return empty
-    return missesDeletions(asked, buffersOf(records)) ? this.#demandCopy(partition, asked) : undefined
+    return missesDeletions(asked, buffersOf(records))
+      ? this.#demandCopy(partition, asked, asked.fetchOffset)
+      : undefined
   }
 
-  /** While the leader verifies its own log, it answers with an error that all followers retry quietly. */
-  #demandCopy(partition: Partition, asked: FetchPartition): FetchPartitionResult {
+  /**
+   * While the leader verifies its own log, it answers with an error that all followers retry quietly.
+   * @param committed an offset that a compaction or a log start has reached
+   */
+  #demandCopy(partition: Partition, asked: FetchPartition, committed: Offset): FetchPartitionResult {
     if ((partition.log.repair.holeOffset ?? asked.fetchOffset) < asked.fetchOffset)
       return this.#refuse(asked, ErrorCode.CORRUPT_MESSAGE)
     if (!hasExaminedCopy(partition, this.#request.replicaId, asked))
       return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    return { ...emptyResult(asked, partition), divergingEpoch: divergenceAtStart(asked) }
+    // A restart may have put the high watermark back to 0, which the follower would take for a leader without records.
+    const highWatermark = Math.max(partition.highWatermark, committed)
+    return { ...emptyResult(asked, partition), highWatermark, divergingEpoch: divergenceAtStart(asked) }
   }
 
   #room(): number {
