@@ -63,13 +63,11 @@ export class OwnSegments {
     const kind = parseDirName(path.basename(dir))?.kind
     const hasBytes = segments.some(({ sizeBytes }) => sizeBytes > 0)
     const stored = hasBytes && (kind === 'log' || kind === 'future') && this.#read(path.dirname(dir))
-    // A preallocated segment has only zeros until its first write.
-    const filled = stored ? segments.filter((segment) => segment.peek(0, BATCH_OVERHEAD).some(Boolean)) : []
+    const filled = stored ? segments.filter(hasHeader) : []
     if (!stored || filled.length === 0) return false
     const listed = stored.logs.get(nameOf(dir))
     if (listed === undefined) return true
     if (logStartOffset > Math.max(listed.logStartOffset, filled[0]!.baseOffset)) return true
-    const fits = (segment: Segment, [from, length, crc]: Sample) => crc32c(segment.peek(from, length)) === crc
     return !filled.every((segment) => listed.samples.get(segment.baseOffset)?.some((sample) => fits(segment, sample)))
   }
 
@@ -177,6 +175,17 @@ export class OwnSegments {
     }
     return this.#sizes.get(logDir)!
   }
+}
+
+/** A preallocated segment has only zeros until its first write, and a power failure may tear that write. */
+const hasHeader = (segment: Segment): boolean =>
+  segment.sizeBytes >= BATCH_OVERHEAD && segment.peek(0, BATCH_OVERHEAD).some(Boolean)
+
+function fits(segment: Segment, [from, length, crc]: Sample): boolean {
+  const bytes = segment.peek(from, length)
+  // A torn header after a listed end is no further batch.
+  if (length > BATCH_OVERHEAD && segment.sizeBytes < from + length) bytes.fill(0, length - BATCH_OVERHEAD)
+  return crc32c(bytes) === crc
 }
 
 /** A future log is listed under the name that it will get. */

@@ -134,3 +134,17 @@ t.test('a new list reads the segments in slices', async (t) => {
   t.ok(disk.worstTurn.operations < w.log.segments.length / 2)
   t.notOk(isForeignAfterKill(w))
 })
+
+t.test('a header that a power failure has torn is not foreign, and no loss', async (t) => {
+  for (const before of [3, 4]) {
+    const w = listedLog()
+    append(w, before)
+    list(w)
+    append(w)
+    const file = segmentFile(DIR, 3, '.log')
+    w.log.abandon()
+    w.disk.tamper(file, w.disk.peek(file).subarray(0, -80))
+    t.notOk(w.open({ recoveryPoint: before, highWatermark: before + 1 }).hadForeignFiles)
+    t.match(w.environment.setAside.list(), [{ start: before, reason: 'torn' }])
+  }
+})
