@@ -68,7 +68,7 @@ export class Account {
         return this.#began(fact)
       case 'received': {
         const { groupId, ...fields } = fieldsOf(fact)
-        if (groupId !== undefined) return this.#add({ ...fields, groupIds: [groupId] })
+        if (groupId !== undefined) return this.#add({ ...fields, groupIds: [groupId], isShareFetch: true })
         return this.#add({ ...fields, groupIds: [] }, this.#readers.received(fact))
       }
       case 'repeated':

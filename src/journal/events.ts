@@ -44,7 +44,7 @@ interface RefinedFields {
       /** The offsets that it also passes over, but that it has received before and not committed. */
       readonly abandoned?: Offsets | undefined
     }
-  received: Omit<FactFields['received'], 'groupId'> & OfReader
+  received: Omit<FactFields['received'], 'groupId'> & OfReader & { readonly isShareFetch?: true | undefined }
   repeated: FactFields['repeated'] & OfReader
   /** The client has had the partition only since `ownedSinceMs`, so its commit says nothing of earlier deliveries. */
   committed: FactFields['committed'] & { readonly ownedSinceMs?: number | undefined }

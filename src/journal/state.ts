@@ -3,6 +3,7 @@ import type { OfPartition } from '../../protocol/journal.ts'
 import { clientKey, isDefaultClientId } from '../clients/identity.ts'
 import { type ClusterEvent, groupIdsOf, topicsOf } from './events.ts'
 import { connectionKey } from './readers.ts'
+import { SharedIds } from './shared-ids.ts'
 import { type GroupState, isAbout, type OfRecords, type PlacedRecord, Story } from './story.ts'
 
 /** What its coordinator knows of a group. */
@@ -71,6 +72,7 @@ export class Ledger {
   readonly #older: readonly KnownMember[]
   /** When each connection first began a partition. */
   readonly #beganMs = new Map<string, number>()
+  readonly #sharedIds = new SharedIds()
   readonly #producers = new Map<number, Write>()
   /** The times at which each client has closed all its connections. */
   readonly #leftMs = new Map<string, number[]>()
@@ -110,6 +112,7 @@ export class Ledger {
       hasLeft: (client, fromMs, toMs) =>
         this.#leftMs.get(client)?.some((atMs) => fromMs <= atMs && atMs < toMs) ?? false,
       mayBeOf: (read, groupId) => this.#mayBeOf(read, groupId),
+      doubtOf: (groupId, ofReaders) => this.#sharedIds.doubtOf(groupId, ofReaders),
     })
     for (const event of events)
       story.take(
@@ -190,8 +193,10 @@ export class Ledger {
     if ('isTool' in event && event.isTool) return
     this.#takeClient(event)
     if (event.kind === 'topic-deleted') this.#topics.delete(event.topic)
-    if (event.kind === 'assigned' || event.kind === 'began' || event.kind === 'received')
+    if (event.kind === 'assigned' || event.kind === 'began' || event.kind === 'received') {
+      this.#sharedIds.take(event)
       for (const topic of topicsOf(event)) for (const id of groupIdsOf(event)) this.#historyOf(topic).groupIds.add(id)
+    }
     if (event.kind === 'departed') for (const range of event.uncommitted) this.#add({ ...event, ...range })
     else if ('partition' in event && event.kind !== 'replicas' && event.kind !== 'removed') this.#add(event)
   }

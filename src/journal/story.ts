@@ -39,6 +39,8 @@ interface Clients {
   hasLeft(client: string, fromMs: number, toMs: number): boolean
   /** Whether a read may be of a group that it does not name. */
   mayBeOf(read: Read, groupId: string): boolean
+  /** Says why it is only inferred which of these events are of a group, if it is. */
+  doubtOf(groupId: string, events: readonly (Read | Began)[]): string | undefined
 }
 
 /** The last time that the record was certainly sent to a group. */
@@ -99,6 +101,7 @@ export class Story {
   readonly #clients: Clients
   readonly #groups = new Map<string, Progress>()
   readonly #writes: Offsets[] = []
+  readonly #startsPast: Began[] = []
   /** The events that are each of one of several groups. */
   readonly #shared = { reads: new Map<string, Read>(), skips: new Map<string, Began>() }
 
@@ -127,7 +130,11 @@ export class Story {
     const progress = this.#progressOf(groupId)
     const isPassed = commit > this.#record.offset
     const verdict = this.#ofDelivery(progress, isPassed) ?? this.#withoutDelivery(groupId, commit, isWhole)
-    return { groupId, ...verdict, ...(!isWhole && { isUncertain: true }) }
+    // After a commit past the record, it no longer matters who has begun past it.
+    const evidence = isPassed ? this.reads : [...this.reads, ...this.#startsPast]
+    const doubt = verdict.isUncertain ? undefined : this.#clients.doubtOf(groupId, evidence)
+    const stated = doubt ? unsure(verdict.state, verdict.note ? `${verdict.note}; ${doubt}` : doubt) : verdict
+    return { groupId, ...stated, ...(!isWhole && { isUncertain: true }) }
   }
 
   #ofDelivery({ delivery, isDone, voided, passedBy, outcome }: Progress, isPassed: boolean): Verdict | undefined {
@@ -190,6 +197,7 @@ export class Story {
   }
 
   #beganPast(event: Began): void {
+    this.#startsPast.push(event)
     const certain = certainOf(event, this.#shared.skips).flatMap(({ groupIds }) => groupIds)
     const cause = `it began at ${event.offset}`
     const isSeek = event.was !== undefined && !holds(event.abandoned, this.#record.offset)

@@ -123,6 +123,36 @@ t.test('an event of one of several groups counts once each of them has had it', 
   )
 })
 
+t.test('a choice among the groups of one client id is stated with a doubt', async (t) => {
+  const assignment = [{ topic: 'orders', partitions: [0] }]
+  const joined = (groupId: string, more = {}) => ({
+    kind: 'assigned',
+    cause: 'joined',
+    groupId,
+    memberId: 'm',
+    assignment,
+    ...more,
+  })
+  const doubted = (facts: object[], commit: number, ofB = {}) =>
+    fateOf([joined('a'), joined('b', ofB), { kind: 'topic-deleted' }, wrote(), ...facts], {
+      a: commit,
+      b: commit,
+      c: 0,
+    })
+      .groups.filter(({ isUncertain }) => isUncertain)
+      .map(({ state, note }) => `${state} (${note})`)
+  const doubt = 'inferred, since a, b share the client id app'
+  // The commit of a may be its position in the deleted topic, and the reader that of b.
+  const commits = [committed(6), committed(10, { groupId: 'b' })]
+  const read = [received(['a']), ...commits]
+  t.same(doubted(read, 10), [`committed (${doubt})`, `skipped (client app committed 10; ${doubt})`])
+  t.same(doubted([skips()], -1), [`skipped (it began at 10; ${doubt})`, `waiting (${doubt})`])
+  t.same(doubted([skips(), ...commits], 10), [], 'no one has received it')
+  t.same(doubted([received(['a'], { isShareFetch: true })], 0), [], 'a share group is named')
+  for (const other of [{ clientId: 'other' }, { host: '192.0.2.1' }, { assignment: [] }])
+    t.same(doubted(read, 10, other), [], JSON.stringify(other))
+})
+
 t.test('a share group acknowledges single records', async (t) => {
   const after = (outcome: string) => statesOf([wrote(), received(['a']), acknowledged(outcome)], { a: 0 })
   t.same(['accepted', 'released', 'rejected'].map(after), [
