@@ -11,6 +11,13 @@ import kafka
 printing = threading.Lock()
 
 
+def polled(consumer):
+    """kafka-python 2.0 can repeat a Fetch whose answer its heartbeat thread has read, and its iterator yields both."""
+    while True:
+        for records in consumer.poll(60_000, max_records=1).values():
+            yield from records
+
+
 class Member:
     def __init__(self, line):
         self.id, client, self.bootstrap, self.name, self.mode = line.split()
@@ -57,7 +64,7 @@ class Member:
                     self.handle(record.value)
             if consumer.assignment():
                 consumer.end_offsets(list(consumer.assignment()))
-        for record in consumer:
+        for record in polled(consumer) if self.protocol else consumer:
             self.handle(record.value)
             if self.mode == "commits":
                 consumer.commit()
