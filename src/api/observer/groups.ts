@@ -69,9 +69,19 @@ type OffsetHistory = GroupEvidence['stalled'][number] & {
 /** Keeps a recent history, for diagnostics, of each active group that this broker coordinates. */
 export class GroupHistories {
   readonly #groups = new BoundedMap<string, GroupHistory>(MAX_GROUPS)
-  readonly #offsets = new BoundedMap<string, OffsetHistory>(MAX_OFFSETS)
+  readonly #offsets = new BoundedMap<string, OffsetHistory>(() => this.#maxOffsets)
+  readonly #scale: () => number
   /** Maps a connection to the group that its client has left, in order to detect a rejoin on the same connection. */
   readonly #left = new WeakMap<ClientConnection, GroupHistory>()
+
+  /** @param scale returns at most 1; a broker with a small heap follows fewer offsets */
+  constructor(scale = () => 1) {
+    this.#scale = scale
+  }
+
+  get #maxOffsets(): number {
+    return Math.ceil(this.#scale() * MAX_OFFSETS)
+  }
 
   /**
    * Records that a member has sent a heartbeat, and returns the group's history. Returns undefined if the group id is
@@ -145,7 +155,7 @@ export class GroupHistories {
     const known = this.#offsets.get(key)
     if (isMemberCommit && known?.group === group && offset < known.offset) addSetback(known, offset, nowMs)
     // A monitor may ask for each group's offset in each partition, which must not displace real commits.
-    if (offset < 0 && known === undefined && this.#offsets.size >= MAX_OFFSETS / 2) return
+    if (offset < 0 && known === undefined && this.#offsets.size >= this.#maxOffsets / 2) return
     if (known?.group !== group)
       this.#offsets.set(key, { group, topic, partition, offset, sinceMs: nowMs, samples: new PastOffsets() })
     else if (known.offset !== offset) Object.assign(known, { offset, sinceMs: nowMs })
@@ -157,7 +167,7 @@ export class GroupHistories {
       group.deserter = group.lastHeard.connection.isOpen ? group.lastHeard.client : undefined
       group.lastHeard = undefined
     }
-    const isCrowded = this.#offsets.size >= MAX_OFFSETS / 4
+    const isCrowded = this.#offsets.size > 0 && this.#offsets.size >= this.#maxOffsets / 4
     for (const [key, { group, samples, offset }] of this.#offsets) {
       if (isCrowded && atMs - group.activeMs > RECENT_MS) this.#offsets.delete(key)
       else if (offset >= 0) samples.add(offset, atMs)

@@ -44,6 +44,8 @@ export interface ObserverOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  /** Returns less than 1 in a small heap. */
+  scale(): number
   image(): MetadataImage
   quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
@@ -75,7 +77,7 @@ export class Observer implements Facts {
   readonly #options: ObserverOptions
   readonly #trends: OffsetTrends
   #clients: ClientHistories
-  #groups = new GroupHistories()
+  #groups = new GroupHistories(() => this.#options.scale())
   #partitions: PartitionHistories
   readonly #consumers: Consumers
   readonly #transactors: Transactors
@@ -224,7 +226,7 @@ export class Observer implements Facts {
     this.#autoCreated.clear()
     this.#refusalLog.clear()
     this.#clients = new ClientHistories(this.#options.clock)
-    this.#groups = new GroupHistories()
+    this.#groups = new GroupHistories(this.#options.scale)
     this.#partitions = new PartitionHistories(this.#consumers.isOpen)
     this.#transactors.clear()
     this.#truncations = new Truncations()

@@ -28,7 +28,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     nodeId: live.values['node.id'],
     clock: time.clock,
     logger: logger.child({}, LOGGER_NAME),
-    scale: () => Math.min(1, heapBytesOf(setup) / FULL_JOURNAL_HEAP_BYTES),
+    scale: () => scaleOf(resources),
     newId: () => `${Math.floor(system.clock.wallMs())}-${journals++}`,
     keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
     memberOf: ({ groupId, memberId }) => broker.groups.departures.find(groupId, memberId),
@@ -51,6 +51,8 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   return { clients, observer, journal, witness }
 }
 
+const scaleOf = ({ setup }: NodeResources): number => Math.min(1, heapBytesOf(setup) / FULL_JOURNAL_HEAP_BYTES)
+
 function createObserver(
   resources: NodeResources,
   broker: BrokerPart,
@@ -67,6 +69,7 @@ function createObserver(
     clock,
     timers,
     logger,
+    scale: () => scaleOf(resources),
     image: () => quorum.loader.image,
     quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
     replicas: () => broker.replicas,
