@@ -45,4 +45,4 @@ Examples:
 
 "odradek COMMAND --help" has the options of a command, and --version the build.
 "odradek completion" prints the completion for bash and zsh.
-Apache Kafka's tools are commands too, as in "odradek kafka-topics --help".`
+Apache Kafka's tools are commands too: kafka-topics, kafka-configs and others.`
