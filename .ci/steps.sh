@@ -26,7 +26,7 @@ step() {
 # queue GROUP NAME COMMAND...: adds a step to the queue, if its group is to run. It takes one place.
 queue() {
   has "$1" || return 0
-  queued+=("${width:-1} step $(printf '%q ' "$2" 2400 "${@:3}")")
+  queued+=("${width:-1} step $(printf '%q ' "$2" 3600 "${@:3}")")
 }
 
 # wide COMMAND...: gives the step that the command queues a place for each core.
