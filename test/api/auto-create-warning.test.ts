@@ -16,7 +16,16 @@ async function start(t: Test, options: BrokerOptions = {}) {
       await consumer.disconnect()
     }
   }
-  return { kafka, read, lines: () => written().map(({ args }) => String(args[0])) }
+  // A newer Node warns of the negative timeouts of kafkajs.
+  const isOurs = (line: string) => !line.startsWith('(node:')
+  return {
+    kafka,
+    read,
+    lines: () =>
+      written()
+        .map(({ args }) => String(args[0]))
+        .filter(isOurs),
+  }
 }
 
 t.test('development warns once of a kafkajs consumer that creates its topic, and not of a producer', async (t) => {
