@@ -26,6 +26,7 @@ export interface LogStateOptions {
   environment: LogEnvironment
   config: TopicConfig
   highWatermark: number | undefined
+  onWrite: () => void
   /** Called once, when a disk operation of this log fails. */
   onFailure: (error: DiskError) => void
 }
@@ -78,6 +79,7 @@ export class LogState {
   #logEndOffset: number
   #highWatermark: number
   #failure: DiskError | undefined
+  readonly #onWrite: () => void
   readonly #onFailure: (error: DiskError) => void
   readonly #writeWatcher: WriteWatcher = {
     before: (segment, position, batches) => {
@@ -85,6 +87,7 @@ export class LogState {
     },
     after: (lastOffset) => {
       this.writtenEndOffset = lastOffset + 1
+      this.#onWrite()
     },
   }
 
@@ -113,6 +116,7 @@ export class LogState {
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)
     this.producers.onHighWatermark(this.#highWatermark)
+    this.#onWrite = options.onWrite
     this.#onFailure = onFailure
   }
 

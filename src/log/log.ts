@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
@@ -76,6 +77,8 @@ export interface LogOptions extends LoadOptions {
   lowerCheckpoints?: (log: Log) => void
   /** Called ahead of a truncation, to write the checkpoint of recovery points without blocking. It must not reject. */
   saveRecoveryPoint?: () => Promise<void>
+  /** Called when records have reached a segment file. */
+  onWrite?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
   onFailure?: (log: Log, error: DiskError) => void
 }
@@ -95,6 +98,8 @@ export interface LogOptions extends LoadOptions {
 export class Log {
   readonly topic: string
   readonly partition: number
+  /** The log directory that holds `dir`. A rename stays within it. */
+  readonly parentDir: string
   /**
    * True if loading the log revealed missing records: either it has known damage, or it ended
    * before its recovery point.
@@ -140,6 +145,7 @@ export class Log {
     const logger = environment.logger.child({ topic, partition })
     this.topic = topic
     this.partition = partition
+    this.parentDir = dirname(dir)
     this.volume = environment.volumes.of(dir)
     this.wasIncomplete = loaded.isIncomplete
     this.storedEpoch = loaded.storedEpoch
@@ -151,7 +157,8 @@ export class Log {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
       options.onFailure?.(this, error)
     }
-    this.#state = new LogState({ environment, config, highWatermark, onFailure }, loaded)
+    const onWrite = () => options.onWrite?.(this)
+    this.#state = new LogState({ environment, config, highWatermark, onWrite, onFailure }, loaded)
     // The active segment is never compacted, but after a truncation the cleaner's checkpoint can point into it. So cap
     // the checkpointed offset at the start of that segment.
     if (options.compactedTo !== undefined)

@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -150,8 +149,8 @@ export class LogCleaner {
       const { dirtyBytes, dirtyRatio, isOverdue } = plan
       metrics.dirtyBytes += dirtyBytes
       if (this.#damaged.has(log) || log.repair.holeOffset !== undefined) {
-        const { partitions = 0, bytes = 0 } = metrics.uncleanable.get(path.dirname(log.dir)) ?? {}
-        metrics.uncleanable.set(path.dirname(log.dir), { partitions: partitions + 1, bytes: bytes + dirtyBytes })
+        const { partitions = 0, bytes = 0 } = metrics.uncleanable.get(log.parentDir) ?? {}
+        metrics.uncleanable.set(log.parentDir, { partitions: partitions + 1, bytes: bytes + dirtyBytes })
         continue
       }
       metrics.maxDirtyRatio = Math.max(metrics.maxDirtyRatio, dirtyRatio)

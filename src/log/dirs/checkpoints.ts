@@ -123,7 +123,7 @@ export class Checkpoints {
   #entries(dir: LogDir, checkpoint: Checkpoint): CheckpointEntry[] {
     const entries: CheckpointEntry[] = []
     for (const log of this.#options.logs()) {
-      if (log.failure !== undefined || path.dirname(log.dir) !== dir.path) continue
+      if (log.failure !== undefined || log.parentDir !== dir.path) continue
       const offset = checkpoint === 'topicId' ? undefined : OFFSETS[checkpoint](log)
       if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })
       const needsId = checkpoint === 'topicId' || (checkpoint === 'logStart' && (offset ?? 0) > 0)

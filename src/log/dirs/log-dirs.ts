@@ -271,7 +271,7 @@ export class LogDirs {
         isCordoned: cordoned.has(dir.path),
         totalBytes,
         usableBytes,
-        logs: dir.isOnline ? all.filter((log) => path.dirname(log.dir) === dir.path) : [],
+        logs: dir.isOnline ? all.filter((log) => log.parentDir === dir.path) : [],
       }
     })
   }

@@ -153,7 +153,7 @@ export class LogManager {
     const { logger } = this.#lines
     this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
     this.limit = new DirLimit(this.environment)
-    this.#replaced = new ReplacedFiles(this.environment)
+    this.#replaced = new ReplacedFiles(this.environment, () => this.#everyLog())
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.strays = new StrayLogs(this.environment.disk, () => this.#dirs.online)
@@ -260,7 +260,7 @@ export class LogManager {
 
   /** Returns the log directory of a log. */
   dirOf(log: Log): DirInfo | undefined {
-    return this.dirs.find((dir) => dir.path === path.dirname(log.dir))
+    return this.dirs.find((dir) => dir.path === log.parentDir)
   }
 
   // The following methods load the logs when the broker starts.
@@ -319,6 +319,7 @@ export class LogManager {
       producerIdExpirationMs: this.#options.config['producer.id.expiration.ms'],
       remote: () => this.remote,
       onFailure: (log: Log, error: DiskError) => this.failDir(log.dir, error),
+      onWrite: (log: Log) => this.#replaced.noteWrite(log),
       onLogStart: () => this.checkpoints.writeIfRoom('logStart'),
       onTruncation: () => {
         void this.checkpoints.write('recoveryPoint')
@@ -371,7 +372,7 @@ export class LogManager {
   #countByDir(): Map<string, number> {
     const counts = new Map<string, number>()
     for (const log of this.#everyLog()) {
-      const dir = path.dirname(log.dir)
+      const dir = log.parentDir
       counts.set(dir, (counts.get(dir) ?? 0) + 1)
     }
     return counts
@@ -538,7 +539,7 @@ export class LogManager {
   #forEachOnline(visit: (log: Log, dir: LogDir) => void): void {
     for (const dir of this.#dirs.online) {
       this.#guardDir(dir.path, () => {
-        for (const log of this.#everyLog()) if (path.dirname(log.dir) === dir.path) visit(log, dir)
+        for (const log of this.#everyLog()) if (log.parentDir === dir.path) visit(log, dir)
       })
     }
   }
@@ -587,7 +588,7 @@ export class LogManager {
   listOwnSegments(ends?: SegmentEnds): void {
     const { ownSegments } = this.environment
     for (const { path: dir } of this.#dirs.online) {
-      const logs = [...this.#everyLog()].filter((log) => path.dirname(log.dir) === dir)
+      const logs = [...this.#everyLog()].filter((log) => log.parentDir === dir)
       this.#guardDir(dir, () =>
         this.config['odradek.auto.recover.enable'] ? ownSegments.list(dir, logs, ends) : ownSegments.forget(dir),
       )
@@ -654,7 +655,7 @@ export class LogManager {
     const dir = this.#dirs.fail(dirPath, error)
     if (dir === undefined) return
     this.environment.setAside.forget(dir.path)
-    for (const log of this.#everyLog()) if (path.dirname(log.dir) === dir.path) log.markFailed(error)
+    for (const log of this.#everyLog()) if (log.parentDir === dir.path) log.markFailed(error)
     for (const [name, log] of this.#futures) if (log.failure !== undefined) this.#futures.delete(name)
     for (const listener of this.#dirFailureListeners) listener(dir.path, error)
   }
@@ -667,7 +668,7 @@ export class LogManager {
   checkDirs(scope: 'due' | 'all', metadataLog?: Log): DiskError | undefined {
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.ensureInPlace())
     const others = metadataLog && this.dirOf(metadataLog)?.isOnline !== false ? [metadataLog] : []
-    const errors = this.#replaced.find([...this.#everyLog()], others, scope)
+    const errors = this.#replaced.find(others, scope)
     for (const [log, error] of errors) this.failDir(log.dir, error)
     return metadataLog && errors.get(metadataLog)
   }

@@ -3,7 +3,7 @@ import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment.ts'
 
-/** A periodic check looks at this many logs with new records, and as many without. Each costs two system calls. */
+/** A periodic check looks at this many logs with new records, and as many in turn. Each costs two system calls. */
 const LOGS_PER_CHECK = 200
 const COMPARE_BYTES = 1024 * 1024
 
@@ -13,12 +13,18 @@ const COMPARE_BYTES = 1024 * 1024
  */
 export class ReplacedFiles {
   readonly #environment: LogEnvironment
-  /** The end offset of each log at its last check. */
-  readonly #checkedTo = new WeakMap<Log, number>()
-  #turn = 0
+  readonly #logs: () => IterableIterator<Log>
+  /** The logs with records that are newer than their last check, those that have waited longest first. */
+  readonly #written = new Set<Log>()
+  #round: Iterator<Log> | undefined
 
-  constructor(environment: LogEnvironment) {
+  constructor(environment: LogEnvironment, logs: () => IterableIterator<Log>) {
     this.#environment = environment
+    this.#logs = logs
+  }
+
+  noteWrite(log: Log): void {
+    this.#written.add(log)
   }
 
   /**
@@ -26,37 +32,31 @@ export class ReplacedFiles {
    *
    * @param always logs that do not wait for their turn
    */
-  find(logs: readonly Log[], always: readonly Log[], scope: 'due' | 'all'): Map<Log, DiskError> {
+  find(always: readonly Log[], scope: 'due' | 'all'): Map<Log, DiskError> {
     const errors = new Map<Log, DiskError>()
     const check = (log: Log) => {
       const error = errors.get(log) ?? this.#check(log)
       if (error) errors.set(log, error)
     }
-    for (const log of [...always, ...(scope === 'all' ? logs : this.#due(logs))]) check(log)
+    for (const log of [...always, ...(scope === 'all' ? this.#logs() : this.#due())]) check(log)
     // The caller is about to close all files of the directory.
-    if (errors.size > 0) logs.forEach(check)
+    if (errors.size > 0) for (const log of this.#logs()) check(log)
     return errors
   }
 
   /** Logs that take writes have turns of their own, since only they can lose more. */
-  #due(logs: readonly Log[]): Log[] {
-    const turn = this.#turn++
-    const share = (all: readonly Log[]) => {
-      const turns = Math.ceil(all.length / LOGS_PER_CHECK)
-      return all.filter((_, at) => at % turns === turn % turns)
-    }
-    const [written, idle]: [Log[], Log[]] = [[], []]
-    for (const log of logs) {
-      const end = log.writtenEndOffset
-      if (end !== this.#checkedTo.get(log)) written.push(log)
-      else if (end > 0) idle.push(log)
-    }
-    return [...share(written), ...share(idle).filter((log) => log.segments.at(-1)!.sizeBytes > 0)]
+  #due(): Set<Log> {
+    const due = new Set(take(this.#written.values(), LOGS_PER_CHECK))
+    this.#round ??= this.#logs()
+    const others = take(this.#round, LOGS_PER_CHECK)
+    if (others.length < LOGS_PER_CHECK) this.#round = undefined
+    for (const log of others) if (log.segments.at(-1)?.sizeBytes) due.add(log)
+    return due
   }
 
   #check(log: Log): DiskError | undefined {
+    this.#written.delete(log)
     if (log.isClosed) return undefined
-    this.#checkedTo.set(log, log.writtenEndOffset)
     const active = log.segments.at(-1)!
     if (!this.#environment.files.hasLostName(active.path)) return undefined
     this.#save(log, active)
@@ -93,6 +93,16 @@ export class ReplacedFiles {
       named.close()
     }
   }
+}
+
+function take<T>(iterator: Iterator<T>, count: number): T[] {
+  const taken: T[] = []
+  while (taken.length < count) {
+    const next = iterator.next()
+    if (next.done) break
+    taken.push(next.value)
+  }
+  return taken
 }
 
 function partOf(file: DiskFile, position: number, length: number): Buffer {

@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { DiskWork } from '../disk-work.ts'
@@ -41,7 +40,7 @@ export class DirLimit {
     const open = [...logs].filter(({ isClosed }) => !isClosed)
     // While topics are still being opened, the oldest segments may not be among the candidates.
     if (open.some(({ hasTopicConfig, isFuture }) => !hasTopicConfig && !isFuture)) return
-    for (const [dir, inDir] of groupBy(open, (log) => path.dirname(log.dir))) {
+    for (const [dir, inDir] of groupBy(open, (log) => log.parentDir)) {
       try {
         await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {

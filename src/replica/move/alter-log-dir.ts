@@ -46,7 +46,7 @@ function moveTo(
   const future = logs.future(topic, index)
   const isThere = future !== undefined && path.dirname(future.dir) === dir
   if (future !== undefined && !isThere) moves.cancel(partition)
-  if (path.dirname(log.dir) === dir) return ErrorCode.NONE
+  if (log.parentDir === dir) return ErrorCode.NONE
   // No new copy is created while a log directory is offline, because the offline directory may already hold a copy of
   // this replica. If that directory came back online, the broker would have two copies.
   if (!isThere && logs.dirs.some(({ isOnline }) => !isOnline)) return ErrorCode.KAFKA_STORAGE_ERROR

@@ -236,7 +236,7 @@ export class ReplicaMoves {
     const log = logs.replaceWithFuture(topic, index)
     partition.moveTo(log)
     this.#remove(move)
-    logger.info('replica moved to another log directory', { topic, partition: index, from, to: path.dirname(log.dir) })
+    logger.info('replica moved to another log directory', { topic, partition: index, from, to: log.parentDir })
     log.flush().catch(() => {
       // A failed flush is ignored here, because the log has already reported the failure and the log directory is
       // offline.

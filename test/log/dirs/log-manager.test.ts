@@ -803,3 +803,21 @@ t.test('a start warns of a missing meta.properties only if the directory has log
   await w.open({ logger })
   t.match(warnings(), [{ args: [/^meta\.properties was missing/] }])
 })
+
+t.test('a replaced file is found at once if its log takes writes, and in its turn if not', async (t) => {
+  for (const [takesWrites, expectedChecks] of [
+    [true, 1],
+    [false, 2],
+  ] as const) {
+    const manager = await new World().open()
+    const logs = Array.from({ length: 201 }, (_, partition) => create(manager, 'orders', partition))
+    for (const log of logs) append(log)
+    manager.checkDirs('all')
+    const last = logs.at(-1)!
+    manager.environment.files.hasLostName = (file) => file.startsWith(last.dir)
+    if (takesWrites) append(last)
+    let checks = 0
+    for (; checks < 10 && last.failure === undefined; checks++) manager.checkDirs('due')
+    t.equal(checks, expectedChecks)
+  }
+})
