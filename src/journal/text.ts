@@ -64,7 +64,7 @@ function lossText({ skipped, abandoned }: ClusterEvent<'began'>): string {
 
 function departedText(event: ClusterEvent<'departed'>): string {
   const { groupId, how, reason, uncommitted } = event
-  const went = how === 'expelled' ? 'was expelled' : how
+  const went = how === 'expelled' ? 'was removed from the group' : how
   const ranges = uncommitted.map((one) => `${offsetRange(one.start, one.end)} of ${nameOf(one)}`)
   const rest = ranges.length > 0 ? `, with ${listed(ranges)} not committed` : ''
   return `${groupId}: client ${clientOf(event)} ${went}${rest}${reason ? `: ${reason}` : ''}`

@@ -66,7 +66,7 @@ export class Tiering implements RemoteLogs {
     this.#tasks = new PeriodicTasks(timers)
     this.#deletedTopics = new DeletedTopics(this.#context)
     this.#clearing = new Job(this.#context, 'cannot remove deleted topics from tiered storage')
-    this.#claiming = new Job(this.#context, 'cannot renew the claim on tiered storage')
+    this.#claiming = new Job(this.#context, 'cannot renew the lease on tiered storage')
     this.#limits = {
       uploads: new TaskQueue(UPLOADS_AT_A_TIME),
       offloads: new TaskQueue(OFFLOADS_AT_A_TIME),

@@ -35,7 +35,7 @@ const joinClassic = (wire: Wire) =>
     return (await wire.send(API_KEY.HEARTBEAT, 3, member)).errorCode === ErrorCode.NONE
   })
 
-const KEPT = /kept a connected member that sent no heartbeat for 100 ms.*would have expelled it now.*group=billing/
+const KEPT = /kept a connected member that sent no heartbeat for 100 ms.*would have removed it now.*group=billing/
 const EXPELLED = /removed a member from its group: sent no heartbeat for 100 ms/
 
 for (const [type, join] of Object.entries({ classic: joinClassic, consumer: JOINS.consumer, streams: JOINS.streams })) {

@@ -102,7 +102,7 @@ t.test('in development', async (t) => {
     await journal.sees('billing received orders-0, offsets 0 to 1')
     await broker.clock.advance(120_000)
     await journal.sees(
-      /^billing: client app was expelled, with offsets 0 to 1 of orders-0 not committed: sent no heartbeat/,
+      /^billing: client app was removed from the group, with offsets 0 to 1 of orders-0 not committed: sent no heartbeat/,
     )
   })
 

@@ -31,7 +31,7 @@ t.test('a claim that is damaged, too large or has a wrong field is refused in on
   for (const [text, reason] of [
     ['', 'it is not JSON'],
     [signed(CONTENT).replace('"partitions":2', '"partitions":3'), 'its checksum is wrong'],
-    [signed(CONTENT, 2), 'it is no claim, or one of a later release'],
+    [signed(CONTENT, 2), 'it is no lease, or one of a later release'],
     [`[${'[],'.repeat(500_001)}0]`, 'it has too many values'],
     [withTopic({ configs: null }), 'the field topics[0].configs is missing or invalid'],
     [withTopic({ partitions: 'two' }), 'the field topics[0].partitions is missing or invalid'],

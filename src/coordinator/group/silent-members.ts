@@ -46,7 +46,7 @@ export class SilentMembers {
     if (connectedMs === undefined)
       logger.info(
         `kept a connected member that sent no heartbeat for ${sessionTimeoutMs} ms, because of --breakpoints. ` +
-          'Apache Kafka would have expelled it now',
+          'Apache Kafka would have removed it now',
         { group: groupId, client: clientId, member: memberId },
       )
     return { heardMs, connectedMs: nowMs }

@@ -153,12 +153,12 @@ export class Recovery {
     const { path: file, baseOffset } = segment
     const { disk, setAside } = this.#log.environment
     const { home, unsyncedMarks } = this.#survey
-    assert(unsyncedMarks?.has(torn) === true, `${file} has records, and is behind no torn roll`)
+    assert(unsyncedMarks?.has(torn) === true, `${file} has records, and follows no torn roll`)
     const cut: CutRecords = { start: baseOffset, end: segment.readEndOffset(), reason: 'torn' }
     this.hasCutRecords = true
     segment.release()
     setAside.keep(home.dir, cut, [{ file, baseOffset }])
-    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, behind a torn write`)
+    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which follows a torn write`)
     // If the segment came back in another power failure, it would overlap the new records.
     disk.syncDir(home.dir)
   }

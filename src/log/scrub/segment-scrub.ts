@@ -103,7 +103,7 @@ export class SegmentScrub {
     ) {
       this.#flaw = { file: segment.path, reason: 'another program has replaced it' }
     } else if (size > segment.sizeBytes && segment !== segments.active) {
-      this.#flaw = { file: segment.path, reason: 'it has bytes behind its last batch' }
+      this.#flaw = { file: segment.path, reason: 'it has bytes after its last batch' }
     } else if (segment.writtenBytes > 0) {
       const coldBytes = segment.writtenBytes - (Math.abs(clock.wallMs() - segment.modifiedMs) > HOT_MS ? 0 : HOT_BYTES)
       if (coldBytes > 0) segment.verified.clear()

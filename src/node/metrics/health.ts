@@ -20,10 +20,10 @@ export function healthMetrics(nodeId: number, { disks, broker, logs }: NodeCompo
       'Bytes removed for the limit of a directory.',
       logs.limit.removedBytes,
     ),
-    gauge('odradek_broker_stepped_back', '1 while this broker has given up its work.', Number(hasSteppedBack)),
+    gauge('odradek_broker_stepped_back', '1 while this broker is demoted.', Number(hasSteppedBack)),
     counter(
       'odradek_broker_step_backs_total',
-      'Times that this broker has stepped back.',
+      'Times that this broker was demoted.',
       broker?.health.stepBacks ?? 0,
     ),
   ]

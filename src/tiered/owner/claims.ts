@@ -167,7 +167,7 @@ function decodeContent(bytes: Buffer): ClaimContent {
     throw new Error('it has too many values')
   const json: unknown = JSON.parse(bytes.toString())
   if (!isObject(json) || json.format !== 1 || !isObject(json.content))
-    throw new Error('it is no claim, or one of a later release')
+    throw new Error('it is no lease, or one of a later release')
   if (json.crc32c !== checksumOf(json.content)) throw new Error('its checksum is wrong')
   checkShape(json.content, CONTENT_SHAPE)
   const content = json.content as unknown as ClaimContent

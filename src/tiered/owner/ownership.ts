@@ -211,7 +211,7 @@ export class Ownership {
     const recoveredMs = notesIn(cluster.image()).get(RECOVERED_NOTE)
     if (recoveredMs === undefined || homes[brokerId] !== home.dir || atMs > Number(recoveredMs)) return false
     if (clock.wallMs() < atMs + PATIENCE * renewalMs)
-      throw unavailable(`the claim on ${store.name} from before the recovery has not lapsed yet; this ends by itself`)
+      throw unavailable(`the lease on ${store.name} from before the recovery has not lapsed yet; this ends by itself`)
     return true
   }
 

@@ -192,6 +192,6 @@ function doubtsAbout(
   if (newestUploadMs(topics.flatMap(({ partitions }) => partitions)) <= content.atMs + patienceMs(context, source))
     return []
   return [
-    `${context.store.name} has segments that are newer than its claim from ${asOf}, so it is a slow copy, or an earlier release has used it since${mayRun}`,
+    `${context.store.name} has segments that are newer than its lease from ${asOf}, so it is a slow copy, or an earlier release has used it since${mayRun}`,
   ]
 }

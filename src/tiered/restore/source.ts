@@ -37,7 +37,7 @@ export interface ChosenSource extends Source {
   readonly owners: readonly string[]
 }
 
-const noClaim = ({ name }: ObjectStore): string => `${name} has no claim of this cluster`
+const noClaim = ({ name }: ObjectStore): string => `${name} has no lease of this cluster`
 
 async function readSource(store: ObjectStore, owner: string, attempts = READ_ATTEMPTS): Promise<Source> {
   const claims = await listClaims(store, owner)
@@ -91,7 +91,7 @@ const choiceOf = ({ owner, content }: Source): string =>
   `--restore=${owner} for ` +
   (content
     ? `${topicsText(content)} as of ${new Date(content.atMs).toISOString()}`
-    : 'a cluster whose claim is damaged')
+    : 'a cluster whose lease is damaged')
 
 /** A cluster that runs has a new claim after this time. */
 export const patienceMs = ({ ownership }: TieringContext, { content }: Source): number =>

@@ -89,7 +89,7 @@ export class TopicSearch {
       isOwn,
     )
     this.#leaveOut(shared, 'they are of another cluster')
-    this.#leaveOut(unknown, `they are of a cluster without a claim, which --restore=${UNCLAIMED} restores`)
+    this.#leaveOut(unknown, `they are of a cluster without a lease, which --restore=${UNCLAIMED} restores`)
     const all = await Promise.all(own.map((topic) => this.#guess(topic)))
     const [created, gone] = split(all, (topic) => content === undefined || isCreatedSince(content, topic))
     this.#leaveOut(gone, 'their topic was deleted, or its tiering turned off')
@@ -120,7 +120,7 @@ export class TopicSearch {
   #noteGuesses({ name, id, partitions, replicationFactor }: FoundTopic): void {
     const configs = this.#dumped(id) ? 'the configs of the dump' : 'default configs and no retention limit'
     this.notes.push(
-      `no claim lists the topic ${name}, so its settings are not known: it gets ${configs}, ` +
+      `no lease lists the topic ${name}, so its settings are not known: it gets ${configs}, ` +
         `${count(replicationFactor, 'replica')}, and the ${count(partitions.length, 'partition')} that it had at least`,
     )
   }

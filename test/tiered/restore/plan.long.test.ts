@@ -45,10 +45,10 @@ async function batchesIn(topic: TieredTopic, aborted: readonly number[] = []): P
 for (const [damage, note, config] of [
   [
     /owners/,
-    /has no claim of this cluster; the list of topics from .* is used instead/,
+    /has no lease of this cluster; the list of topics from .* is used instead/,
     { 'local.retention.bytes': '1' },
   ],
-  [/^odradek/, /rebuilt from the names of the objects[\s\S]*no claim lists the topic t/, { 'retention.ms': '-1' }],
+  [/^odradek/, /rebuilt from the names of the objects[\s\S]*no lease lists the topic t/, { 'retention.ms': '-1' }],
 ] as const) {
   for (const how of ['missing', 'damaged']) {
     t.test(`no record is lost if the objects ${damage} are ${how}`, async (t) => {
@@ -61,7 +61,7 @@ for (const [damage, note, config] of [
       else for (const key of objects.keys()) if (damage.test(key)) objects.set(key, Buffer.alloc(0))
       const { notes } = (await restore(topic))!
       t.match(
-        notes.join('\n').replace(/^\S+ in memory cannot be used: it is not JSON/, 'has no claim of this cluster'),
+        notes.join('\n').replace(/^\S+ in memory cannot be used: it is not JSON/, 'has no lease of this cluster'),
         note,
       )
       t.has(configsOf(topic), config)
@@ -123,7 +123,7 @@ t.test('topics that are newer than the claim come back, and deleted ones do not'
   }
   t.match(
     await restoresWith(early),
-    /segments that are newer than its claim.*--rehearse\n.*a later topic has the same name/,
+    /segments that are newer than its lease.*--rehearse\n.*a later topic has the same name/,
   )
   t.match(
     await restoresWith(late),

@@ -47,7 +47,7 @@ t.test(
       if (idempotent) t.same(verdicts, [])
       else {
         t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
-        t.match(notes.join(), /cannot prove that 1 record judged as doubled came from a retry/)
+        t.match(notes.join(), /cannot prove that 1 record judged as duplicated came from a retry/)
       }
     }
   },

@@ -40,7 +40,7 @@ function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMe
   if (code !== ErrorCode.NONE) return code
   const { clientId = '' } = group.members.get(known) ?? {}
   if (memberId === '')
-    env.expelled({ groupId: group.groupId, memberId: known, clientId, reason: 'was removed by its instance id' })
+    env.expelled({ groupId: group.groupId, memberId: known, clientId, reason: 'an admin client asked for it' })
   forget(env, group, known)
   return code
 }

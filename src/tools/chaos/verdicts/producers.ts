@@ -74,7 +74,7 @@ export function findDoubled({ history, fates, retries }: ProducerCase, report: R
       if (attempt.isDoubtful) {
         if (!isTransactional)
           report.caveat(
-            `The brokers cannot tell whether ${nameOf(client)} sent {records} as a retry or on purpose, so these were not judged as doubled or given up.`,
+            `The brokers cannot tell whether ${nameOf(client)} sent {records} as a retry or on purpose, so these were not judged as duplicated or given up.`,
           )
         original = undefined
       }
@@ -90,7 +90,7 @@ function addDoubled(history: History, original: Attempt, copy: Attempt, report: 
   report.add(retryCharge(history, 'doubled', original, 'again'), partition, copy.record, offsetOf(history, copy))
   if (copy.isInferred)
     report.note(
-      `The library of ${nameOf(link!.client)} may give a retry a new timestamp, so the brokers cannot prove that {records} judged as doubled came from a retry. If the application sent the equal records on purpose, give each record a unique header.`,
+      `The library of ${nameOf(link!.client)} may give a retry a new timestamp, so the brokers cannot prove that {records} judged as duplicated came from a retry. If the application sent the equal records on purpose, give each record a unique header.`,
     )
 }
 

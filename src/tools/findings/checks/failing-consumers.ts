@@ -241,7 +241,7 @@ function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
   const { atMs, how, end, isShort } = one.failures.at(-1)!
   return doubtAt(
     one,
-    `The last member of group ${one.groupId} ${how === 'expelled' ? 'was expelled' : 'left'} ${duration(nowMs - atMs)} ago ` +
+    `The last member of group ${one.groupId} ${how === 'expelled' ? 'was removed' : 'left'} ${duration(nowMs - atMs)} ago ` +
       `without committing ${placeText(one)}, which it had received${one.span.stable > end ? ', and the lag grows' : ''}.`,
     'Either the consumer has failed at this record, or it was stopped: see its log.' +
       (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : ''),

@@ -162,7 +162,7 @@ interface NodesProps {
 function Nodes({ nodes, state, controllerId, isCurrent }: NodesProps) {
   const statusOf = (node: Node) =>
     isUp(node, state) && node.id === state?.steppedBack ? (
-      <Status tone="warn">Stepped back</Status>
+      <Status tone="warn">Demoted</Status>
     ) : (
       <NodeStatus isUp={isUp(node, state)} isSilent={state?.silent.includes(node.id)} />
     )
