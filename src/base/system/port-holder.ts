@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { basename } from 'node:path'
 
 const LISTENING = '0A'
 /** The files in which Linux lists TCP sockets. The second file is missing if the kernel runs without IPv6. */
@@ -13,7 +14,8 @@ export function portHolder(port: number, tables = SOCKET_TABLES): string | undef
     const sockets = new Set(tables.filter(existsSync).flatMap((table) => listeningInodes(table, port)))
     if (sockets.size === 0) return undefined
     const pid = readdirSync('/proc').find((entry) => /^\d+$/.test(entry) && holds(entry, sockets))
-    return pid && `${readFileSync(`/proc/${pid}/comm`, 'utf8').trim()} (pid ${pid})`
+    // The file comm has the name of a thread, which for Node 24 is "MainThread".
+    return pid && `${basename(readlinkSync(`/proc/${pid}/exe`))} (pid ${pid})`
   } catch {
     return undefined
   }

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
+import { basename } from 'node:path'
 import t from 'tap'
 import { portHolder } from '../../../src/base/system/port-holder.ts'
 import { withoutProc } from '../../platform.ts'
@@ -13,7 +14,10 @@ t.test(
     t.teardown(() => server.close())
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
-    t.match(portHolder(port, ['/proc/net/tcp', '/proc/net/missing']), `(pid ${process.pid})`)
+    t.equal(
+      portHolder(port, ['/proc/net/tcp', '/proc/net/missing']),
+      `${basename(process.execPath)} (pid ${process.pid})`,
+    )
   },
 )
 
