@@ -7,6 +7,7 @@ import { processOptions, START_OPTIONS } from './start.ts'
 
 type ChaosArguments = ArgumentsOf<typeof chaosFlags> & { '--'?: string[] }
 
+const SUMMARY = 'run a program against a cluster that fails, and say which records it lost or duplicated'
 const EXAMPLE = 'odradek chaos --topic orders:3 -- npm run worker'
 
 /**
@@ -78,7 +79,7 @@ const CLUSTER_OPTIONS = {
 
 const chaosFlags = (yargs: Argv) =>
   yargs
-    .usage('$0 chaos [options] -- COMMAND')
+    .usage(`$0 chaos [options] -- COMMAND\n\n${SUMMARY}`)
     .parserConfiguration({ 'populate--': true, 'parse-positional-numbers': false })
     .options({ ...CHAOS_OPTIONS, ...CLUSTER_OPTIONS, seed: CHAOS_OPTIONS.seed })
     .epilogue(
@@ -89,12 +90,7 @@ const chaosFlags = (yargs: Argv) =>
  * `odradek chaos -- COMMAND` runs a program against a cluster, injects failures into that cluster, and reports what
  * happened to the program's records.
  */
-export const chaosCommand = command(
-  'chaos',
-  'run a program against a cluster that fails, and say which records it lost or duplicated',
-  chaosFlags,
-  chaos,
-)
+export const chaosCommand = command('chaos', SUMMARY, chaosFlags, chaos)
 
 async function chaos(args: ChaosArguments): Promise<void> {
   const { '--': command = [], seeds, brokers, controllers = 0 } = args

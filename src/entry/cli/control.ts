@@ -70,11 +70,11 @@ async function ask(route: Route, args: ArgumentsOf<typeof CONTROL_OPTIONS> & Rec
   const sent = method === 'POST' && { body: JSON.stringify(given(body)) }
   const response = await fetch(url, { method, headers, ...sent }).catch(() => {
     throw new CommandError(
-      `Nothing answers at ${args.at}: start the broker with --controls, and name its address in --at.`,
+      `Nothing answers at ${args.at}: start the broker with --controls PORT, and name that address in --at.`,
     )
   })
   const json: unknown = await response.json().catch(() => {
-    throw new CommandError(`${args.at} has no controls: start the broker with --controls.`)
+    throw new CommandError(`${args.at} has no controls: start the broker with --controls PORT.`)
   })
   if (!response.ok) throw new CommandError((json as { readonly error: string }).error)
   process.stdout.write(`${JSON.stringify(json, null, 2)}\n`)

@@ -18,6 +18,9 @@ const WATCH_MS = { least: 1, most: 5 * 60_000 }
 const doctorOptions = (yargs: Argv) =>
   yargs
     .options(bootstrapServer)
+    .option('timeout', {
+      describe: 'time limit for an answer: milliseconds, or a duration [default: 5s for the state of a node, else 30s]',
+    })
     .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
     .option('watch', {
       type: 'string',

@@ -16,7 +16,7 @@ const electOptions = (yargs: Argv) =>
     .option('unclean', {
       type: 'boolean',
       default: false,
-      describe: 'elect any live replica of partitions without a leader; may lose records',
+      describe: 'elect a replica outside the ISR for partitions without a leader; may lose records',
     })
     .option('topic', { type: 'string', describe: 'only partitions of this topic' })
     .option('partition', {

@@ -49,14 +49,14 @@ export interface ParsedProgram {
     getUsageInstance(): { cacheHelpMessage(): void; help(): string }
     getContext(): { commands: string[] }
   }
-  getOptions(): { key: Readonly<Record<string, unknown>> }
+  getOptions(): { key: Readonly<Record<string, unknown>>; default: Record<string, unknown> }
   parsed: false | { argv: { _: (string | number)[] } }
 }
 
 function currentCommand(program: Argv, usage: unknown) {
   const { getUsage, getCommands } = usage as Usage
   const { parsed } = program as unknown as ParsedProgram
-  const [[line] = ['$0']] = getUsage()
+  const [line = '$0'] = getUsage()[0]?.[0].split('\n') ?? []
   return {
     usage: line.startsWith('$0 <command>') ? NAME : line.replace('$0', NAME),
     commands: getCommands(),

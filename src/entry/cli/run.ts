@@ -3,16 +3,17 @@ import { type Command, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { START_OPTIONS } from './start.ts'
 
+const SUMMARY = 'start a broker, run a command such as npm test, stop, and exit with its code'
 const { owned: _owned, child: _child, 'beside-command': _beside, ...OPTIONS } = START_OPTIONS
 
 /** `odradek run [flags of start] -- COMMAND` keeps a broker or cluster running for as long as a command runs. */
 export const runCommand = (words: readonly string[]): Command =>
   command(
     'run',
-    'start a broker, run a command such as npm test, stop, and exit with its code',
+    SUMMARY,
     (yargs) =>
       yargs
-        .usage('$0 run [options] -- COMMAND')
+        .usage(`$0 run [options] -- COMMAND\n\n${SUMMARY}`)
         .parserConfiguration({ 'populate--': true })
         .options(OPTIONS)
         .epilogue('The command gets the variables KAFKA_BOOTSTRAP_SERVERS and, with a registry, SCHEMA_REGISTRY_URL.'),

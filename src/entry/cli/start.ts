@@ -111,7 +111,7 @@ export const START_OPTIONS = {
   controllers: {
     type: 'number',
     requiresArg: true,
-    describe: 'number of further nodes that are only controllers, so that all brokers but one can die [default: 0]',
+    describe: 'number of dedicated controllers beside the brokers, so that all brokers but one can die [default: 0]',
   },
   processes: {
     type: 'number',
@@ -143,7 +143,7 @@ export const START_OPTIONS = {
   },
   controls: {
     type: 'string',
-    describe: 'like --metrics; tests also control the broker there: odradek control --help',
+    describe: 'port such as 9404, or host:port, that serves odradek control and the metrics',
   },
   console: {
     type: 'string',
@@ -157,7 +157,7 @@ export const START_OPTIONS = {
 /** Implements `odradek [start]`, which runs a broker until a signal ends the process. */
 export const startCommand = command(
   ['start', '$0'],
-  'run a broker',
+  'run a broker or a cluster',
   (yargs) => yargs.options(START_OPTIONS),
   (args) => start(args).catch(nameVariables),
 )

@@ -172,8 +172,6 @@ export const storageCommand = commandGroup(
   'format log directories before the first start, show their ids, and repair them',
   {},
   [
-    ...tieredCommands,
-    resumeCleaningCommand,
     command(
       'random-uuid',
       'print a new cluster id',
@@ -184,5 +182,7 @@ export const storageCommand = commandGroup(
     command('format', 'format the log directories of a node', formatOptions, format),
     command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, recover),
     command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, acceptLoss),
+    resumeCleaningCommand,
+    ...tieredCommands,
   ],
 )

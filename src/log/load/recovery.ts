@@ -158,7 +158,8 @@ export class Recovery {
     this.hasCutRecords = true
     segment.release()
     setAside.keep(home.dir, cut, [{ file, baseOffset }])
-    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which follows a torn write`)
+    if (disk.exists(file))
+      throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which follows a torn write`)
     // If the segment came back in another power failure, it would overlap the new records.
     disk.syncDir(home.dir)
   }

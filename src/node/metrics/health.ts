@@ -21,10 +21,6 @@ export function healthMetrics(nodeId: number, { disks, broker, logs }: NodeCompo
       logs.limit.removedBytes,
     ),
     gauge('odradek_broker_stepped_back', '1 while this broker is demoted.', Number(hasSteppedBack)),
-    counter(
-      'odradek_broker_step_backs_total',
-      'Times that this broker was demoted.',
-      broker?.health.stepBacks ?? 0,
-    ),
+    counter('odradek_broker_step_backs_total', 'Times that this broker was demoted.', broker?.health.stepBacks ?? 0),
   ]
 }

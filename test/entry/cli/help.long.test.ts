@@ -35,7 +35,18 @@ t.test('the overview fits a screen, and names every command but no option of sta
 
 t.test('every command has an example, and every example parses', async (t) => {
   t.ok((await commandsBelow()).includes('groups reset-offsets'))
-  for (const line of EXAMPLES) await t.resolves(parsed(line.replace(/ <.*/, '').split(' ')), line)
+  for (const line of EXAMPLES) {
+    const { console: _optionalPort, ...args } = await parsed(line.replace(/ <.*/, '').split(' '))
+    t.notOk(Object.values(args).includes(''), `each option has its value: ${line}`)
+  }
+})
+
+t.test('the help says what a command does, and leaves out empty defaults', async (t) => {
+  t.match(await helpOf('run'), /^odradek run .*\n\nstart a broker/)
+  await t.rejects(parsed(['run', '--prot']), /-- COMMAND\nSee odradek run --help/)
+  const help = await helpOf('produce')
+  t.match(help, '[default: "all"]')
+  t.notMatch(help, /default: (false|\[\])/)
 })
 
 t.test('the options of a command precede the shared ones, and all those of start are in groups', async (t) => {

@@ -46,6 +46,7 @@ export function arrangeHelp(program: Argv): void {
     const groups: Groups = { ...(own ? BROKER_GROUPS : CLIENT_GROUPS), 'Help:': ['help', 'version'] }
     for (const [heading, keys] of Object.entries(groups)) program.group(keys.filter(isShared), heading)
     if (process.stdout.columns) program.wrap(Math.min(process.stdout.columns, MAX_COLUMNS))
+    dropEmptyDefaults(parser.getOptions().default)
     // yargs would wrap an example, which could then not be copied.
     const examples = EXAMPLES.filter((line) => `${line} `.startsWith(`${name} `)).slice(0, MAX_EXAMPLES)
     return [
@@ -54,4 +55,10 @@ export function arrangeHelp(program: Argv): void {
       ...examples.map((line) => `  odradek ${line}`),
     ].join('\n')
   }
+}
+
+/** "[default: false]" tells nothing, and often takes a line of its own. No command runs after its help. */
+function dropEmptyDefaults(defaults: Record<string, unknown>): void {
+  for (const [key, value] of Object.entries(defaults))
+    if (value === false || (Array.isArray(value) && value.length === 0)) delete defaults[key]
 }
