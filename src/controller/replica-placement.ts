@@ -43,12 +43,13 @@ export function placeReplicas(
 
 /**
  * Returns whether new replicas may be placed on a broker. A broker takes none while it is shutting down, or while all
- * its log directories are cordoned (KIP-1066).
+ * its log directories are cordoned (KIP-1066). Its shutdown ends when it is fenced, as in Apache Kafka's
+ * BrokerHeartbeatManager, although its registration keeps the flag.
  */
 function takesReplicas(broker: BrokerImage): boolean {
   const { logDirs, cordonedLogDirs } = broker
   const cordoned = logDirs.length > 0 && logDirs.every((id) => cordonedLogDirs.includes(id))
-  return !broker.inControlledShutdown && !cordoned
+  return (broker.fenced || !broker.inControlledShutdown) && !cordoned
 }
 
 interface Rack {

@@ -64,3 +64,7 @@ t.test('a broker in controlled shutdown gets no replicas', async (t) => {
   t.match(placeReplicas(cluster, 1, 2, new SeededRandom(1)), { reason: String })
   t.strictSame(placeReplicas(cluster, 2, 1, new SeededRandom(1)), [[1], [1]])
 })
+
+t.test('a broker that has finished its controlled shutdown gets replicas as any fenced one does', async (t) => {
+  t.strictSame(place([{ id: 1 }, { id: 2, inControlledShutdown: true, fenced: true }], 1, 2), [[1, 2]])
+})
