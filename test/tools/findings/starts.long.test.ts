@@ -181,3 +181,12 @@ t.test('missed records are counted without markers and aborted ones, and many ar
     { summary: /missed up to 1,008 records/ },
   )
 })
+
+t.test('missed records are counted without those that compaction has removed', async (t) => {
+  const seed = values(1001).map((value, at) => ({ key: `${at % 3}`, value }))
+  const config = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': 1000 }
+  const { broker, kafka } = await start(t, { orders: { seed, config } })
+  await broker.clock.advance('2s')
+  await begin(t, kafka, AT_END)
+  t.same(await summariesOf(broker), [missed('billing')])
+})
