@@ -80,6 +80,8 @@ export interface FactFields {
   'topic-deleted': { readonly topic: string; readonly topicId: string }
   /** Retention or DeleteRecords has moved the start of the leader's log to `end`. */
   removed: OfPartition & Offsets
+  /** A test has called `clear()`. Its `activity` and the findings begin here. */
+  cleared: Record<never, never>
   /** A change of the leader or the ISR. A leader of -1 is none. */
   replicas: OfPartition & {
     readonly topicId: string

@@ -80,6 +80,9 @@ export class Account {
         for (const commit of fact.outcome === 'committed' ? this.#pendingOf(fact.transactionalId).values() : [])
           this.#committed({ ...commit, atMs: fact.atMs })
         return this.#pending.delete(fact.transactionalId)
+      case 'cleared':
+        this.#connections.endEvents()
+        return this.#add(fieldsOf(fact))
       case 'refused':
       case 'removed':
       case 'acknowledged':

@@ -66,6 +66,11 @@ export class Connections {
     return hasClosedWriter
   }
 
+  /** Makes the next change of each client an event of its own. */
+  endEvents(): void {
+    for (const client of this.#clients.values()) client.last = undefined
+  }
+
   /** A broker that is killed notes no end of its connections. */
   lost(nodeId: number): void {
     for (const { open } of this.#clients.values())

@@ -107,6 +107,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   'topic-grown': ({ topic, partitions }) => `topic ${topic} now has ${count(partitions, 'partition')}`,
   'topic-deleted': ({ topic }) => `topic ${topic} was deleted`,
   removed: (event) => `retention or DeleteRecords removed ${offsetRange(event.start, event.end)} of ${nameOf(event)}`,
+  cleared: ({ nodeId }) => `a test has called clear() on broker ${nodeId}`,
   replicas: replicasText,
   assigned: (event) =>
     `${event.groupId}: client ${clientOf(event)} ` +

@@ -148,7 +148,7 @@ export class GroupNotes implements Facts {
         return
       }
     }
-    // After `clear`, a test may ask for the reads of this group before the member's next heartbeat.
+    // A new coordinator may get a member's commit before its next heartbeat.
     const isUnknown = transactionalId === undefined && !this.#members.has(keyOf(commit))
     if (isUnknown && this.#membership.memberOf(commit)) this.heard(link, commit, 'heartbeat', true)
     notebook.use(link)

@@ -17,7 +17,13 @@ export interface NotebookOptions {
   keepsTraffic(): boolean
 }
 
-type Extensible = Pick<OfClient, 'isTool'> & { kind: Fact['kind']; revision: number; atMs: number; lastMs?: number }
+type Extensible = Pick<OfClient, 'isTool'> & {
+  kind: Fact['kind']
+  id: number
+  revision: number
+  atMs: number
+  lastMs?: number
+}
 
 export const clientOf = ({ clientId, connection, number, isTool }: Link): OfClient => ({
   clientId,
@@ -37,6 +43,8 @@ export class Notebook {
   /** The numbers of the open connections that have written, read or joined a group. */
   readonly used = new Set<number>()
   readonly #options: NotebookOptions
+  /** The id of the last entry `cleared`. No earlier entry grows past it. */
+  #clearedId = 0
 
   constructor(options: NotebookOptions) {
     this.#options = options
@@ -81,7 +89,7 @@ export class Notebook {
   /** Returns whether an entry can take what happens now. */
   isOpen(entry: Extensible, pauseMs = RUN.pauseMs, nowMs = this.nowMs): boolean {
     const isOver = nowMs - (entry.lastMs ?? entry.atMs) > pauseMs || nowMs - entry.atMs > RUN.ageMs
-    return !isOver && entry.revision !== 0 && !this.isTracing
+    return !isOver && entry.revision !== 0 && entry.id > this.#clearedId && !this.isTracing
   }
 
   /** Like `isOpen`, but the entry then counts as changed, and the caller must change it. */
@@ -94,7 +102,13 @@ export class Notebook {
     return true
   }
 
+  noteCleared(): void {
+    const { id } = this.note('rare', { kind: 'cleared' }, (): boolean => id === this.#clearedId)
+    this.#clearedId = id
+  }
+
   clear(): void {
+    this.#clearedId = 0
     this.journal.close()
     this.journal = new Journal(this.#options.clock, this.#options.newId(), this.#options.scale)
   }

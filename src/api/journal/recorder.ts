@@ -101,6 +101,10 @@ export class JournalRecorder implements Facts {
     this.#notebook.onFact = listener
   }
 
+  noteCleared(): void {
+    this.#notebook.noteCleared()
+  }
+
   clear(): void {
     for (const part of [this.#notebook, this.#records, this.groups]) part.clear()
   }

@@ -108,7 +108,8 @@ export class RecordNotes implements Facts {
   fetching(link: Link, cursor: Cursor, { isCommitted }: { readonly isCommitted: boolean }): void {
     const { offset, replica } = cursor
     const known = this.#readings.get(cursor)
-    if (known !== undefined && known.from <= offset && offset <= known.to) known.from = known.position = offset
+    if (known !== undefined && known.from <= offset && (offset <= known.to || offset === cursor.clearedOffset))
+      known.from = known.position = offset
     else {
       this.#isolations.set(link, isCommitted)
       if (replica.isLeader || known !== undefined) this.#begin(link, cursor)

@@ -21,6 +21,8 @@ export interface Place {
 export interface Cursor extends Place {
   /** The offset of the last Fetch. */
   offset: number
+  /** The offset up to which a test has cleared the partition. A reader below it continues there. */
+  readonly clearedOffset: number
   /** This broker's replica at that time. */
   replica: Partition
   /** False once a full Fetch of the connection has omitted the partition. */

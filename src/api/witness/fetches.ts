@@ -34,6 +34,7 @@ class Followed implements Cursor {
   readonly topicId: string
   readonly index: number
   offset = -1
+  clearedOffset = 0
   replica: Partition
   /** The number of the last Fetch that has named the partition. */
   namedIn = 0
@@ -170,7 +171,8 @@ export class Fetches {
 
   /** A Fetch from an offset that a test has cleared is served from the new log start, also if it was already waiting. */
   #skipCleared(cursor: Followed): void {
-    if (cursor.offset >= 0) cursor.offset = Math.max(cursor.offset, this.#replicas().clearedOffsetOf?.(cursor) ?? 0)
+    cursor.clearedOffset = this.#replicas().clearedOffsetOf?.(cursor) ?? 0
+    if (cursor.offset >= 0) cursor.offset = Math.max(cursor.offset, cursor.clearedOffset)
   }
 
   #add(fetcher: Fetcher, replica: Partition, tell: Scene['tell']): Followed | undefined {

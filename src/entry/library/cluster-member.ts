@@ -34,6 +34,8 @@ interface ClusterMemberOptions {
   takeDown(end: () => Promise<void>): Promise<void>
   /** Starts the node for a test. */
   bringBack(): Promise<void>
+  /** Waits until the node has caught up after an isolation or a stall. */
+  rejoined(): Promise<void>
 }
 
 /** One run of a node, from its start to its stop or kill. */
@@ -210,7 +212,7 @@ export class ClusterMember {
   /** Returns the public interface of the node, which tests get from `cluster.node(id)`. Chaos waits for no ISR. */
   forTests({ isAbrupt = false } = {}): RunningNode {
     const member = this
-    const { links, takeDown, bringBack } = this.#options
+    const { links, takeDown, bringBack, rejoined } = this.#options
     const down = (end: () => Promise<void>) => (this.isRunning && !isAbrupt ? takeDown(end) : end())
     return {
       id: this.id,
@@ -238,14 +240,20 @@ export class ClusterMember {
         await (isAbrupt ? this.start() : bringBack())
       },
       isolate: () => links.isolate(this.id),
-      heal: () => links.heal(this.id),
+      heal: async () => {
+        links.heal(this.id)
+        if (!isAbrupt) await rejoined()
+      },
       stall: async () => {
         if (!this.roles.includes('broker'))
           throw new RangeError(`node ${this.id} is only a controller, and follows no partition: stall a broker`)
         if (this.#fetchers === undefined) throw new Error(`node ${this.id} does not run: start it first`)
         this.#fetchers.stall()
       },
-      release: async () => this.#fetchers?.release(),
+      release: async () => {
+        this.#fetchers?.release()
+        if (!isAbrupt) await rejoined()
+      },
     }
   }
 }

@@ -104,6 +104,7 @@ export class Cluster {
     const links = new NodeLinks(system.network, system.timers)
     const clients = new ConnectedClients(system.clock, common)
     const restarts = new Restarts({
+      hasFaults: () => this.controls!.faults.list().length > 0,
       links,
       timers: system.timers,
       warnings: this.#warnings,
@@ -144,6 +145,7 @@ export class Cluster {
         hooksOf: (killable) => this.#instruments?.hooksOf(killable),
         onFatal: (error) => onFatal(error, id),
         bringBack: () => restarts.start(this.nodes[i]!),
+        rejoined: () => restarts.rejoined(this.nodes[i]!),
         takeDown: (end) => this.#takeDown(this.nodes[i]!, end),
       })
     })

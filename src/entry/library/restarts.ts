@@ -1,12 +1,23 @@
 import type { Logger } from '../../base/logger.ts'
 import { endOfTurn, type Timers } from '../../base/time.ts'
 import type { ClusterView, FaultyNodes } from '../../tools/initial-data/local-cluster/cluster-view.ts'
-import { CAUGHT_UP_WITHIN_MS, lateBroker } from '../../tools/initial-data/local-cluster/readiness.ts'
+import { backlogOf, CAUGHT_UP_WITHIN_MS, lateBroker } from '../../tools/initial-data/local-cluster/readiness.ts'
 import type { ClusterMember } from './cluster-member.ts'
 import type { NodeLinks } from './node-links.ts'
 
 /** Leaves time for the recovery of large logs. */
 const STARTED_WITHIN_MS = 60_000
+/** A test that slows replication on purpose must go on within the 5 seconds that its runner gives it. */
+const HINDERED_WITHIN_MS = 1000
+
+const hasThrottle = ({ connectedBrokers }: ClusterView): boolean =>
+  connectedBrokers.some(({ replicas }) =>
+    [...replicas.partitions()].some(
+      ({ log: { config } }) =>
+        config['leader.replication.throttled.replicas'].length > 0 ||
+        config['follower.replication.throttled.replicas'].length > 0,
+    ),
+  )
 
 interface RestartsOptions {
   readonly links: NodeLinks
@@ -14,6 +25,7 @@ interface RestartsOptions {
   readonly warnings: Logger
   nodes(): readonly ClusterMember[]
   view(): ClusterView
+  hasFaults(): boolean
 }
 
 /** Knows which nodes a test has taken down or cut off, and brings them back. */
@@ -55,6 +67,19 @@ export class Restarts implements FaultyNodes {
     await this.#started(Promise.all([starting, Promise.allSettled(others)]))
     const view = this.#options.view()
     await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => (node.isRunning ? lateBroker(view) : undefined))
+  }
+
+  /** Waits until a node that was healed or released is in sync. It never rejects, since a test need not await it. */
+  async rejoined(node: ClusterMember): Promise<void> {
+    const { hasFaults, warnings } = this.#options
+    const view = this.#options.view()
+    const backlog = backlogOf(view, node.id)
+    const limitMs = hasFaults() || hasThrottle(view) || !this.hasQuorum() ? HINDERED_WITHIN_MS : CAUGHT_UP_WITHIN_MS
+    const left = await view.waits.obstacleAfter(limitMs, () => {
+      if (!node.isRunning || this.isIsolated(node.id)) return undefined
+      return [...this.#pending.values()].includes(node.id) ? 'it is starting' : (lateBroker(view) ?? backlog())
+    })
+    if (left !== undefined) warnings.warn(`node ${node.id} has not caught up after ${limitMs} ms: ${left}`)
   }
 
   async repair(): Promise<void> {

@@ -27,6 +27,8 @@ export interface Reading {
   /** The offset after the last record that it is known to have received. */
   position: number
   firstReceivedMs?: number
+  /** Set once a test has called `clear()`. What the connection receives afterwards is another reading. */
+  isCleared?: true
   /** The last offset that it has fetched again and again. */
   repeats?: { readonly offset: number; readonly count: number }
 }
@@ -35,8 +37,8 @@ export interface Member {
   readonly memberId: string
   readonly clientId: string
   readonly host: string
-  /** Undefined if the journals do not reach back so far. */
-  readonly joinedMs: number | undefined
+  /** Undefined if the journals do not reach back so far, or if it joined before a test's `clear()`. */
+  joinedMs: number | undefined
   /** When its client id had last opened connections from its host, before it joined. */
   readonly connectedMs: number
   /** The partitions in which its commit is the offset of the last record that its group had received. */
@@ -131,11 +133,10 @@ export class Chronicle {
 
   #take(event: ClusterEvent): unknown {
     switch (event.kind) {
-      case 'began': {
-        const reading = { began: event, groupIds: event.groupIds, position: event.offset }
-        this.#readings.set(reading, true)
-        return this.#latest.set(readerKey(event), reading)
-      }
+      case 'began':
+        return this.#began(event)
+      case 'cleared':
+        return this.#cleared(event.nodeId)
       case 'received':
         return this.#received(event)
       case 'repeated':
@@ -161,8 +162,34 @@ export class Chronicle {
     }
   }
 
-  #received(event: ClusterEvent<'received'>): void {
+  #began(event: ClusterEvent<'began'>): Reading {
+    const reading = { began: event, groupIds: event.groupIds, position: event.offset }
+    this.#readings.set(reading, true)
+    this.#latest.set(readerKey(event), reading)
+    return reading
+  }
+
+  #readingOf(event: ClusterEvent<'received' | 'repeated'>): Reading | undefined {
     const reading = this.#latest.get(readerKey(event))
+    if (!reading?.isCleared) return reading
+    const { was, commit, skipped, abandoned, ...reader } = reading.began
+    const { atMs, groupIds, start: offset } = event
+    return this.#began({ ...reader, atMs, groupIds, offset, reason: 'continued' })
+  }
+
+  /** The mistakes of one test are no findings of the next. Members and readers stay. */
+  #cleared(nodeId: number): void {
+    for (const reading of this.#readings.keys()) if (reading.began.nodeId === nodeId) reading.isCleared = true
+    this.#forget((began) => began.nodeId === nodeId)
+    for (const [groupId, { members, nodeId: coordinatorId }] of [...this.groups]) {
+      if (coordinatorId !== nodeId) continue
+      for (const member of members.values()) member.joinedMs = undefined
+      this.groups.set(groupId, { nodeId, members, departures: [] })
+    }
+  }
+
+  #received(event: ClusterEvent<'received'>): void {
+    const reading = this.#readingOf(event)
     if (reading === undefined) return
     reading.groupIds = event.groupIds
     reading.position = Math.max(reading.position, event.end)
@@ -171,7 +198,7 @@ export class Chronicle {
   }
 
   #repeated(event: ClusterEvent<'repeated'>): void {
-    const reading = this.#latest.get(readerKey(event))
+    const reading = this.#readingOf(event)
     const before = reading?.repeats?.offset === event.start ? reading.repeats.count : 0
     if (reading !== undefined) reading.repeats = { offset: event.start, count: before + event.count }
   }

@@ -66,13 +66,14 @@ export class ActivityLog {
     return (await import('./events.ts')).lastEvents(journals, subject, this.#wallMs())
   }
 
-  clear(): void {
+  beginAfter(control: 'clear' | 'reset'): void {
     this.requestLog.clear()
     for (const { observer, witness } of this.#brokers()) {
       observer.clear()
       witness.retell()
     }
-    this.journals.clear()
+    if (control === 'reset') this.journals.clear()
+    else this.journals.noteCleared()
     this.#events = []
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
   }

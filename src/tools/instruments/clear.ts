@@ -12,6 +12,10 @@ import { heldBack } from './message-waits.ts'
 
 const isOfBroker = ({ name }: TopicImage): boolean => isInternal({ name, isInternal: false })
 
+/** `beforeEach(broker.clear)` passes a context: a function in Vitest, and an object with `test` in node:test and tap. */
+export const isTestContext = (given: unknown): boolean =>
+  typeof given === 'function' || typeof (given as { test?: unknown } | null)?.test === 'function'
+
 /** @throws TypeError, RangeError */
 export function topicsToClear(view: ClusterView, options: ClearOptions): TopicImage[] {
   checkOptionNames(options, ['topics', 'timeoutMs'])

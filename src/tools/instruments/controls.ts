@@ -333,13 +333,13 @@ export interface RunningNode {
   start(): Promise<void>
   /** Cuts this node's connections to all other nodes. Clients can still reach this node. */
   isolate(): void
-  /** Reconnects the node to the other nodes after `isolate`. */
-  heal(): void
+  /** Reconnects the node to the other nodes at once after `isolate`, and resolves when it is in sync. It never rejects. */
+  heal(): Promise<void>
   /**
    * Makes this broker stop fetching as a follower. It stays alive, and leads its own partitions. Once it lacks a record,
    * it leaves the ISR after `replica.lag.time.max.ms`, which `clock.advance` shortens.
    */
   stall(): Promise<void>
-  /** Lets the broker fetch again after `stall`. So do a restart, `clear`, `reset` and `restore`. */
+  /** Lets the broker fetch again after `stall`, and resolves when it is in sync. A restart, `clear`, `reset` and `restore` release it too. */
   release(): Promise<void>
 }

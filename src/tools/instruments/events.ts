@@ -1,7 +1,7 @@
 // Gives a test the events that `odradek watch` prints. It is loaded at the first use.
 import { isObject } from '../../base/json/value.ts'
 import { Account } from '../../journal/account.ts'
-import { fits } from '../../journal/events.ts'
+import { type ClusterEvent, fits } from '../../journal/events.ts'
 import { lineOf } from '../../journal/line.ts'
 import { JournalMerge } from '../../journal/merge.ts'
 import { writesFirst } from '../../journal/order.ts'
@@ -22,9 +22,16 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))
   const merge = new JournalMerge()
   for (const { nodeId, pages } of journals) for (const page of pages) merge.add(nodeId, page)
-  return [...writesFirst(new Account().tell(merge.take(true)))]
+  return [...writesFirst(sinceClear(new Account().tell(merge.take(true))))]
     .filter((event) => (kind ?? event.kind) === event.kind && fits(event, { topics, groupIds, clientIds, withTools }))
     .map((event) => ({ ...event, text: textOf(event) }))
+}
+
+function sinceClear(events: readonly ClusterEvent[]): ClusterEvent[] {
+  const marks = new Map(events.flatMap(({ kind, nodeId }, at) => (kind === 'cleared' ? [[nodeId, at]] : [])))
+  return events.filter(
+    (event, at) => at > (marks.get(event.nodeId) ?? -1) || (event.kind === 'gap' && event.cause === 'no traffic'),
+  )
 }
 
 /** Returns the lines that end the message of a wait. They may be none. */

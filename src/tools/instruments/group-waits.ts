@@ -145,7 +145,8 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }
     const done = offset < 0 ? 'no offset' : `offset ${offset}`
-    return `it has committed ${done} in ${topic}-${index}, which ends at ${partition.lastStableOffset}`
+    const hint = offset < 0 ? '; if it began at the end, after these records, clear() removes them' : ''
+    return `it has committed ${done} in ${topic}-${index}, which ends at ${partition.lastStableOffset}${hint}`
   }
   return undefined
 }

@@ -132,9 +132,9 @@ const NODE_ACTIONS = [
   ['stop', 'Stops a node of a cluster after it has handed over its leadership.'],
   ['start', 'Starts a node of a cluster again, and returns when it serves clients and is in sync.'],
   ['isolate', 'Cuts the connections between a node of a cluster and the other nodes.'],
-  ['heal', 'Ends the isolation of a node.'],
+  ['heal', 'Ends the isolation of a node, and returns when it is in sync.'],
   ['stall', 'Makes a broker of a cluster stop fetching as a follower, while it stays alive.'],
-  ['release', 'Lets a stalled broker fetch again.'],
+  ['release', 'Lets a stalled broker fetch again, and returns when it is in sync.'],
 ] as const
 
 function nodesOf({ members }: Controlled): readonly RunningNode[] {

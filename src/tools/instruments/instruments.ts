@@ -17,7 +17,7 @@ import { CAUGHT_UP_WITHIN_MS, coordinatorsReady, lateBroker } from '../initial-d
 import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import type { HttpChaos } from './chaos-routes.ts'
-import { ClearedOffsets, topicsToClear } from './clear.ts'
+import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type { ClearOptions, ResetOptions, RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
@@ -173,7 +173,10 @@ export class Instruments {
     const snapshots = new Snapshots(view, this.#shift)
     return {
       faults: this.#faults,
-      clock: testClock(view, { wallMs: () => this.#wallMs, advance: (...args) => this.#advance(...args) }),
+      clock: testClock(view, this.#options.logger, {
+        wallMs: () => this.#wallMs,
+        advance: (...args) => this.#advance(...args),
+      }),
       activity: this.#activity.activity,
       findings: async (options) => {
         if (this.#faults.isEmpty) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view))
@@ -193,7 +196,7 @@ export class Instruments {
       waitForNoLag: (...args) => waitForNoLag(view, ...args),
       waitForPartition: (...args) => waitForPartition(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),
-      clear: (options = {}) => this.#inTurn(() => this.#clear(options)),
+      clear: (options = {}) => this.#inTurn(() => this.#clear(isTestContext(options) ? {} : options)),
       // Other keys are not refused, since `beforeEach(broker.reset)` passes the context of the test runner.
       reset: (options: ResetOptions = {}) => this.#inTurn(() => this.#reset(options?.nodes === true)),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
@@ -220,7 +223,7 @@ export class Instruments {
     const topics = topicsToClear(this.#view, options)
     await this.#endDisruptions()
     await this.#cleared.clear(topics, options)
-    this.#activity.clear()
+    this.#activity.beginAfter('clear')
   }
 
   async #reset(withNodes: boolean): Promise<void> {
@@ -231,7 +234,7 @@ export class Instruments {
       this.#shift.steps = REAL_TIME
       await replaceTopics(this.#view, topics)
       await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
-      this.#activity.clear()
+      this.#activity.beginAfter('reset')
     })
   }
 

@@ -36,6 +36,12 @@ export class Journals {
     return Array.from(this.#latest, ([nodeId, recorder]) => ({ nodeId, pages: pagesOf(recorder, cursorOf(nodeId)) }))
   }
 
+  /** Keeps the entries, which `watch` may not have read yet, and which tell the group of each reader. */
+  noteCleared(): void {
+    this.#former = []
+    for (const recorder of this.#latest.values()) recorder.noteCleared()
+  }
+
   clear(): void {
     this.#former = []
     for (const recorder of this.#latest.values()) recorder.clear()

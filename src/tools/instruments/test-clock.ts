@@ -1,27 +1,25 @@
 import { durationMs } from '../../base/duration.ts'
+import type { Logger } from '../../base/logger.ts'
 import { ageMs } from '../../base/time.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import { type ClusterView, transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { checkOptionNames, DEFAULT_TIMEOUT_MS } from '../initial-data/local-cluster/waits.ts'
 import type { TestClock } from './controls.ts'
 
 /**
  * The clock cannot be set past the year 9999, since later dates have no four-digit year and eventually overflow `Date`.
  */
 const LAST_MS = Date.UTC(9999, 11, 31)
-/**
- * How long `advance` waits for transactions to expire and for replication to catch up. The wait needs a limit, because
- * both expiry and replication can stall while a node is isolated or a partition has no leader.
- */
-const SETTLED_WITHIN_MS = 2000
+/** A test that keeps a node down, isolated or stalled may prevent an effect on purpose, and has only 5 seconds. */
+const DISRUPTED_WITHIN_MS = 2000
 
 interface SettableTime {
   wallMs(): number
   advance(ms: number, keepSessions: boolean): Promise<void>
 }
 
-export function testClock(view: ClusterView, time: SettableTime): TestClock {
+export function testClock(view: ClusterView, warnings: Logger, time: SettableTime): TestClock {
   return {
     get now() {
       return new Date(time.wallMs())
@@ -32,9 +30,10 @@ export function testClock(view: ClusterView, time: SettableTime): TestClock {
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
       await time.advance(ms, options.keepSessions ?? false)
       if (!view.hasBroker) return
-      await ageStalledFollowers(view, ms)
+      const ofIsrs = await ageStalledFollowers(view, ms)
       const nowMs = time.wallMs()
-      await view.waits.atMost(SETTLED_WITHIN_MS, () => !hasExpiringTransaction(view, nowMs) && isReplicated(view))
+      const ofLogs = await settle(view, () => expiringTransaction(view, nowMs) ?? staleHighWatermark(view))
+      for (const left of [ofIsrs, ofLogs]) if (left) warnings.warn(`the clock has advanced, but ${left}`)
       await Promise.all(view.nodes().map(cleanLogs))
       if (view.brokers.some(({ tiering }) => tiering !== undefined)) await applyTiering(view)
     },
@@ -53,7 +52,7 @@ function millisecondsOf(duration: string | number): number {
  * Adds the skipped time to the lag of the stalled followers, and has their leaders check the ISR. The lag of other
  * followers stays in real time: they would have fetched meanwhile.
  */
-async function ageStalledFollowers(view: ClusterView, ms: number): Promise<void> {
+function ageStalledFollowers(view: ClusterView, ms: number): Promise<string | undefined> {
   const stalled = view.stalledBrokers.map(({ nodeId }) => nodeId)
   const followed = view.brokers.flatMap(({ replicas }) =>
     [...replicas.partitions()].flatMap((partition) =>
@@ -63,27 +62,39 @@ async function ageStalledFollowers(view: ClusterView, ms: number): Promise<void>
     ),
   )
   for (const { remote } of followed) remote.lastCaughtUpMs -= ms
-  await view.waits.atMost(SETTLED_WITHIN_MS, () => {
+  return settle(view, () => {
     for (const { replicas, partition } of followed) replicas.isr?.maybeShrink(partition)
-    return followed.every(({ partition }) => partition.leaderState?.proposal === undefined)
+    const pending = followed.find(({ partition }) => partition.leaderState?.proposal !== undefined)?.partition
+    return pending && `the ISR of ${pending.topic}-${pending.index} has not changed yet`
   })
 }
 
-const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
-  view.hasEndingTransaction ||
-  view.brokers.some((broker) =>
-    transactionsOf(broker, ['Ongoing']).some(({ startMs, timeoutMs }) => startMs + timeoutMs < nowMs),
-  )
+function expiringTransaction(view: ClusterView, nowMs: number): string | undefined {
+  const due = view.coordinators
+    .flatMap((broker) => transactionsOf(broker, ['Ongoing', 'PrepareCommit', 'PrepareAbort']))
+    .find(({ state, startMs, timeoutMs }) => state !== 'Ongoing' || startMs + timeoutMs < nowMs)
+  return due && `transaction ${due.transactionalId} has not ended`
+}
 
 /**
- * Returns whether all leaders have an up-to-date high watermark. A newly elected leader has one only after its
- * followers have fetched. The test clock waits for this condition, because retention and compaction stop at the high
- * watermark. Partitions below min.insync.replicas are ignored, since their high watermark cannot advance.
+ * Retention and compaction stop at the high watermark, which a new leader knows only after its followers have fetched.
+ * Partitions below min.insync.replicas are ignored, since their high watermark cannot advance.
  */
-const isReplicated = (view: ClusterView): boolean =>
-  view.brokers.every(({ replicas }) =>
-    [...replicas.partitions()].every((one) => !one.isLeader || one.knowsLatest || !one.hasEnoughInSync),
-  )
+function staleHighWatermark(view: ClusterView): string | undefined {
+  const stale = view.brokers
+    .flatMap(({ replicas }) => [...replicas.partitions()])
+    .find((one) => one.isLeader && !one.knowsLatest && one.hasEnoughInSync)
+  return stale && `the new leader of ${stale.topic}-${stale.index} does not know its high watermark`
+}
+
+/** Resolves with what is still missing at the time limit, and with the nodes that may be the cause. */
+async function settle(view: ClusterView, obstacle: () => string | undefined): Promise<string | undefined> {
+  const [stalled] = view.stalledBrokers
+  const cause = view.faultyNodes?.describe() ?? (stalled && `broker ${stalled.nodeId} is stalled`)
+  const limitMs = cause === undefined ? DEFAULT_TIMEOUT_MS : DISRUPTED_WITHIN_MS
+  const left = await view.waits.obstacleAfter(limitMs, () => (view.hasBroker ? obstacle() : undefined))
+  return left && cause ? `${left}; ${cause}` : left
+}
 
 /** A round that began before the jump ends, and then closed and active segments each take a round on leaders and followers. */
 const TIERING_ROUNDS = 6

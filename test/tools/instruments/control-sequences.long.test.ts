@@ -4,6 +4,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { type RunningCluster, startBroker, startCluster } from '../../../src/index.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { calmKafkajs } from '../../journal/truth/consumers.ts'
 import { seedsFor } from '../../property-seed.ts'
 import {
   CLUSTER_STEPS,
@@ -58,6 +59,8 @@ async function startClients(t: Test, running: { readonly bootstrapServers: strin
   })
   return { producer, received }
 }
+
+t.teardown(calmKafkajs())
 
 for (const seed of seedsFor(SEEDS)) {
   t.test(`each control has its effect when it resolves, beside running clients (seed ${seed})`, async (t) => {

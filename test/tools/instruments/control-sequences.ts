@@ -41,8 +41,6 @@ export interface Scene {
   writes: number
   /** The one broker that is down. */
   downId?: number | undefined
-  /** A broker that has stopped cleanly gets no replicas of new topics, unlike a killed one. */
-  isStopped?: boolean
 }
 
 export async function compareWithModel({ controls, model }: Scene): Promise<void> {
@@ -122,7 +120,6 @@ export const STEPS: Record<string, (scene: Scene) => Promise<void>> = {
     await produce(scene, 'orders')
   },
   async reset(scene) {
-    if (scene.isStopped) await startDownNode(scene)
     await scene.controls.reset()
     await afterReplacement(scene, initialModel())
   },
@@ -133,7 +130,6 @@ export const STEPS: Record<string, (scene: Scene) => Promise<void>> = {
   },
   async restore(scene) {
     if (scene.snapshot === undefined) return assert.rejects(scene.controls.restore(), /there is no snapshot/)
-    if (scene.isStopped) await startDownNode(scene)
     await scene.controls.restore()
     await afterReplacement(scene, structuredClone(scene.snapshot))
   },
@@ -169,7 +165,6 @@ export async function startDownNode(scene: Scene): Promise<void> {
 const endOrStart = (end: 'kill' | 'stop') => (scene: Scene, cluster: RunningCluster) => {
   if (scene.downId !== undefined) return startDownNode(scene)
   scene.downId = pickRunning(scene)
-  scene.isStopped = end === 'stop'
   return cluster.node(scene.downId)[end]()
 }
 
@@ -190,7 +185,8 @@ export const CLUSTER_STEPS: Record<string, (scene: Scene, cluster: RunningCluste
   async isolateAndHeal(scene, cluster) {
     const node = cluster.node(pickRunning(scene))
     node.isolate()
-    node.heal()
+    await node.heal()
+    if (scene.downId === undefined) await assertFullIsrs(cluster)
     await produce(scene, 'orders')
   },
   async resetWithNodes(scene, cluster) {

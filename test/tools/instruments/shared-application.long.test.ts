@@ -3,6 +3,7 @@ import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { Wire } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
+import { look } from '../../entry/cli/watch/setup.ts'
 import { QUICK, start, valuesOf } from './setup.ts'
 
 const SOON = { timeoutMs: 1 }
@@ -63,11 +64,30 @@ t.test('clear removes records, faults and activity, and keeps topics, schemas an
   await t.rejects(broker.clear({ topics: ['_schemas'] }), { message: /^_schemas belongs to the broker/ })
   await t.rejects(broker.clear({ topics: [] }), { message: /^topics must be a list of names/ })
   await t.rejects(broker.clear(['orders'] as never), { message: /^the options are an object with any of topics/ })
+  await t.rejects(broker.clear(null as never), { message: /^the options are an object with any of topics/ })
+  await t.rejects(broker.clear({ topic: 'orders' } as never), { message: /^there is no option topic/ })
   t.same([broker.faults.list().length, (await broker.messages('orders')).length], [1, 1], 'a refusal changes nothing')
   await broker.clear()
   t.same([await broker.messages('orders'), broker.faults.list(), await broker.activity.events()], [[], [], []])
   t.same([await broker.messages('_schemas'), schemas.length > 0], [schemas, true])
   t.same(await broker.produce('orders', ['b']), [{ partition: 0, offset: 1 }])
+  for (const context of [t, Object.assign(() => {}, { task: {} })]) {
+    await broker.produce('orders', ['c'])
+    await broker.clear(context as never)
+    t.same(await broker.messages('orders'), [], "a test runner's context is no options")
+  }
+})
+
+t.test('waitForIdle suggests clear for records that precede a consumer, and clear ends their finding', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['a'] }, other: {} })
+  await service(t, kafka, 'billing', 'orders')
+  await broker.waitForGroup('billing')
+  await t.rejects(broker.waitForIdle(SOON), { message: /no offset in orders-0, .* clear\(\) removes them/ })
+  t.match(await broker.findings(), [{ kind: 'missed-records' }])
+  await broker.clear({ topics: ['other'] })
+  t.same(await broker.findings(), [])
+  await broker.clear()
+  await t.resolves(broker.waitForIdle({ quietMs: 0 }))
 })
 
 t.test('a consumer that was paused or stopped during clear gets the next record, and causes no finding', async (t) => {
@@ -90,9 +110,10 @@ t.test('a consumer that was paused or stopped during clear gets the next record,
   const reads = await broker.activity.events({ kind: 'received' })
   t.same([...new Set(reads.map(({ start, end }) => `${start} to ${end}`))], ['4 to 5'])
   t.equal(new Set(reads.map(({ connection }) => connection)).size, 2, 'the journal has the reads of both')
+  t.same(await broker.activity.events({ groupId: 'paused', kind: 'began' }), [], 'reading on is no seek')
 })
 
-t.test('a read after clear has its group before the next heartbeat', async (t) => {
+t.test('a read after clear has its group at once, and watch has the events of all tests', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1 })
   const consumer = kafka.consumer({ groupId: 'billing', heartbeatInterval: 60_000, sessionTimeout: 120_000 })
   t.teardown(() => consumer.disconnect())
@@ -104,6 +125,9 @@ t.test('a read after clear has its group before the next heartbeat', async (t) =
     await broker.waitForNoLag('billing')
     t.match(await broker.activity.events({ groupId: 'billing', kind: 'received' }), [{ start }])
   }
+  const { lines } = await look(broker, 'watch', '--exit', '--json')
+  const countOf = (kind: string) => lines.filter((line) => JSON.parse(line).kind === kind).length
+  t.same(['cleared', 'wrote', 'received', 'began', 'assigned', 'gap'].map(countOf), [3, 3, 3, 1, 1, 0])
 })
 
 t.test('a client that connects and never writes does not fail waitForIdle with a long quietMs', async (t) => {

@@ -44,6 +44,16 @@ t.test('the line after start() finds the broker in sync', async (t) => {
     await cluster.waitForPartition('orders', 0, AT_ONCE)
   }
   t.same(valuesOf(await cluster.messages('orders')), ['1', '2', '3'])
+
+  await t.test('so does the line after heal(), also for the topics of a reset without that broker', async (t) => {
+    await cluster.node(3).stop()
+    await cluster.reset()
+    cluster.node(3).isolate()
+    const starting = cluster.node(3).start()
+    await cluster.node(3).heal()
+    t.ok(await cluster.waitForPartition('orders', 0, AT_ONCE))
+    await starting
+  })
 })
 
 t.test('a cluster whose brokers are its controllers', async (t) => {

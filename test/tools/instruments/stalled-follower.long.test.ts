@@ -17,7 +17,7 @@ async function ledByFirst(t: Test) {
 }
 
 t.test('a stalled follower holds the high watermark back until it is released', async (t) => {
-  const { node, port, waitForMessages } = await ledByFirst(t)
+  const { node, port, messages } = await ledByFirst(t)
   await node(3).stall()
   await node(3).stall()
   t.match(node(3), { isRunning: true, isStalled: true })
@@ -25,7 +25,7 @@ t.test('a stalled follower holds the high watermark back until it is released', 
   t.strictSame(await consume(port, 'ledger'), ['a'])
   await node(3).release()
   t.notOk(node(3).isStalled)
-  t.strictSame(valuesOf(await waitForMessages('ledger', 2, PATIENT)), ['a', 'b'])
+  t.strictSame(valuesOf(await messages('ledger')), ['a', 'b'])
 })
 
 t.test('the clock takes a stalled follower out of the ISR once it has lacked a record for long enough', async (t) => {
@@ -42,7 +42,11 @@ t.test('the clock takes a stalled follower out of the ISR once it has lacked a r
   t.strictSame(await consume(port, 'ledger'), ['a', 'b'])
   await t.rejects(waitForPartition('ledger', 0, { isr: [1, 2, 3], timeoutMs: 0 }), { message: /broker 3 is stalled$/m })
   await node(3).release()
-  t.match(await isrIs(1, 2, 3), { topic: 'ledger', partition: 0, leader: 1 })
+  t.match(await waitForPartition('ledger', 0, { isr: [1, 2, 3], timeoutMs: 0 }), {
+    topic: 'ledger',
+    partition: 0,
+    leader: 1,
+  })
 })
 
 t.test(

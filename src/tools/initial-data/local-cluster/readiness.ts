@@ -42,6 +42,30 @@ export function lateFollower(
   return late && `broker ${late.nodeId} is not in sync for ${topic}-${index}`
 }
 
+/**
+ * Returns a check that names a partition in which a broker lacks records that the leader has now. A follower that was
+ * held up only briefly is still in the ISR, and holds the high watermark back.
+ */
+export function backlogOf(view: ClusterView, nodeId: number): () => string | undefined {
+  const ends = view.connectedBrokers.flatMap((broker) =>
+    Array.from(broker.replicas.partitions(), (led) => ({
+      broker,
+      led,
+      end: led.log.logEndOffset,
+      term: led.leaderState,
+    })),
+  )
+  return () => {
+    const brokers = view.connectedBrokers
+    if (!brokers.some((one) => one.nodeId === nodeId && !one.replicas.fetchers?.isStalled)) return undefined
+    const late = ends.find(
+      ({ broker, led, end, term }) =>
+        brokers.includes(broker) && led.leaderState === term && (term?.remote(nodeId)?.logEndOffset ?? end) < end,
+    )?.led
+    return late && `broker ${nodeId} lacks records of ${late.topic}-${late.index}`
+  }
+}
+
 /** Names a coordinator that cannot answer, so that a list of groups or transactions would be incomplete. */
 export function missingCoordinator(view: ClusterView): string | undefined {
   const { image, connectedBrokers } = view

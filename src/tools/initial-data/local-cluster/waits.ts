@@ -10,7 +10,7 @@ export class WaitTimeout extends ExpectedError {
 
 /** Refuses unknown options, so that a misspelt one is not ignored. */
 export function checkOptionNames(options: object, known: readonly string[]): void {
-  if (typeof options === 'string' || (Array.isArray(options) && options.length > 0))
+  if (options === null || typeof options === 'string' || (Array.isArray(options) && options.length > 0))
     throw new TypeError(`the options are an object with any of ${known.join(', ')}`)
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known.join(', ')}`)
@@ -123,6 +123,22 @@ export class Waits {
   async atMost(limitMs: number, holds: () => boolean): Promise<void> {
     for (let waitedMs = 0; waitedMs < limitMs && !holds(); waitedMs += LOOK_AGAIN_MS)
       await pause(this.#timers, LOOK_AGAIN_MS)
+  }
+
+  /** Like `atMost`, and resolves with the obstacle that is left. A stop of the broker neither rejects nor reports it. */
+  async obstacleAfter(limitMs: number, obstacle: () => string | undefined): Promise<string | undefined> {
+    let isOver = false
+    const timer = this.#timers.after(limitMs, () => {
+      isOver = true
+    })
+    try {
+      for (; ; await pause(this.#timers, LOOK_AGAIN_MS)) {
+        const left = obstacle()
+        if (left === undefined || isOver) return left
+      }
+    } finally {
+      timer.cancel()
+    }
   }
 
   /**
