@@ -24,6 +24,14 @@ const PRODUCER_IDS_MS = 5000
 const ALTER_PARTITION_MS = 30_000
 /** Time limit for a forwarded request, including retries after a change of the controller, as in Apache Kafka. */
 const FORWARDING_MS = 60_000
+/** If one of these is repeated, the response says that the work was not done, as with TOPIC_ALREADY_EXISTS. */
+const NOT_IDEMPOTENT: ReadonlySet<number> = new Set([
+  API_KEY.CREATE_TOPICS,
+  API_KEY.DELETE_TOPICS,
+  API_KEY.CREATE_PARTITIONS,
+  API_KEY.DELETE_ACLS,
+  API_KEY.ALTER_USER_SCRAM_CREDENTIALS,
+])
 
 export interface TopicOutcome {
   readonly errorCode: ErrorCode
@@ -50,7 +58,7 @@ export class ControllerClient {
     const clientId = `broker-${resources.setup.config.values['node.id']}-to-voters`
     this.#toVoters = new PeerPool(resources.connectors.toControllers, { clientId })
     resources.quorum.onLeaderChange(() => {
-      for (const channel of this.#channels.values()) channel.leaderChanged()
+      for (const channel of this.#channels.values()) channel.dropFormerLeaders()
     })
   }
 
@@ -147,6 +155,7 @@ export class ControllerClient {
    * the client.
    */
   async forward(frame: Buffer, { remote, principal }: ClientConnection): Promise<Buffer | ErrorCode> {
+    const apiKey = frame.readInt16BE(0)
     const envelope = {
       requestData: frame,
       requestPrincipal: encodePrincipal(principal),
@@ -155,6 +164,7 @@ export class ControllerClient {
     try {
       const { errorCode, responseData } = await this.channel('forwarding').send(API_KEY.ENVELOPE, envelope, {
         timeoutMs: FORWARDING_MS,
+        awaitsFormer: NOT_IDEMPOTENT.has(apiKey),
       })
       if (errorCode === ErrorCode.NONE && responseData !== null) return responseData
       return errorCode === ErrorCode.UNSUPPORTED_VERSION ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR

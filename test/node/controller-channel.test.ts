@@ -39,10 +39,10 @@ t.test('a request that the controller does not answer is sent again to the next 
   t.equal(requests, 1)
   const beforeMs = server.time.monotonicMs()
   leader = { id: -1, endpoint: undefined }
-  channel.leaderChanged()
+  channel.dropFormerLeaders()
   await server.time.run(100)
   leader = { id: SELF, endpoint: undefined }
-  channel.leaderChanged()
+  channel.dropFormerLeaders()
   let caughtUp: boolean | undefined
   answer.then(({ isCaughtUp }) => {
     caughtUp = isCaughtUp

@@ -177,3 +177,30 @@ t.test('a follower is served when clients have used up max.connections', async (
   await c.allInSync()
   t.same(c.partition().isr.toSorted(), [1, 2, 3])
 })
+
+t.test('a forwarded CreateTopics awaits the response of a replaced controller, but not for long', async (t) => {
+  const c = await scenario(t, { topics: {} })
+  const create = (name: string, via: number) => {
+    const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
+    return c.send(via, API_KEY.CREATE_TOPICS, { topics, timeoutMs: 30_000 }).then(({ topics }) => topics[0]!.errorCode)
+  }
+  const slow = c.active
+  const via = c.voters.find((id) => id !== slow.id)!
+  let hasStalled = false
+  slow.components!.loader.subscribe((_delta, { topics }) => {
+    if (hasStalled || !topics.byName.has('first')) return
+    hasStalled = true
+    // A pause would not hold back what the running callback sends.
+    c.cut(slow.id, c.voters)
+  })
+  const first = create('first', via)
+  await c.until(() => c.active !== slow, 'the controller is replaced while it applies the topic')
+  await c.run(1000)
+  c.heal()
+  t.equal(await c.outcome(first), NONE)
+
+  await c.run(1000)
+  t.equal(await c.outcome(create('second', slow.id)), NONE)
+  c.active.pause()
+  t.equal(await c.outcome(create('third', slow.id), 12_000), NONE, 'the successor of a silent controller responds')
+})
