@@ -14,8 +14,11 @@ export interface Question {
   readonly digestEnd?: number
 }
 
-/** Sends one request. Returns the answers by partition key, and none if the request fails. */
-type Send = (brokerId: number, questions: readonly Question[]) => Promise<ReadonlyMap<string, PartitionAnswer>>
+/** By partition key. There are none if the broker cannot be reached. Undefined if it can, but the request fails. */
+export type Answers = ReadonlyMap<string, PartitionAnswer> | undefined
+
+/** Sends one request. */
+type Send = (brokerId: number, questions: readonly Question[]) => Promise<Answers>
 
 interface Waiting {
   readonly question: Question
@@ -27,6 +30,8 @@ export class PeerQuestions {
   readonly #timers: Timers
   readonly #send: Send
   readonly #waiting = new Map<number, Set<Waiting>>()
+  /** The size of the next request to each broker. It outlasts the queue, since failed questions return after a pause. */
+  readonly #limits = new Map<number, number>()
 
   constructor(timers: Timers, send: Send) {
     this.#timers = timers
@@ -43,20 +48,23 @@ export class PeerQuestions {
     const waiting = new Set<Waiting>()
     this.#waiting.set(brokerId, waiting)
     await endOfTurn(this.#timers)
-    for (let limit = MAX_PER_REQUEST; waiting.size > 0; ) {
+    while (waiting.size > 0) {
+      const limit = this.#limits.get(brokerId) ?? MAX_PER_REQUEST
       const sent = firstOf(waiting, limit)
       const answers = await this.#send(
         brokerId,
         sent.map(({ question }) => question),
       )
-      const answered = sent.filter(({ question }) => answers.has(question.partition.key))
+      const answered = sent.filter(({ question }) => answers?.has(question.partition.key))
       const ended = answered.length > 0 ? answered : sent
       for (const each of ended) {
         waiting.delete(each)
-        each.resolve(answers.get(each.question.partition.key))
+        each.resolve(answers?.get(each.question.partition.key))
       }
       // A broker with a slow disk returns only some digests, and an earlier release only the first.
-      limit = Math.min(2 * (ended.length < sent.length ? ended.length : limit), MAX_PER_REQUEST)
+      const doubled = Math.min(2 * (ended.length < sent.length ? ended.length : limit), MAX_PER_REQUEST)
+      // The same request could time out for ever, because of its size or of one partition.
+      this.#limits.set(brokerId, answers === undefined ? Math.ceil(sent.length / 2) : doubled)
     }
     this.#waiting.delete(brokerId)
   }

@@ -12,7 +12,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
 import { type Partition, partitionKey } from '../partition.ts'
 import type { LeaderLink, PartitionAnswer, ReplicationPorts } from '../ports.ts'
-import { PeerQuestions, type Question } from './peer-questions.ts'
+import { type Answers, PeerQuestions, type Question } from './peer-questions.ts'
 
 /** What another replica has from an offset on. */
 export interface PeerCopy {
@@ -64,7 +64,7 @@ export class PeerReader {
   /** Returns undefined if the broker does not say what it has. */
   async read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
     const answers = await this.#ask(brokerId, [{ partition, fetchOffset: offset, partitionMaxBytes: READ_BYTES }])
-    const answer = answers.get(partition.key)
+    const answer = answers?.get(partition.key)
     if (answer && NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
     if (answer?.errorCode !== ErrorCode.NONE) return undefined
     return { batches: answer.records ? validPrefix(answer.records, offset) : [], resumesAt: -1 }
@@ -95,18 +95,20 @@ export class PeerReader {
     return replicas.filter((id) => id !== this.#options.brokerId)
   }
 
-  #ask(brokerId: number, questions: readonly Question[]): Promise<Map<string, PartitionAnswer>> {
+  #ask(brokerId: number, questions: readonly Question[]): Promise<Answers> {
     return this.#requests.run(brokerId, async () => {
+      let wasReached = false
       // An open link may lead to a process that has ended since, so its failure says nothing about the broker.
       for (let attempts = this.#links.has(brokerId) ? 2 : 1; attempts > 0 && !this.#isClosed; attempts--) {
         try {
           return await this.#fetch(brokerId, questions)
         } catch (error) {
           if (error instanceof AssertionFailure) throw error
+          wasReached = this.#links.has(brokerId)
           this.#disconnect(brokerId)
         }
       }
-      return new Map()
+      return wasReached ? undefined : new Map()
     })
   }
 

@@ -12,7 +12,7 @@ const TOPICS = ['a', 'b', 'c', 'd', 'e']
  * Restarts a follower that has another record than its leader in topic d, in the same leader epoch.
  * @param understood the part of a request for digests that the leader understands
  */
-async function restart(understood: (topics: Topics) => Topics) {
+async function restart(understood: (topics: Topics) => Topics, waitMs = ROUNDS_MS) {
   const c = await Cluster.start({ brokers: 2 })
   for (const topic of TOPICS) {
     c.createTopic(topic, { replicas: [1, 2] })
@@ -31,7 +31,7 @@ async function restart(understood: (topics: Topics) => Topics) {
     return { ...request, topics: understood(request.topics) }
   }
   await c.start(2)
-  await c.run(ROUNDS_MS)
+  await c.run(waitMs)
   const inSync = TOPICS.filter((topic) => c.registration(topic).isr.length === 2)
   return { asked, inSync, different: TOPICS.filter((topic) => !c.bytes(1, topic).equals(c.bytes(2, topic))) }
 }
@@ -62,4 +62,25 @@ t.test('a leader that knows no digests is asked once', async (t) => {
 
 t.test('no partition joins the ISR while the leader leaves its digest out', async (t) => {
   t.strictSame((await restart(() => [])).inSync, [])
+})
+
+async function inSyncDespite(timesOut: (topics: Topics) => boolean): Promise<string[]> {
+  const { inSync } = await restart((topics) => {
+    if (timesOut(topics)) throw new Error('timed out')
+    return topics
+  }, 10_000)
+  return inSync
+}
+
+t.test('a request that always times out is split until the leader answers', async (t) => {
+  t.strictSame(await inSyncDespite(({ length }) => length > 1), TOPICS)
+})
+
+t.test('a partition whose digest always times out keeps no other out of the ISR', async (t) => {
+  let stuck: string | undefined
+  const inSync = await inSyncDespite((topics) => {
+    stuck ??= topics[0]!.topicId
+    return topics.some(({ topicId }) => topicId === stuck)
+  })
+  t.equal(inSync.length, TOPICS.length - 1)
 })
