@@ -20,6 +20,7 @@ import type { LogDamage } from './damage/log-damage.ts'
 import { Repair } from './damage/repair.ts'
 import { isFutureDir } from './file-names.ts'
 import { Flusher } from './flusher.ts'
+import { TxnIndexReader } from './indexes/txn-index-reader.ts'
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { type LoadedLog, type LoadOptions, loadLog } from './load/loader.ts'
 import { LogState } from './log-state.ts'
@@ -118,6 +119,7 @@ export class Log {
   readonly #truncator: LogTruncator
   readonly #retention: Retention
   readonly #examiner: Examiner
+  readonly aborts: TxnIndexReader
   readonly compaction: Compaction
   readonly repair: Repair
   readonly tiering: LogTiering
@@ -178,8 +180,9 @@ export class Log {
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
     const remote = options.remote ?? (() => NO_REMOTE_LOGS)
     this.tiering = new LogTiering(this, this.#state, this.#retention, this.#truncator, remote)
-    this.#reader = new LogReader(this.#state, this.#examiner, this.tiering)
-    this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher, this.#examiner)
+    this.aborts = new TxnIndexReader(this.#state, (segment) => this.repair.rewrite(segment))
+    this.#reader = new LogReader(this.#state, this.#examiner, this.aborts, this.tiering)
+    this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher, this.#examiner, this.aborts)
     this.repair = new Repair({
       log: this.#state,
       roller: this.#roller,

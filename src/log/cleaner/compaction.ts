@@ -11,13 +11,14 @@ import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
+import { DamagedTxnIndex, type TxnIndexReader } from '../indexes/txn-index-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
 import { segmentOf } from '../roll.ts'
 import type { Segment } from '../segment.ts'
 import { segmentBytes } from '../topic-config.ts'
 import { type FilterOptions, filterBatch } from './batch-filter.ts'
-import { BatchReader, type Pace } from './batch-reader.ts'
+import { BatchReader, CompactionCancelled, type Pace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
 
@@ -62,11 +63,13 @@ export class Compaction {
   readonly #truncator: LogTruncator
   readonly #flusher: Flusher
   readonly #examiner: Examiner
+  readonly #aborts: TxnIndexReader
   /** Settles when the last compaction has ended, however it ends. */
   ended: Promise<unknown> | undefined
 
-  constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner) {
+  constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner, aborts: TxnIndexReader) {
     this.#examiner = examiner
+    this.#aborts = aborts
     this.#log = log
     this.#truncator = truncator
     this.#flusher = flusher
@@ -125,7 +128,7 @@ export class Compaction {
   /**
    * Compacts the offset range that the plan describes.
    *
-   * @throws CompactionCancelled if the log is truncated, moved or closed meanwhile
+   * @throws CompactionCancelled if the log is truncated, moved or closed meanwhile, or must rebuild an index first
    * @throws DiskError if the disk fails
    * @throws ProtocolError, such as CORRUPT_MESSAGE, if a segment is damaged; the message names the file
    */
@@ -142,6 +145,7 @@ export class Compaction {
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
     const rethrow = (error: unknown): never => {
+      if (error instanceof DamagedTxnIndex) throw new CompactionCancelled(error.message)
       // A read or a sync fails if its file was truncated or moved meanwhile. That is no failure of the disk.
       if (this.#log.failure === undefined && !(error instanceof SuspectedDamage)) reader.ensureUnchanged()
       throw error
@@ -309,7 +313,7 @@ export class Compaction {
   /** Yields the aborted transactions with records in [from, to). */
   *#aborted(from: number, to: number): Generator<AbortedTxn, void> {
     for (const segment of this.#log.segments.from(from)) {
-      for (const transaction of segment.txnIndex.from(from)) {
+      for (const transaction of this.#aborts.from(segment, from)) {
         if (transaction.firstOffset < to) yield transaction
         if (transaction.lastStableOffset >= to) return
       }

@@ -214,7 +214,7 @@ export class TxnIndex {
     if (block.buffer !== undefined) return block.buffer
     const bytes = this.#read(block.position, block.sizeBytes)
     if (checksumAfter(blocks[index - 1], bytes) !== block.checksum)
-      throw new DiskError('EIO', `${this.path} is damaged: run "odradek scrub", or restart the node, to rebuild it`)
+      throw new DiskError('EIO', `${this.path} does not match its checksum`)
     block.stored(bytes, blocks[index - 1])
     return bytes
   }

@@ -7,6 +7,7 @@ import { ReadChecks } from '../damage/read-checks.ts'
 import { isValidAt } from '../damage/scan-segment.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
+import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
@@ -261,6 +262,7 @@ function* firstRecord(
  */
 export function abortedTransactions(
   segments: Segments,
+  aborts: TxnIndexReader,
   slice: { segment: Segment; position: number; bytes: number },
   fetchOffset: number,
   logEndOffset: number,
@@ -270,8 +272,8 @@ export function abortedTransactions(
   const indexed = segment.offsetIndex.firstAtPosition(position + bytes)
   const upperBound = indexed?.offset ?? next?.baseOffset ?? logEndOffset
   const found: AbortedTransaction[] = []
-  for (const { txnIndex } of segments.withAbortsFrom(segment)) {
-    for (const { producerId, firstOffset, lastStableOffset } of txnIndex.from(fetchOffset)) {
+  for (const later of segments.withAbortsFrom(segment)) {
+    for (const { producerId, firstOffset, lastStableOffset } of aborts.from(later, fetchOffset)) {
       if (firstOffset < upperBound) found.push({ producerId, firstOffset })
       if (lastStableOffset >= upperBound) return found
     }

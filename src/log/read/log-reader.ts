@@ -10,6 +10,7 @@ import { unreadable } from '../damage/log-damage.ts'
 import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { runAtOnce } from '../disk-work.ts'
+import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Reading } from './disk-reader.ts'
@@ -42,11 +43,13 @@ interface RemoteReads {
 export class LogReader {
   readonly #log: LogState
   readonly #examiner: Examiner
+  readonly #aborts: TxnIndexReader
   readonly #remote: RemoteReads
 
-  constructor(log: LogState, examiner: Examiner, remote: RemoteReads) {
+  constructor(log: LogState, examiner: Examiner, aborts: TxnIndexReader, remote: RemoteReads) {
     this.#remote = remote
     this.#examiner = examiner
+    this.#aborts = aborts
     this.#log = log
   }
 
@@ -230,7 +233,7 @@ export class LogReader {
     if (options.isolated) {
       const { segments, logEndOffset } = this.#log
       try {
-        result.abortedTransactions = abortedTransactions(segments, slice, options.offset, logEndOffset)
+        result.abortedTransactions = abortedTransactions(segments, this.#aborts, slice, options.offset, logEndOffset)
       } catch (error) {
         giveBack(records)
         throw error

@@ -41,10 +41,11 @@ export async function abortedIn(
     } else if (clean.to === offset) clean.to = end
     offset = end
   }
-  for (const { txnIndex, isRecovered, damage } of log.segments) {
+  for (const segment of log.segments) {
+    const { isRecovered, damage } = segment
     // An index that was rebuilt around damage may lack an abort.
     if (isRecovered && damage.hasOffsets && log.repair.holeOffset !== undefined) throw unreadable(log.damage.ranges[0]!)
-    if (collect(txnIndex.from(offset), log.logEndOffset)) break
+    if (collect(log.aborts.from(segment, offset), log.logEndOffset)) break
   }
   return found
 }

@@ -37,7 +37,7 @@ t.test('an entry that was damaged after it left the memory is an error', async (
   const index = open()
   t.ok(index.isSane(0))
   disk.tamper(FILE, encodeTxnIndex(entries.with(5000, abortAt(5000, 2))))
-  t.throws(() => index.at(5000), { code: 'EIO', message: /odradek scrub/ })
+  t.throws(() => index.at(5000), { code: 'EIO', message: /does not match its checksum/ })
   t.same(index.at(0), abortAt(0))
 })
 
