@@ -2,9 +2,9 @@ import type { DeleteTopicsRequest, DeleteTopicsResponse } from '../../protocol/a
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
 import { record } from '../metadata/record.ts'
-import { tieredTopics } from '../metadata/tiered-topics.ts'
+import { holdNoteOf, tieredTopics } from '../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
 import { Refusal } from './refusal.ts'
@@ -35,17 +35,28 @@ export function deleteTopics(
     version >= IDS_SINCE ? request.topics : request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))
   const disabled = deletionDisabled(version, context)
   const records: MetadataRecord[] = []
+  const endedHolds: MetadataRecord[] = []
   const results = distinct(image, named, context).map(({ topic, problem }): Result => {
     const found = disabled ?? problem ?? deleteTopic(image, topic, context)
     if (found instanceof Refusal) return refused(nameShown(image, topic, context), found)
     records.push(record('RemoveTopicRecord', 0, { topicId: found.id }))
+    endedHolds.push(...endHold(image, found.id))
     return { name: found.name, topicId: found.id, errorCode: ErrorCode.NONE }
   })
   if (records.length > MAX_RECORDS) {
     const refusal = new Refusal(ErrorCode.POLICY_VIOLATION, `the request deletes more than ${MAX_RECORDS} topics`)
     return { records: [], response: { throttleTimeMs: 0, responses: named.map((topic) => refused(topic, refusal)) } }
   }
-  return { records, response: { throttleTimeMs: 0, responses: shuffle(results, context.random) } }
+  const response = { throttleTimeMs: 0, responses: shuffle(results, context.random) }
+  // The topics come first, so that they go in one batch, and none outlives its hold.
+  return { records: [...records, ...endedHolds], response, mayBeSplit: true }
+}
+
+/** The note of a hold is a config of the brokers, so a RemoveTopicRecord leaves it. */
+function endHold({ configs }: MetadataImage, topicId: string): MetadataRecord[] {
+  const name = holdNoteOf(topicId)
+  if (!configs.of(RESOURCE.BROKER, '').has(name)) return []
+  return [record('ConfigRecord', 0, { resourceType: RESOURCE.BROKER, resourceName: '', name, value: null })]
 }
 
 function deletionDisabled(version: number, { config }: DecisionContext): Refusal | undefined {

@@ -5,6 +5,8 @@ import { createTopics } from '../../src/controller/create-topics.ts'
 import { deleteTopics } from '../../src/controller/delete-topics.ts'
 import { type Access, FULL_ACCESS } from '../../src/controller/ports.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
+import { record } from '../../src/metadata/record.ts'
+import { holdNoteOf } from '../../src/metadata/tiered-topics.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { clusterOf, contextOf, createRequest, decisionConfig, newTopic, replayed } from './harness.ts'
 
@@ -131,4 +133,19 @@ t.test('a client with DELETE but without DESCRIBE permission can delete a topic 
   t.match(deleteTopics(image, mixed({ name: 'a' }), 6, unseen).response.responses, [
     { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
   ])
+})
+
+t.test('the note that holds the cleaning of a topic is removed with that topic', async (t) => {
+  const notes = ['a', 'b'].map((topic) => holdNoteOf(idOf(topic)))
+  const held = replayed(
+    image,
+    notes.map((name) =>
+      record('ConfigRecord', 0, { resourceType: RESOURCE.BROKER, resourceName: '', name, value: '1' }),
+    ),
+  )
+  const after = replayed(held, deleteTopics(held, byName('a', 'c'), 5, contextOf()).records)
+  t.strictSame(
+    notes.map((name) => after.configs.of(RESOURCE.BROKER, '').has(name)),
+    [false, true],
+  )
 })
