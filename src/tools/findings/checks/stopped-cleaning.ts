@@ -1,5 +1,6 @@
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
 import type { ClusterCommands } from '../../../base/advice.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import { count, listed } from '../words.ts'
 
@@ -24,15 +25,21 @@ function heldCleaning({ held = [] }: DamageEvidence, commands: ClusterCommands):
   ]
 }
 
+/** `retention.bytes` does not count, since the value that was written there is also its default. */
+const stoppedBy = (keys: readonly string[]): string =>
+  keys.includes('retention.ms') ? 'retention and compaction' : 'compaction'
+
 function overwrittenConfigs({ overwritten = [] }: DamageEvidence, commands: ClusterCommands): Finding[] {
   const [first] = overwritten
   if (first === undefined) return []
-  const topics = overwritten.map(({ topic }) => topic)
+  const stopped = [...groupBy(overwritten, ({ keys }) => stoppedBy(keys))].map(
+    ([what, topics]) => `${what} in ${count(topics.length, 'topic')}: ${listed(topics.map(({ topic }) => topic))}`,
+  )
   return [
     {
       kind: 'configs-overwritten',
       severity: 'warning',
-      summary: `An earlier release has turned off retention and compaction in ${count(topics.length, 'topic')}: ${listed(topics)}.`,
+      summary: `An earlier release has turned off ${stopped.join('; and ')}.`,
       evidence: [`It overwrote ${first.keys.join(', ')} when it rebuilt the metadata.`],
       advice: 'Set the values that each topic should have.',
       command: `For the broker's defaults, which may delete old records, run "${commands.unconfigureTopic(first.topic, first.keys)}".`,
