@@ -13,8 +13,8 @@ import { heapBytesOf } from '../heap-share.ts'
 import type { NodeResources } from '../node-resources.ts'
 import type { BrokerPart } from './broker-part.ts'
 
-/** From this heap on, a broker's journal has its full size. */
-const FULL_JOURNAL_HEAP_BYTES = 256 * 1024 * 1024
+/** From this heap on, a broker's journal and observer have their full size. */
+const FULL_DIAGNOSTICS_HEAP_BYTES = 256 * 1024 * 1024
 
 type Time = Pick<System, 'clock' | 'timers'>
 
@@ -51,7 +51,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   return { clients, observer, journal, witness }
 }
 
-const scaleOf = ({ setup }: NodeResources): number => Math.min(1, heapBytesOf(setup) / FULL_JOURNAL_HEAP_BYTES)
+const scaleOf = ({ setup }: NodeResources): number => Math.min(1, heapBytesOf(setup) / FULL_DIAGNOSTICS_HEAP_BYTES)
 
 function createObserver(
   resources: NodeResources,
