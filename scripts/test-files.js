@@ -1,19 +1,24 @@
 // The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
 import { once } from 'node:events'
-import t from 'tap'
 import './seed-properties.js'
+import { t } from './untracked-tap.js'
 
 const CLEAN_UP_MS = 10_000
 
 // Node would pass it on to each program that a test starts. This process has begun to record.
 delete process.env.NODE_V8_COVERAGE
 
+function abort(error) {
+  console.error(error)
+  process.exit(1)
+}
+
+// Rejections that nothing handles arrive here too.
+process.on('uncaughtException', abort)
+
 for (const file of JSON.parse(process.env.TEST_FILES)) {
   const before = process.cpuUsage()
-  const loaded = import(`../dist/${file.replace(/ts$/, 'js')}`).catch((error) => {
-    console.error(error)
-    process.exit(1)
-  })
+  const loaded = import(`../dist/${file.replace(/ts$/, 'js')}`).catch(abort)
   // tap would end while it has no test to run.
   await t.waitOn(loaded)
   if (!t.idle) await once(t, 'idle')

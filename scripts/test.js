@@ -20,6 +20,8 @@ const NAMES_SEED = /from '(?:fast-check|.*\/property-seed\.ts)'/
 const STARTS_PROGRAMS = new RegExp(`child_process|${NAMES_BUNDLE.source}`)
 /** ... or if it runs a cluster in real time, measures the heap, or changes its process. */
 const NEEDS_WHOLE_PROCESS = /startCluster|library\/cluster\.ts|node:v8|\bgc\b|process\.(?:on\(|env\.\w+ =)/
+/** What a test or its helpers must name to run on a simulated clock. */
+const NAMES_SIMULATED_CLOCK = /testing\/(?:manual-time|memory-system)/
 /** A hook of tap's root test runs for all tests of its process. */
 const HAS_ROOT_HOOK = /^t\.(?:before|after)Each\(/m
 /** A broker that another file has left running would lose the right to its directory. */
@@ -30,8 +32,11 @@ process.stdout.on('error', () => process.exit(1))
 
 const { values: options, positionals } = readArguments()
 /** Quick tests wait much, so even two cores get four processes. Clusters in real time need a core for each. */
-const processes =
+const usualProcesses =
   options.long || options.all ? Math.max(availableParallelism(), 2) : Math.min(Math.max(availableParallelism(), 4), 8)
+const processes = Number(options.jobs ?? usualProcesses)
+if (!Number.isInteger(processes) || processes < 1) fail(`--jobs=${options.jobs}: give a whole number of at least 1.`)
+if (![undefined, 'real', 'simulated'].includes(options.clock)) fail(`--clock=${options.clock}: give real or simulated.`)
 const parts = positionals
   .map((part) => part.replaceAll('\\', '/').replace(/^\.\/|\/$/g, ''))
   .map((part) => part.replace(/^dist\/(.*?)(\.js)?$/, (_, path, js) => (js ? `${path}.ts` : path)))
@@ -43,6 +48,7 @@ const files = readdirSync('test', { recursive: true })
   .filter((file) => file.endsWith('.test.ts'))
   .filter((file) => parts.includes(file) || ((options.all || isLong(file) === options.long) && isIn(parts, file)))
   .filter((file) => !options.properties || names([file], NAMES_SEED))
+  .filter((file) => options.clock === undefined || clockOf(file) === options.clock)
   .sort()
 if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
 
@@ -71,11 +77,13 @@ function readArguments() {
       times: flag,
       properties: flag,
       grep: { type: 'string' },
+      clock: { type: 'string' },
+      jobs: { type: 'string' },
     }
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
     return fail(
-      `${error.message.split('. ')[0]}. The options are --grep=TITLE, --all, --coverage, --properties, --bail, --verbose and --times.`,
+      `${error.message.split('. ')[0]}. The options are --grep=TITLE, --clock=real|simulated, --jobs=N, --all, --coverage, --properties, --bail, --verbose and --times.`,
     )
   }
 }
@@ -130,6 +138,12 @@ function grouped(files) {
   const count = Math.min(processes, Math.ceil(others.length / MIN_FILES_PER_PROCESS))
   const groups = Array.from({ length: count }, (_, index) => others.filter((_, at) => at % count === index))
   return [...groups, withHooks, ...alone.map((file) => [file])].filter((group) => group.length > 0)
+}
+
+/** A file that also uses kafkajs, or needs a process of its own, counts as real. */
+function clockOf(file) {
+  const isReal = runsAlone(file) || names([file], /from 'kafkajs'/) || !names([file], NAMES_SIMULATED_CLOCK)
+  return isReal ? 'real' : 'simulated'
 }
 
 function runsAlone(file) {
