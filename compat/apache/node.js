@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePortRow } from '../../dist/test/ports.js'
-import { SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'
+import { shortLivedJvmOf } from '../../dist/test/soak/apache-kafka.js'
 
 const ODRADEK = [process.execPath, fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))]
 const LOG = '-Dorg.slf4j.simpleLogger'
 const QUIET = [`${LOG}.defaultLogLevel=warn`, `${LOG}.log.kafka.server.KafkaRaftServer=info`]
-const CLASSES = ['target/jars/*', 'target/classes'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
-export const JAVA = ['java', ...SHORT_LIVED_JVM, ...QUIET, '-cp', CLASSES.join(delimiter)]
+const [JARS, CLASSES] = ['target/jars', 'target/classes'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
+export const JAVA = ['java', ...shortLivedJvmOf(JARS), ...QUIET, '-cp', [join(JARS, '*'), CLASSES].join(delimiter)]
 const CLUSTER_ID = 'YXBhY2hlLWFuZC1vdXJzLQ'
 const START_DEADLINE_MS = 180_000
 const STOP_DEADLINE_MS = 30_000

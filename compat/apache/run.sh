@@ -8,6 +8,7 @@
 #   compat/apache/run.sh quiet          a topic without traffic, with leaders and followers of both
 #   compat/apache/run.sh mixed          a cluster whose nodes are killed
 #   compat/apache/run.sh quotas         only when named: the rates of clients with a quota; needs kcat
+# After `all` or `directory`, further arguments choose the scenarios of data directories by a part of their name.
 # Needs a JDK of 17 or newer and Maven, which downloads the jars to target/ at the first run.
 set -euo pipefail
 case ${1:-all} in
@@ -15,13 +16,11 @@ case ${1:-all} in
   *) echo "usage: compat/apache/run.sh [directory|compaction|transactions|tokens|quiet|mixed|quotas]" >&2; exit 2 ;;
 esac
 cd "$(dirname "$0")"
-source ../lib/jars.sh
-download_jars target/jars
-javac -cp 'target/jars/*' -d target/classes ./*.java
+./install.sh
 
 export APACHE_KAFKA_JARS=$PWD/target/jars
 status=0
-case ${1:-all} in all | directory) node scenarios.js || status=1 ;; esac
+case ${1:-all} in all | directory) node scenarios.js "${@:2}" || status=1 ;; esac
 case ${1:-all} in all | compaction) node compaction.js || status=1 ;; esac
 case ${1:-all} in all | transactions) node transactions.js || status=1 ;; esac
 case ${1:-all} in all | tokens) node tokens.js || status=1 ;; esac

@@ -5,6 +5,6 @@ set -euo pipefail
 command -v kcat >/dev/null || { echo "kcat is not installed (Debian: apt-get install kcat)" >&2; exit 1; }
 cd "$(dirname "$0")"
 source ../lib/jars.sh
-(cd ../apache && download_jars target/jars)
+../apache/install.sh
 javac -cp '../apache/target/jars/*' -d ../apache/target/classes Incident.java
 node scenarios.js "$@"

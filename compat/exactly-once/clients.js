@@ -8,11 +8,12 @@ import { appendFileSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
+import { SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'
 import { eventually } from '../lib/runner.js'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('target/jars/*'), path('target/classes')].join(delimiter)
-const JAVA_OPTIONS = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
+const JAVA_OPTIONS = [...SHORT_LIVED_JVM, '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
 const COMMANDS = {
   java: ['java', ...JAVA_OPTIONS, '-cp', CLASSES, 'Transformer'],
   kafkajs: [process.execPath, path('transformer.js')],

@@ -6,10 +6,12 @@ import assert from 'node:assert/strict'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
+import { apacheKafkaJars, shortLivedJvmOf } from '../../dist/test/soak/apache-kafka.js'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
-const CLASSES = [`${process.env.APACHE_KAFKA_JARS}/*`, path('target/classes')].join(delimiter)
-const JAVA_OPTIONS = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
+const JARS = apacheKafkaJars()
+const CLASSES = [`${JARS}/*`, path('target/classes')].join(delimiter)
+const JAVA_OPTIONS = [...shortLivedJvmOf(JARS), '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
 export const JAVA = ['java', ...JAVA_OPTIONS, '-cp', CLASSES]
 const java = (protocol) => (servers) => [...JAVA, 'Member', servers, protocol]
 const COMMANDS = {

@@ -7,11 +7,12 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 command -v go >/dev/null || { echo 'go is not installed (Debian: apt-get install golang)' >&2; exit 1; }
-(cd ../apache && source ../lib/jars.sh && download_jars target/jars)
+source ../lib/jars.sh
+../apache/install.sh
 (cd ../platformatic && source ../lib/install.sh)
 export APACHE_KAFKA_JARS=$PWD/../apache/target/jars
 javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java Worker.java
-(source ../lib/jars.sh && download_jars target/streams-jars)
+download_jars target/streams-jars
 javac -cp 'target/streams-jars/*' -d target/classes Counter.java
 go build -o target/member .
 go build -o target/worker ./worker

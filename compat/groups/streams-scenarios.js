@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { Program, run } from '../../dist/test/node/broker-process.js'
-import { programsOf } from '../../dist/test/soak/apache-kafka.js'
+import { programsOf, SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'
 import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
 import { PROFILE } from '../lib/broker.js'
@@ -36,7 +36,7 @@ const CONFIG = {
 }
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('target/streams-jars/*'), path('target/classes')].join(delimiter)
-const JAVA = ['java', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
+const JAVA = ['java', ...SHORT_LIVED_JVM, '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
 
 const countOf = (tasks) => tasks.reduce((sum, { partitions }) => sum + partitions.length, 0)
 

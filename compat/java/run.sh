@@ -12,7 +12,7 @@ javac -cp "target/jars-${versions[0]}/*" -d target/classes ./*.java
 status=0
 for version in "${versions[@]}"; do
   node ../lib/with-broker.js -c transaction.abort.timed.out.transaction.cleanup.interval.ms=500 \
-    java -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
+    java "${short_lived_jvm[@]}" -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
     -Dkafka.version="$version" -cp "target/jars-$version/*:target/classes" Scenarios "$@" || status=1
 done
 exit $status

@@ -21,7 +21,7 @@ install_jars() {
 # maven_test MODULE OPTION...: runs the tests of a module. The JVM ends before its broker, so the check for leftovers waits.
 maven_test() {
   with_maven timeout 900 env TMPDIR="$data" PATH="$(path_without_node)" mvn -B -P"$boot" \
-    -Dodradek.platform="$platform" -pl "$@" test && soon_nothing_is_left
+    -DargLine='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' -Dodradek.platform="$platform" -pl "$@" test && soon_nothing_is_left
 }
 
 # Copies the tests for @EmbeddedKafka with the annotation swapped. The copies have another package, so that one JVM runs all.

@@ -1,8 +1,9 @@
 # Shared by the suites that use Java.
 source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
 
-# Maven and javac run for seconds, in which the optimizing compiler only costs CPU time.
-export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
+# These JVMs run for seconds, in which the optimizing compiler and the bytecode verifier only cost CPU time.
+short_lived_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+export MAVEN_OPTS="${short_lived_jvm[*]} ${MAVEN_OPTS:-}"
 javac() { command javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC "$@"; }
 
 # with_maven COMMAND...: runs a command that uses Maven, which does not lock its cache.

@@ -36,7 +36,7 @@ with_broker() {
 for release; do
   read -r version metadata_version recovery_threads accepts_old <<<"${facts[$release]:?choose from ${!facts[*]}}"
   download_jars "target/jars-$version" -Dkafka.version="$version"
-  java=(java -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error)
+  java=(java "${short_lived_jvm[@]}" -Dorg.slf4j.simpleLogger.defaultLogLevel=error)
   echo "# as $release"
   with_broker "${java[@]}" -Dkafka.version="$version" -Dmetadata.version="$metadata_version" \
     -Drecovery.threads="$recovery_threads" -cp "target/jars-$version/*:target/classes" Poses

@@ -7,7 +7,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../apache"
 source ../lib/jars.sh
-download_jars target/jars
+./install.sh
 javac -cp 'target/jars/*' -d target/classes ../security/*.java
 cd ../security
 case "${1:-}" in mixed | stores) exec node "$1.js" ;; esac

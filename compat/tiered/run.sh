@@ -17,7 +17,7 @@ for part; do
     *) echo "usage: compat/tiered/run.sh [all|minio|seaweedfs|mixed]..." >&2; exit 2 ;;
   esac
 done
-(cd ../apache && download_jars target/jars)
+../apache/install.sh
 javac -cp '../apache/target/jars/*' -d ../apache/target/classes Ledger.java
 # MinIO serves TLS with this certificate.
 certs=$(mktemp -d)

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Program, ROOT, run } from '../node/broker-process.ts'
 import { expect } from './content.ts'
@@ -6,10 +7,30 @@ import { type NodeProgram, ODRADEK } from './nodes.ts'
 
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
 /**
- * A test runs a JVM for a short time, in which the optimizing compiler and a parallel collector only cost CPU time.
- * @public compat/apache uses it too.
+ * A test runs a JVM for a short time, in which the optimizing compiler, a parallel collector and the bytecode verifier
+ * only cost CPU time.
+ * @public compat uses it too.
  */
-export const SHORT_LIVED_JVM = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
+export const SHORT_LIVED_JVM = [
+  '-Xmx512M',
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-XX:+UnlockDiagnosticVMOptions',
+  '-XX:-BytecodeVerificationRemote',
+]
+
+/** @public compat/apache/install.sh writes this file. */
+export const classArchiveOf = (jars: string): string => join(jars, 'classes.jsa')
+
+/**
+ * Returns the flags of a short-lived JVM whose class path begins with these jars. The JVM ignores an archive of another
+ * JDK, and would say so on standard output.
+ * @public compat uses it too.
+ */
+export function shortLivedJvmOf(jars: string): string[] {
+  const archive = classArchiveOf(jars)
+  return [...SHORT_LIVED_JVM, ...(existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:cds*=off'] : [])]
+}
 
 /**
  * Returns the directory with Apache Kafka's jars. This is the value of the environment variable APACHE_KAFKA_JARS if it
@@ -31,12 +52,9 @@ export function jarsOf(folder: string): string {
  * Returns a function that gives the broker program for a node id. The nodes listed in `apache` run Apache Kafka, and
  * the others run Odradek.
  */
-export function programsOf(
-  apache: readonly number[],
-  jvmFlags: readonly string[] = SHORT_LIVED_JVM,
-): (id: number) => NodeProgram {
+export function programsOf(apache: readonly number[], jvmFlags?: readonly string[]): (id: number) => NodeProgram {
   const jars = apacheKafkaJars()
-  return (id) => (apache.includes(id) ? apacheKafka(jars, jvmFlags) : formatted)
+  return (id) => (apache.includes(id) ? apacheKafka(jars, jvmFlags ?? shortLivedJvmOf(jars)) : formatted)
 }
 
 /**
