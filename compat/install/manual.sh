@@ -6,7 +6,9 @@ block() { awk -v start="\`\`\`$2" 'inside && /^```/ { exit } inside; $0 == start
 follow() { bash -ec "$(block "$1" sh | sed "s|CLONE|$clone|g")"; }
 
 # offline COMMAND...: runs a command where the default ports are free. npm installs from the cache that an earlier install has filled.
-offline() { npm_config_offline=true timeout 600 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
+offline() {
+  env -u NODE_EXTRA_CA_CERTS npm_config_offline=true timeout 600 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' - "$@"
+}
 # examples PAGE...: runs the examples of these pages of the clone in the current project.
 examples() { CLONE=$clone offline node "$repository/compat/install/transcript.js" "${@/#/$clone/}"; }
 
@@ -33,7 +35,7 @@ elsewhere() {
 
 set_up_by_the_manual() {
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
-    first_pages_on 24
+    [ -z "$ALL_EXAMPLES" ] || first_pages_on 24
     first_pages node
     for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
   else

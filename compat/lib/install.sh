@@ -1,6 +1,7 @@
 # Installs the pinned packages of the current folder, if not yet done. Only lz4 needs a compiler; without one the
 # scenarios that use it are reported as skipped.
 source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/online.sh"
 
 install_packages() {
   [ ! -d node_modules ] || [ package-lock.json -nt node_modules/.package-lock.json ] || return 0
@@ -18,4 +19,4 @@ compile_lz4() {
   fi
 }
 
-locked . install_packages
+online locked . install_packages

@@ -1,4 +1,5 @@
 # Shared by the suites of the packages for other languages, and of the single executable. Needs $repository and checks.sh.
+source "$(dirname "${BASH_SOURCE[0]}")/online.sh"
 
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
@@ -18,7 +19,7 @@ build_executable() {
 renew_executable() {
   cd "$repository" || return
   [ -e "$2.jar" ] && [ -z "$(find dist/program/{main.cjs,version.txt} bin src/entry/executable scripts -newer "$2.jar")" ] ||
-    node scripts/executable/main.js "$1" --jar >&2
+    online node scripts/executable/main.js "$1" --jar >&2
 }
 
 # recipe PAGE FILE: writes the code block of a page that begins with the name of the file.

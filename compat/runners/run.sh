@@ -21,4 +21,5 @@ npm install --prefix jest-29 jest@29.7.0
 # The example is copied out of the package and installed as its README says.
 cp -r node_modules/odradek/examples/orders example
 (cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)
-node "$here/checks.mjs" "$@"
+# Node starts sooner without these certificates, and the checks download nothing.
+env -u NODE_EXTRA_CA_CERTS node "$here/checks.mjs" "$@"
