@@ -1,3 +1,4 @@
+import { API_KEY } from '../../protocol/api/index.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { AssertionFailure } from '../base/assert.ts'
@@ -143,6 +144,10 @@ export class Connection implements ClientConnection {
   #advancing = false
   #paused = false
   #hasRequest = false
+  #hasProduced = false
+  #isBlocked = false
+  /** True if the socket has closed, and the connection stays open until its waiting requests have started. */
+  #isCloseDeferred = false
   #isDestroyed = false
   #endTimer: Timer | undefined
   /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
@@ -170,7 +175,10 @@ export class Connection implements ClientConnection {
         this.#touch()
         this.advance()
       },
-      onClose: () => this.#closed(),
+      onClose: (error) => {
+        this.#isCloseDeferred = error === undefined && this.isOpen && !this.#isDestroyed && this.#hasProducerBacklog
+        if (!this.#isCloseDeferred) this.#closed()
+      },
     })
   }
 
@@ -258,6 +266,7 @@ export class Connection implements ClientConnection {
   destroy(): void {
     this.#isDestroyed = true
     this.#socket.destroy()
+    this.#completeDeferredClose()
   }
 
   #touch(): void {
@@ -291,7 +300,9 @@ export class Connection implements ClientConnection {
     }
     this.#flushOrGather()
     this.#countUnsent(this.#state === 'closed' ? 0 : this.#outbox.bytes)
-    this.#readOrPause(step)
+    this.#isBlocked = step === 'blocked'
+    this.#readOrPause()
+    if (this.#isCloseDeferred && !this.#hasProducerBacklog) this.#completeDeferredClose()
   }
 
   #countUnsent(bytes: number): void {
@@ -354,6 +365,7 @@ export class Connection implements ClientConnection {
     const { authenticator, dispatch } = this.#options
     this.clientId = request.header.clientId
     this.#hasRequest = true
+    this.#hasProduced ||= apiKey === API_KEY.PRODUCE
     this.#options.onRequest?.(request.header)
     this.#run({ frameBytes: request.bytes, pipelined, request, reply: undefined }, () =>
       authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),
@@ -490,12 +502,9 @@ export class Connection implements ClientConnection {
    * Pauses or resumes reading from the socket, for backpressure. Reading pauses when too many bytes have piled up
    * behind a blocked request. It also pauses while the connection is throttled or closing.
    */
-  #readOrPause(step: Step): void {
+  #readOrPause(): void {
     if (this.#state === 'closed') return
-    const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // Reading also pauses while the connection is throttled (muted), because an acks=0 producer may close its socket
-    // right after sending. If the broker read that EOF, it would close the connection and lose the requests that are
-    // still waiting.
+    const isFull = this.#isBlocked && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause
@@ -515,6 +524,22 @@ export class Connection implements ClientConnection {
     this.#outbox.flush()
     this.#socket.end()
     this.#endTimer = this.#options.timers.after(MAX_ENDING_MS, () => this.#socket.destroy())
+    this.#completeDeferredClose()
+  }
+
+  /**
+   * Whether received requests of a producer wait to start. With acks=0, a producer may close its socket as soon as it
+   * has sent them, and they must still run.
+   */
+  get #hasProducerBacklog(): boolean {
+    if (!this.#isBlocked || this.#frames.bufferedBytes === 0) return false
+    return this.#hasProduced || this.#frames.peekApiKey() === API_KEY.PRODUCE
+  }
+
+  #completeDeferredClose(): void {
+    if (!this.#isCloseDeferred) return
+    this.#isCloseDeferred = false
+    this.#options.timers.soon(() => this.#closed())
   }
 
   #closed(): void {

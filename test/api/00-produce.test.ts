@@ -132,6 +132,16 @@ t.test('Produce: acks, topics and partitions', async (t) => {
     t.strictSame(valuesOf(records), ['quiet'])
   })
 
+  t.test('a producer with acks=0 loses no record by closing its connection right after its requests', async (t) => {
+    await broker.createTopic('burst')
+    const wire = await broker.connect()
+    const topicData = [{ name: 'burst', partitionData: [{ index: 0, records: batchOf(['v']) }] }]
+    const request = requestBytes(API_KEY.PRODUCE, 9, { acks: 0, timeoutMs: 1000, topicData })
+    wire.socket.end(Buffer.concat(Array(400).fill(request)))
+    const { records } = await broker.fetch('burst', 0, 0, { minBytes: 400 * batchOf(['v']).length, maxWaitMs: 20_000 })
+    t.equal(valuesOf(records).length, 400)
+  })
+
   t.test('an error with acks=0 closes the connection', async (t) => {
     for (const name of ['missing', 'known']) {
       const wire = await broker.connect()

@@ -540,3 +540,84 @@ t.test(
     t.equal(slabs.freeBytes, 0)
   },
 )
+
+/** Sends requests of these APIs, followed by `rest`, and closes the client's end. */
+async function sendAndClose(keys: readonly number[], rest: Buffer = Buffer.alloc(0)) {
+  const parts = await memoryServer()
+  const client = await parts.connect()
+  const [connection] = parts.server.connections
+  const closes: boolean[] = []
+  connection!.whenClosed(() => closes.push(connection!.isEndedByClient))
+  client.send(Buffer.concat([...keys.map((key, id) => smallRequest(key, id)), rest]))
+  client.socket.end()
+  await parts.settle()
+  return { ...parts, connection: connection!, closes }
+}
+
+t.test('the requests that a producer has sent before it closed the connection all run, in order', async (t) => {
+  const { PRODUCE, METADATA } = API_KEY
+  const many = Array<number>(MAX_REQUESTS_IN_FLIGHT + 2).fill(PRODUCE)
+  for (const [name, keys, rest] of [
+    ['more than run at once', many],
+    ['after another API', [METADATA, PRODUCE]],
+    ['around another API', [PRODUCE, METADATA, METADATA, PRODUCE]],
+    ['before half a request', many, smallRequest(PRODUCE, -1).subarray(0, 9)],
+    ['before an invalid request', many, smallRequest(9999, -1)],
+  ] as const) {
+    const { held, settle, closes, server } = await sendAndClose(keys, rest)
+    for (const { request, answer } of held) {
+      answer(request.header.apiKey === PRODUCE ? { kind: 'none' } : undefined)
+      await settle()
+    }
+    t.same(
+      held.map(({ request }) => request.header.correlationId),
+      [...keys.keys()],
+      name,
+    )
+    t.same([closes.length, server.connections.size], [1, 0], name)
+  }
+})
+
+t.test("a client's close takes effect at once unless requests of a producer wait to start", async (t) => {
+  for (const keys of [[API_KEY.PRODUCE], [API_KEY.JOIN_GROUP, API_KEY.METADATA]])
+    t.same((await sendAndClose(keys)).closes, [true])
+})
+
+t.test('the server can drop the waiting requests of a producer that has closed the connection', async (t) => {
+  for (const method of ['close', 'destroy'] as const) {
+    const { held, settle, closes, connection } = await sendAndClose([API_KEY.METADATA, API_KEY.PRODUCE])
+    connection[method]()
+    await settle()
+    t.same(closes, [false], method)
+    held[0]!.answer()
+    await settle()
+    t.equal(held.length, 1, method)
+  }
+})
+
+t.test('a handler that throws synchronously closes the connection, and no later request runs', async (t) => {
+  const started: number[] = []
+  const { connect, settle } = await memoryServer({
+    dispatch: (request) => {
+      if (started.push(request.header.correlationId) === 2) throw new Error('broken')
+      return replyTo(request)
+    },
+  })
+  const client = await connect()
+  client.send(...[1, 2, 3].map((id) => smallRequest(API_KEY.PRODUCE, id)))
+  await settle()
+  t.same([started, client.answers, client.closed], [[1, 2], [1], true])
+})
+
+t.test('a closed connection frees the memory of a request that it has read but not started', async (t) => {
+  const { connect, settle, held, server } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
+  ;(await connect()).send(smallRequest(API_KEY.PRODUCE, 1), smallRequest(API_KEY.METADATA, 2, 2000))
+  await settle()
+  server.destroyConnections()
+  ;(await connect()).send(smallRequest(API_KEY.PRODUCE, 3, 100_000))
+  await settle()
+  t.same(
+    held.map(({ request }) => request.header.correlationId),
+    [1, 3],
+  )
+})
