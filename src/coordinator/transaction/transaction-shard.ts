@@ -164,6 +164,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
       if (!transaction || !isPrepared(transaction)) this.#prepared.delete(transactionalId)
     }
     this.#isConfirming = false
+    if (this.#context.timers.has('retry')) return
     this.#context.timers.schedule('retry', RETRY_MS, () => {
       this.#confirm()
       return this.#complete()
@@ -191,6 +192,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   #writeMarkers(transactionalId: string): void {
+    const firstEpoch = this.#context.leaderEpoch()
     const ending: Ending = {
       transaction: this.get(transactionalId)!,
       coordinatorEpoch: this.#context.leaderEpoch,
@@ -201,7 +203,9 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
       },
       onRefused: () => {
         this.#endings.delete(transactionalId)
-        this.#refused.add(transactionalId)
+        // The election that `#refused` waits for may have happened while the request was in flight.
+        if (this.#context.leaderEpoch() > firstEpoch) this.#writeMarkers(transactionalId)
+        else this.#refused.add(transactionalId)
       },
     }
     this.#endings.set(transactionalId, ending)

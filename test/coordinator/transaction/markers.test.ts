@@ -133,3 +133,50 @@ t.test('a former coordinator stops writing transaction markers', async (t) => {
   await h.time.run(60_000)
   t.same(h.leaders.written, [])
 })
+
+t.test('an EndTxn with the next epoch cannot change a decision whose markers are being written', async (t) => {
+  const { h, producer } = await withTransaction('orders-0')
+  h.leaders.unreachable.add(1)
+  const next = await h.commit(producer)
+  t.equal((await h.abort(next)).errorCode, ErrorCode.CONCURRENT_TRANSACTIONS)
+  t.equal((await h.commit(next)).errorCode, ErrorCode.CONCURRENT_TRANSACTIONS)
+  h.leaders.unreachable.clear()
+  await h.time.run(100)
+  t.same([h.leaders.written, h.state()], [['commit 1000:1 orders-0'], 'CompleteCommit 1000:1'])
+})
+
+t.test('a marker is sent again if the refusal of its coordinator epoch arrives after the next election', async (t) => {
+  const { h, producer } = await withTransaction('orders-0')
+  h.leaders.errors.set('orders-0', [ErrorCode.TRANSACTION_COORDINATOR_FENCED])
+  const write = h.leaders.write.bind(h.leaders)
+  h.leaders.write = (...args) => h.coordinator.leadership.onElection(0, 7).then(() => write(...args))
+  await h.commit(producer)
+  t.same(
+    h.leaders.requests.map(({ markers }) => markers[0]!.coordinatorEpoch),
+    [0, 7],
+  )
+  t.equal(h.state(), 'CompleteCommit 1000:1')
+})
+
+t.test('refused writes of other producers do not postpone the retry that completes a transaction', async (t) => {
+  const { h, producer } = await withTransaction('orders-0')
+  h.leaders.errors.set('orders-0', [ErrorCode.REQUEST_TIMED_OUT])
+  await h.commit(producer)
+  h.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  await h.time.run(150)
+  t.equal(h.state(), 'PrepareCommit 1000:1 orders-0')
+  h.log.failNext = ErrorCode.MESSAGE_TOO_LARGE
+  await h.init(undefined, 1000, 'other')
+  await h.time.run(50)
+  t.same([h.leaders.written, h.state()], [['commit 1000:1 orders-0'], 'CompleteCommit 1000:1'])
+})
+
+t.test('later elections do not repeat a refused marker that has since been written', async (t) => {
+  const { h, producer } = await withTransaction('orders-0')
+  h.leaders.errors.set('orders-0', [ErrorCode.TRANSACTION_COORDINATOR_FENCED])
+  const next = await h.commit(producer)
+  await Promise.all([h.coordinator.leadership.onElection(0, 1), h.time.settle()])
+  await h.add(next, ['orders-1'])
+  await Promise.all([h.coordinator.leadership.onElection(0, 2), h.time.settle()])
+  t.same([h.leaders.written, h.state()], [['commit 1000:1 orders-0'], 'Ongoing 1000:1 orders-1'])
+})
