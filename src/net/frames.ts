@@ -161,7 +161,6 @@ export class FrameReader {
     if (size === undefined || this.bufferedBytes < size) return undefined
     let frame = this.#frame
     if (frame !== undefined) {
-      if (this.#filled < size) return undefined
       this.#forgetFrame()
     } else {
       const first = this.#chunks[0]

@@ -213,3 +213,15 @@ t.test(
     t.ok(grown < 10_000_000, `${grown} bytes for ${readers.length} announcements`)
   },
 )
+
+t.test('the API key of the next frame is known as soon as its two bytes have arrived', async (t) => {
+  for (const isSizeRead of [false, true]) {
+    const reader = new FrameReader(1000)
+    const keys = [...framed(Buffer.from([1, 2, 3]))].map((byte) => {
+      reader.push(Buffer.from([byte]))
+      if (isSizeRead) reader.nextSize()
+      return reader.peekApiKey()
+    })
+    t.strictSame(keys, [...Array(5).fill(undefined), 0x0102, 0x0102])
+  }
+})

@@ -3,7 +3,9 @@ import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
 import { encodeResponse } from '../../protocol/frame.ts'
 import type { IncomingRequest, Reply } from '../../src/base/request.ts'
 import { SlabPool } from '../../src/base/slabs.ts'
+import { Connector } from '../../src/net/connector.ts'
 import { Peer, PeerError, type PeerOptions } from '../../src/net/peer.ts'
+import { PeerPool } from '../../src/net/peer-pool.ts'
 import { apiVersionsReply, memoryServer } from './harness.ts'
 
 const SERVED: [number, number, number][] = [
@@ -283,4 +285,65 @@ t.test('the pooled buffer of a response is released when the next request is sen
   t.equal(slabs.freeBytes, 32_768)
   await settle()
   t.equal((await second).clusterId, 'x'.repeat(30_000))
+})
+
+t.test('a queued request that has timed out or cannot be encoded is not sent, and the next one is', async (t) => {
+  let release = () => {}
+  const released = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  let received = 0
+  const { open, time } = await world((request) => released.then(() => metadataReply(request, String(++received))))
+  const peer = await open()
+  for (let count = 0; count < 256; count++) void peer.send(API_KEY.METADATA, { topics: [] })
+  const queued = Promise.allSettled([
+    peer.send(API_KEY.METADATA, { topics: [] }, { timeoutMs: 10 }),
+    peer.send(API_KEY.PRODUCE, { acks: 2 ** 15, timeoutMs: 1, topicData: [] }),
+    peer.send(API_KEY.METADATA, { topics: [] }),
+  ])
+  await time.run(10)
+  release()
+  await time.run(0)
+  t.match(await queued, [
+    { reason: { code: 'ETIMEDOUT' } },
+    { reason: { message: /acks/ } },
+    { value: { clusterId: '257' } },
+  ])
+})
+
+t.test('a response that is too short, or that answers no request, closes the connection', async (t) => {
+  const { open, settle } = await world(() => ({ kind: 'reply', chunks: [Buffer.alloc(3)] }))
+  const [asking, silent] = [await open(), await open()]
+  await silent.sendOneWay(API_KEY.PRODUCE, { acks: 0, timeoutMs: 1, topicData: [] })
+  await Promise.all([
+    t.rejects(asking.send(API_KEY.METADATA, { topics: [] }), { message: /without a correlation id/ }),
+    settle(),
+  ])
+  await t.rejects(silent.send(API_KEY.METADATA, { topics: [] }), { message: /a response without a request/ })
+  let closed = 0
+  for (const peer of [asking, silent]) peer.onClose(() => closed++)
+  t.equal(closed, 2, 'a hook that is added after the close runs at once')
+})
+
+t.test('an error in ApiVersions fails the connection, so that the peer is not taken for an old one', async (t) => {
+  const { system, settle } = await memoryServer({
+    dispatch: ({ header: { apiVersion, correlationId } }) => {
+      const chunks = encodeResponse(apiByKey(API_KEY.API_VERSIONS), apiVersion, correlationId, {
+        errorCode: 42,
+        apiKeys: [],
+      })
+      return { kind: 'reply', chunks: [Buffer.concat(chunks).subarray(4)] }
+    },
+  })
+  const connecting = Peer.connect({ system, address: { host: 'localhost', port: 9092 }, clientId: 'test' })
+  await Promise.all([t.rejects(connecting, { code: 'EPROTOCOL', message: /INVALID_REQUEST/ }), settle()])
+})
+
+t.test('a closed pool of peers sends nothing', async (t) => {
+  const { system, settle, server } = await world((request) => metadataReply(request, ''))
+  const pool = new PeerPool(new Connector(system), { clientId: 'test' })
+  pool.close()
+  const sending = pool.send({ id: 1, host: 'localhost', port: 9092 }, API_KEY.METADATA, { topics: [] }, 1000)
+  await Promise.all([t.rejects(sending, { code: 'ECLOSED' }), settle()])
+  t.equal(server.connections.size, 0)
 })

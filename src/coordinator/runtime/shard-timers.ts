@@ -58,8 +58,7 @@ export class NamedTimers<Record> implements ShardTimers<Record> {
   }
 
   #fire(name: string): void {
-    const entry = this.#entries.get(name)
-    if (!entry) return
+    const entry = this.#entries.get(name)!
     if (this.#clock.monotonicMs() < entry.deadlineMs) {
       this.#arm(name, entry.deadlineMs, entry.operation)
       return

@@ -236,3 +236,55 @@ t.test('offsets stay pending if the write of the transaction marker fails', asyn
   g.log.isHeld = false
   t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
 })
+
+t.test('a fetch of all offsets reports a pending one as unstable, if it requires stable offsets', async (t) => {
+  const g = await Harness.start()
+  await g.now(g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 1), commitOf(1, 2)) }))
+  await codesOf(g, 3)
+  for (const [requireStable, first] of [
+    [true, [-1, UNSTABLE_OFFSET_COMMIT]],
+    [false, [1, NONE]],
+  ] as const) {
+    const answer = await g.now(g.fetch(7, { groupId: 'g', topics: null, requireStable }))
+    t.same(
+      answer!.topics[0]!.partitions.map(({ committedOffset, errorCode }) => [committedOffset, errorCode]),
+      [first, [2, NONE]],
+    )
+  }
+})
+
+t.test('a new coordinator drops the offsets of an aborted transaction, and keeps those of an open one', async (t) => {
+  let g = await Harness.start()
+  await codesOf(g, 3)
+  await g.now(g.endTransaction(false))
+  g = await g.restart()
+  t.same(await stable(g), [-1, NONE])
+  await codesOf(g, 3)
+  g = await g.restart()
+  t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
+  await g.now(g.endTransaction(true))
+  t.same(await stable(g), [5, NONE])
+})
+
+t.test('a fetch of stable offsets fails if the commit marker that it has seen is not replicated', async (t) => {
+  const g = await Harness.start()
+  await codesOf(g, 3)
+  g.log.isHeld = true
+  g.endTransaction(true)
+  const fetched = g.fetch(7, { groupId: 'g', topics: null, requireStable: true })
+  await g.time.run(60_000)
+  t.same([fetched.value?.errorCode, fetched.value?.topics], [ErrorCode.NOT_COORDINATOR, []])
+})
+
+t.test('an offset does not expire while a transaction is about to replace it', async (t) => {
+  const g = await Harness.start({ config: { 'offsets.retention.minutes': 1 } })
+  await g.now(g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 1), commitOf(1, 2)) }))
+  await codesOf(g, 3)
+  await codesOf(g, 3, { groupId: 'aborted', producerId: 8n })
+  await g.now(g.endTransaction(false, { producerId: 8 }))
+  g.newRecords()
+  await g.time.run(600_000)
+  t.same(g.newRecords().map(summaryOf), ['offset g orders-1 deleted'])
+  await g.now(g.endTransaction(true))
+  t.same(await stable(g), [5, NONE])
+})

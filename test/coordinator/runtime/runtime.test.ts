@@ -3,6 +3,7 @@ import { EncodeError, ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { parseMarker } from '../../../protocol/records/control.ts'
+import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import type {
@@ -681,3 +682,138 @@ t.test(
     t.equal(view(), 16)
   },
 )
+
+const stored = (key: string, value = '1') => ({ timestamp: 0, key: Buffer.from(key), value: Buffer.from(value) })
+
+t.test('of the control records in a log, only commit and abort markers end a transaction', async (t) => {
+  const { log, runtime, events } = setUp()
+  const keys = [[0, 0, 0, 0], [0, 0, 0, 1], [0, 0, 0, 2], [0, 0, 0], null]
+  log.batches.set(
+    0,
+    keys.map((key, producerId) => {
+      const records = [{ ...stored(''), key: key && Buffer.from(key) }]
+      return buildBatch({ producerId, producerEpoch: 0, isTransactional: true, isControl: true, records })
+    }),
+  )
+  await runtime.onElection(0, 1)
+  t.same(events, ['abort 0', 'commit 1', 'loaded'])
+})
+
+t.test('loading skips a record without a key, and new records have positions after the loaded ones', async (t) => {
+  const { log, runtime, events, write } = setUp()
+  log.batches.set(0, [buildBatch({ baseOffset: 7, records: [{ ...stored(''), key: null }, stored('a')] })])
+  await runtime.onElection(0, 1)
+  void write('b=1')
+  t.same(events, ['replay a@8', 'loaded', 'replay b@9'])
+})
+
+t.test('a partition with an old message format is not served', async (t) => {
+  const { log, runtime, view } = setUp()
+  log.batches.set(0, [buildMessageSet({ magic: 1, records: [{ ...stored('a'), offset: 0 }] })])
+  await runtime.onElection(0, 1)
+  t.equal(view(), ErrorCode.COORDINATOR_NOT_AVAILABLE)
+})
+
+t.test('a long load yields to the event loop, and goes on only if the node still leads', async (t) => {
+  const batches = [stored('a', 'x'.repeat(1 << 20)), stored('b')].map((record, baseOffset) =>
+    buildBatch({ baseOffset, records: [record] }),
+  )
+  for (const resigns of [false, true]) {
+    const { log, time, runtime, events } = setUp()
+    log.read = async function* () {
+      time.soon(() => (resigns ? runtime.onResignation(0, 2) : events.push('other work')))
+      yield* batches
+    }
+    void runtime.onElection(0, 1)
+    await new Promise(setImmediate)
+    await time.settle()
+    t.same(events, ['replay a@0', ...(resigns ? ['unloaded 16'] : ['other work', 'replay b@1', 'loaded'])])
+  }
+})
+
+t.test('a node that resigns during the last read of a load does not become the coordinator', async (t) => {
+  for (const fails of [false, true]) {
+    const { log, time, runtime, view } = setUp()
+    log.read = async function* () {
+      yield buildBatch({ records: [stored('a')] })
+      runtime.onResignation(0, 2)
+      if (fails) throw new Error('the log is closed')
+    }
+    await runtime.onElection(0, 1)
+    t.same([view(), runtime.isElected(0), time.pending], [ErrorCode.NOT_COORDINATOR, false, 0])
+  }
+})
+
+t.test('a closed runtime ignores an election', async (t) => {
+  const { runtime, view } = setUp()
+  runtime.close()
+  await runtime.onElection(0, 1)
+  t.equal(view(), ErrorCode.NOT_COORDINATOR)
+})
+
+t.test(
+  'a resignation counts in the epoch of the election, and a recreated partition starts at any epoch',
+  async (t) => {
+    const { runtime, view } = setUp()
+    await runtime.onElection(0, 5)
+    runtime.onResignation(0, 5)
+    t.equal(view(), ErrorCode.NOT_COORDINATOR)
+    runtime.onResignation(0)
+    await runtime.onElection(0, 0)
+    t.strictSame(view(), {})
+  },
+)
+
+t.test('transactional records that do not fit into one batch are refused together', async (t) => {
+  const { time, runtime, view, batches } = setUp({ maxBatchBytes: 61 + 2 * 34 })
+  await runtime.onElection(0, 1)
+  const producer = { producerId: 7, producerEpoch: 2, proof: {} }
+  const replies = [
+    ['a=1', 'b=12'],
+    ['c=1', 'd=1'],
+  ].map((pairs) => runtime.write(0, () => ({ records: pairs.map(toEntry), response: 'done', producer }), String))
+  await time.settle()
+  t.same(await Promise.all(replies), [String(ErrorCode.MESSAGE_TOO_LARGE), 'done'])
+  t.same([view(), batches().length], [{ c: '1', d: '1' }, 1])
+})
+
+t.test('records in several batches are acknowledged only when the last batch is committed', async (t) => {
+  const { log, time, runtime } = setUp({ maxBatchBytes: 61 + 34 })
+  await runtime.onElection(0, 1)
+  log.isHeld = true
+  const records = ['a=1', 'b=1'].map(toEntry)
+  const reply = watch(runtime.write(0, () => ({ records, response: 'done', isDivisible: true }), String))
+  await time.settle()
+  for (const expected of [undefined, 'done']) {
+    log.commitNext()
+    await time.settle()
+    t.equal(reply.value, expected)
+  }
+})
+
+t.test('after an unexpected error of an append, the write fails and the state is that of the log', async (t) => {
+  const { log, time, runtime, write, view } = setUp()
+  await runtime.onElection(0, 1)
+  const append = log.append.bind(log)
+  log.append = (...args) => append(...args).then(() => Promise.reject(new TypeError('a bug')))
+  const reply = watch(write('a=1'))
+  await time.settle()
+  t.same([reply.value, view()], [`failed ${ErrorCode.UNKNOWN_SERVER_ERROR}`, { a: '1' }])
+})
+
+t.test('the work of an earlier leadership does not touch the state of a later one', async (t) => {
+  const { log, time, runtime, write, view, events } = setUp()
+  await runtime.onElection(0, 1)
+  const [former] = runtime.states()
+  log.isHeld = true
+  void write('a=1')
+  await time.settle()
+  void write('queued=1')
+  runtime.onResignation(0, 2)
+  await runtime.onElection(0, 3)
+  events.length = 0
+  former!.context.run(() => ({ records: [toEntry('late=1')], response: undefined }))
+  log.rejectNext(ErrorCode.REQUEST_TIMED_OUT, false)
+  await time.settle()
+  t.same([view(), events, log.waiting], [{ a: '1' }, [], 0])
+})

@@ -66,3 +66,26 @@ t.test('a programming error in the allocation of producer ids is not answered as
   const request = { transactionalId: 't', timeoutMs: 1000, producerId: -1, producerEpoch: -1 }
   await t.rejects(h.coordinator.initProducerId(request), TypeError)
 })
+
+t.test('no request changes a transaction while its commit is replicated, or its markers are written', async (t) => {
+  for (const version of [0, 2] as const) {
+    const h = await Harness.start()
+    const producer = await h.init()
+    await h.add(producer, ['orders-0'], version)
+    h.leaders.unreachable.add(1)
+    h.log.isHeld = true
+    const committed = h.commit(producer, version)
+    await h.time.settle()
+    const codes = async (current: typeof producer) => [
+      await h.add(current, ['orders-1'], version),
+      (await h.commit(producer, version)).errorCode,
+      (await h.init()).errorCode,
+    ]
+    const refused = Array(3).fill(ErrorCode.CONCURRENT_TRANSACTIONS)
+    t.same(await codes(producer), refused)
+    h.log.commitNext()
+    const next = await committed
+    t.same(await codes(version === 2 ? next : producer), refused)
+    t.equal(h.log.waiting, 0)
+  }
+})

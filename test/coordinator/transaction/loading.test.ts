@@ -142,3 +142,29 @@ t.test('state that a coordinator has taken over beyond its memory budget does no
   const small = await h.restart({ heapBytes: 8 * 1024 * 1024 })
   t.equal((await small.init(undefined, 60_000, 'modest')).errorCode, NONE)
 })
+
+t.test('a new coordinator answers the retry of an EndTxn that has replaced the producer id', async (t) => {
+  const first = await Harness.start()
+  const producer = { ...(await first.init()), producerEpoch: 32766 }
+  first.append({ transactionalId: 't', transaction: { ...first.allRecords()[0]!.transaction!, producerEpoch: 32766 } })
+  const second = await first.restart()
+  await second.add(producer, ['orders-0'])
+  await second.commit(producer)
+  const h = await second.restart()
+  t.same(await h.commit(producer), { errorCode: NONE, producerId: 1001, producerEpoch: 0 })
+  t.equal((await h.abort(producer)).errorCode, ErrorCode.INVALID_TXN_STATE)
+  t.equal((await h.commit({ ...producer, producerEpoch: 0 })).errorCode, ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+  t.same(h.leaders.written, ['commit 1000:32767 orders-0'])
+})
+
+t.test('a new coordinator acknowledges no retry from loaded records that may still be truncated', async (t) => {
+  const h = await Harness.start()
+  const producer = await h.init()
+  await h.add(producer, ['orders-0'])
+  h.log.isHeld = true
+  const next = await h.restart()
+  const added = next.add(producer, ['orders-0'])
+  await h.time.settle()
+  next.coordinator.leadership.onResignation(0, 1)
+  t.equal(await added, NOT_COORDINATOR)
+})

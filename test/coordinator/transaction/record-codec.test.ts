@@ -85,3 +85,16 @@ t.test(
     t.throws(() => codec.decode(key, Buffer.from('0002', 'hex')), DecodeError)
   },
 )
+
+t.test('a producer id that a number cannot hold is refused instead of being rounded to another', async (t) => {
+  const value = Buffer.from(RECORDED[0]![0], 'hex')
+  value.writeBigInt64BE(2n ** 53n - 1n, 2)
+  t.equal(codec.decode(key, value)!.transaction!.producerId, Number.MAX_SAFE_INTEGER)
+  value.writeBigInt64BE(2n ** 53n, 2)
+  t.throws(() => codec.decode(key, value), DecodeError)
+})
+
+t.test('from transaction.version 1 on, a record value has its tagged fields', async (t) => {
+  const value = Buffer.from(RECORDED[2]![0], 'hex')
+  t.same(transactionRecordCodec(() => 1).encode(codec.decode(key, value)!).value, value)
+})

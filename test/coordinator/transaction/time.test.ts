@@ -118,3 +118,30 @@ t.test('a transactional id does not expire while a change of its state is not ye
   t.equal(await added, NONE)
   t.equal(h.state(), 'Ongoing 1000:0 orders-0')
 })
+
+t.test('the time for which the broker stood still does not count towards a timeout', async (t) => {
+  for (const [standstillMs, state] of [
+    [8999, 'CompleteAbort 1000:1'],
+    [9000, 'Ongoing 1000:0 orders-0'],
+  ] as const) {
+    const h = await Harness.start()
+    Object.assign(h.time, { standstillSince: () => standstillMs })
+    await h.add(await h.init(undefined, 1000), ['orders-0'])
+    await h.time.run(10_000)
+    t.equal(h.state(), state)
+  }
+})
+
+t.test('a timeout does not abort a transaction whose commit is being replicated', async (t) => {
+  const h = await Harness.start()
+  const producer = await h.init(undefined, 1000)
+  await h.add(producer, ['orders-0'])
+  h.log.isHeld = true
+  const committed = h.commit(producer)
+  await h.time.settle()
+  await h.time.run(10_000)
+  t.same([h.log.waiting, h.leaders.written], [1, []])
+  h.log.commitNext()
+  await h.time.settle()
+  t.same([(await committed).errorCode, h.leaders.written], [NONE, ['commit 1000:1 orders-0']])
+})

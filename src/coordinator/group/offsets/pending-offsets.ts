@@ -63,7 +63,7 @@ export class PendingOffsets {
     this.#byTopic.count(topic, groupId, -1)
     this.#put(producerId, inGroup(key, groupId), undefined)
     const partitions = this.#producerIds.create(groupId)
-    const others = partitions.get(key)?.filter((id) => id !== producerId) ?? []
+    const others = partitions.get(key)!.filter((id) => id !== producerId)
     if (others.length === 0) partitions.delete(key)
     else partitions.set(key, others)
   }
