@@ -50,6 +50,8 @@ function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value
 interface TopicHistory {
   readonly partitions: Map<number, OfRecords[]>
   readonly groupIds: Set<string>
+  /** The last assignment, by partition and group. */
+  readonly owners: Map<string, ClusterEvent<'assigned'>>
   /** The commits by group and partition. A group without any may still read the topic. */
   readonly commits: Map<string, Map<number, number>>
 }
@@ -109,8 +111,7 @@ export class Ledger {
     const writer = write ?? this.#producers.get(producerId ?? -1)
     const isTimed = write !== undefined && !write.isDuplicate
     const story = new Story(record, isTimed ? write : undefined, {
-      hasLeft: (client, fromMs, toMs) =>
-        this.#leftMs.get(client)?.some((atMs) => fromMs <= atMs && atMs < toMs) ?? false,
+      hasLeft: (...args) => this.#hasLeft(...args),
       mayBeOf: (read, groupId) => this.#mayBeOf(read, groupId),
       doubtOf: (groupId, ofReaders) => this.#sharedIds.doubtOf(groupId, ofReaders),
     })
@@ -141,6 +142,10 @@ export class Ledger {
       readers: [...new Set(outside.map(({ clientId }) => clientId))].sort(),
       isWhole,
     }
+  }
+
+  #hasLeft(client: string, fromMs: number, toMs: number): boolean {
+    return this.#leftMs.get(client)?.some((atMs) => fromMs <= atMs && atMs < toMs) ?? false
   }
 
   /** A read may lack its group if a journal has lost the assignment. Then only its client id can rule a group out. */
@@ -199,6 +204,25 @@ export class Ledger {
     }
     if (event.kind === 'departed') for (const range of event.uncommitted) this.#add({ ...event, ...range })
     else if ('partition' in event && event.kind !== 'replicas' && event.kind !== 'removed') this.#add(event)
+    if (event.kind === 'assigned') this.#takeOwner(event)
+    if (event.kind === 'received' && !event.isShareFetch) this.#takeLateRead(event)
+  }
+
+  #takeOwner(event: ClusterEvent<'assigned'>): void {
+    for (const { topic, partitions } of event.assignment)
+      for (const partition of partitions) this.#historyOf(topic).owners.set(`${partition} ${event.groupId}`, event)
+  }
+
+  /** A removed member fetches until a heartbeat tells it so. It cannot commit those records, and may drop them. */
+  #takeLateRead(read: Read): void {
+    const { topic, partition, start, end, atMs } = read
+    for (const groupId of read.groupIds) {
+      const owner = this.#historyOf(topic).owners.get(`${partition} ${groupId}`)
+      if (owner === undefined || clientKey(owner) !== clientKey(read)) continue
+      const { goneMs } = this.#memberOf(owner)
+      if (owner.atMs <= goneMs && goneMs <= atMs && !this.#hasLeft(clientKey(read), owner.atMs, atMs))
+        this.#add({ kind: 'departed', groupId, topic, partition, start, end })
+    }
   }
 
   #add(event: OfRecords): void {
@@ -206,7 +230,12 @@ export class Ledger {
   }
 
   #historyOf(topic: string): TopicHistory {
-    return entryOf(this.#topics, topic, () => ({ partitions: new Map(), groupIds: new Set(), commits: new Map() }))
+    return entryOf(this.#topics, topic, () => ({
+      partitions: new Map(),
+      groupIds: new Set(),
+      owners: new Map(),
+      commits: new Map(),
+    }))
   }
 }
 

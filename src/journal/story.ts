@@ -26,7 +26,7 @@ export interface GroupState {
 /** An event of one partition. A departure has the offsets that its member has left uncommitted there. */
 export type OfRecords =
   | ClusterEvent<'wrote' | 'began' | 'received' | 'repeated' | 'committed' | 'acknowledged'>
-  | (ClusterEvent<'departed'> & OfPartition & Offsets)
+  | (Pick<ClusterEvent<'departed'>, 'kind' | 'groupId'> & OfPartition & Offsets)
 
 type Read = ClusterEvent<'received'>
 type Began = ClusterEvent<'began'>

@@ -174,3 +174,14 @@ t.test('the writer is known from the write, or from another write of the same pr
   t.equal(fateOf([wrote(), wrote({ clientId: 'later' })]).writer?.clientId, 'later')
   t.has(fateOf([wrote(), received(['a']), { kind: 'topic-deleted' }]), { writer: null, groups: { length: 0 } })
 })
+
+t.test('a record that is sent to a member after its removal is noted as left uncommitted', async (t) => {
+  const member = { groupId: 'a', memberId: 'm' }
+  const joined = { kind: 'assigned', ...member, cause: 'joined', assignment: [{ topic: 'orders', partitions: [0] }] }
+  const removed = { kind: 'departed', ...member, how: 'expelled', uncommitted: [] }
+  const stateAfter = (...facts: object[]) => statesOf([wrote(), joined, removed, ...facts], { a: -1 })
+  const successor = { ...joined, memberId: 'n' }
+  t.equal(stateAfter(received(['a']), successor), 'a: received (its member has gone without committing it)')
+  for (const change of [successor, joined, { kind: 'disconnected', open: 0 }])
+    t.equal(stateAfter(received(['a']), change, received(['a'])), 'a: received')
+})
