@@ -126,6 +126,11 @@ export interface FactFields {
       /** Whether the offset was the end of the log, when the client asked for that or now. */
       readonly isEnd: boolean
     }
+  /**
+   * A connection that reads the partition has asked for an offset. If it begins anew just where it `was`, its next Fetch
+   * shows no sign of that.
+   */
+  listed: FactFields['began']
   /** Only a share group is named by its requests. */
   received: Delivery & OfEpoch & { readonly groupId?: string | undefined }
   /** A connection keeps fetching at `start`, and has got that record `count` more times. */

@@ -64,6 +64,8 @@ export class Account {
       case 'looked-up':
         this.#progressOf(fact).commit = fact.offset
         return this.#readers.lookedUp(fact)
+      case 'listed':
+        return this.#readers.beginsAnew(fact) && this.#began({ ...fact, kind: 'began' })
       case 'began':
         return this.#began(fact)
       case 'received': {

@@ -7,7 +7,7 @@ export const MAX_CLAIMS = 50
 /** A consumer that is no member fetches within this time after it has looked its commit up. */
 const LOOK_UP_MS = 10_000
 /** A member that has not fetched within this time is paused or hangs. */
-const START_MS = 5000
+export const START_MS = 5000
 
 /** A connection that fetches. */
 export interface Fetcher {
@@ -46,6 +46,8 @@ export interface Claim extends OfPartition {
   sinceMs: number
   /** The commit that the client has looked up and not yet read from. */
   lookUp: { readonly offset: number; readonly atMs: number } | undefined
+  /** When its member has found no commit after an assignment, until it has chosen where to begin. */
+  resetMs?: number | undefined
   /** The last commit of its member. */
   commit?: number
   /** The readers that may serve it, of which only the last ones are kept when they have closed. */

@@ -23,7 +23,7 @@ interface OfReader {
  */
 export type StartReason = 'commit' | 'start' | 'end' | 'out of range' | 'seek' | 'continued'
 
-interface EventFields extends Omit<FactFields, 'looked-up' | Refined>, Pick<RefinedFields, Refined> {}
+interface EventFields extends Omit<FactFields, 'looked-up' | 'listed' | Refined>, Pick<RefinedFields, Refined> {}
 type Refined = keyof RefinedFields
 
 interface RefinedFields {

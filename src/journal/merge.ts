@@ -19,6 +19,7 @@ const ORDER: readonly Item['kind'][] = [
   'replicas',
   'assigned',
   'looked-up',
+  'listed',
   'began',
   'wrote',
   'received',

@@ -17,6 +17,7 @@ import {
   put,
   type Reader,
   type Spot,
+  START_MS,
   weigh,
   withdraw,
 } from './claims.ts'
@@ -95,7 +96,24 @@ export class Readers {
     // A gauge of the lag may have the member's client id.
     if (claim.member && !isOfMember && fact.isRepeat) return
     claim.lookUp = { offset, atMs }
-    if (isOfMember && !fact.isRepeat) claim.sinceMs = atMs
+    if (!isOfMember || fact.isRepeat) return
+    claim.sinceMs = atMs
+    claim.resetMs = offset < 0 ? atMs : undefined
+  }
+
+  /**
+   * Returns whether a member without a commit jumps to the end after a rebalance, and that end is its position. It drops
+   * what it has fetched ahead, and the answer to a Fetch that was still waiting.
+   */
+  beginsAnew(fact: Seen<'listed'>): boolean {
+    const reader = this.#connections.get(connectionKey(fact))?.readers.get(partitionKey(fact))
+    if (reader === undefined) return false
+    const claims = claimsOf(reader)
+    const isReset = claims.every(({ resetMs }) => resetMs !== undefined && fact.atMs - resetMs <= START_MS)
+    if (claims.length === 1) claims[0]!.resetMs = undefined
+    if (!isReset || !fact.isEnd || fact.offset !== fact.was || reader.position === reader.start) return false
+    for (const claim of claims) claim.lookUp = { offset: -1, atMs: fact.atMs }
+    return claims.length > 0
   }
 
   /** Returns the new reader, and the claims that it may serve as they were before. */
@@ -114,6 +132,7 @@ export class Readers {
     narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
     const free = freeClaims(reader.spot, reader.nodeId)
     for (const claim of reader.spot.claims.values()) if (!free.includes(claim)) claim.lookUp = undefined
+    for (const claim of claims) claim.resetMs = undefined
     return { reader, claims: before }
   }
 
@@ -135,7 +154,7 @@ export class Readers {
     const spot = this.#spots.get(spotKey(fact))
     if (spot === undefined) return
     const claim = spot.claims.get(groupId)
-    if (claim?.member) claim.commit = offset
+    if (claim?.member) Object.assign(claim, { commit: offset, resetMs: undefined })
     const readers = [...spot.readers]
     const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
     const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))

@@ -1,6 +1,9 @@
 import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { startBroker } from '../../src/index.ts'
+import { Wire } from '../api/harness.ts'
 import { consume } from '../tools/findings/setup.ts'
+import { until } from '../until.ts'
 import { follow, kafkaOf, producerOf } from './setup.ts'
 
 t.test('the journal tells who wrote a record, and what a group did with it', async (t) => {
@@ -36,4 +39,40 @@ t.test('the journal tells who wrote a record, and what a group did with it', asy
     [/wrote 3 records/, /began orders-1 at 3/, /wrote .* offsets? 3/],
     'the past keeps the order',
   )
+})
+
+t.test('a member without a commit that asks for the end after a rebalance leaves what it has fetched', async (t) => {
+  const broker = await startBroker({ topics: { orders: 1 } })
+  t.teardown(() => broker.stop())
+  const wire = await Wire.open(broker.port)
+  t.teardown(() => wire.close())
+  const groupId = 'billing'
+  const member = { groupId, memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [] }
+  const join = async () => {
+    await until(async () => {
+      await wire.send(API_KEY.FIND_COORDINATOR, 3, { key: groupId, keyType: 0 })
+      const request = { ...member, subscribedTopicNames: ['orders'] }
+      return (await wire.send(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, request)).assignment?.topicPartitions.length
+    })
+    await wire.send(API_KEY.OFFSET_FETCH, 7, { groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] })
+  }
+  const list = (timestamp: bigint) =>
+    wire.send(API_KEY.LIST_OFFSETS, 5, {
+      replicaId: -1,
+      topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp }] }],
+    })
+  const fetchAndAskForEnd = async (fetchOffset: number) => {
+    await broker.produce('orders', ['a'])
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1000 }] }]
+    await wire.send(API_KEY.FETCH, 12, { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] })
+    await list(-1n)
+    return (await broker.activity.events({ kind: 'began' })).slice(1)
+  }
+  await join()
+  t.same(await fetchAndAskForEnd(0), [], 'a look at the lag is no start')
+  await join()
+  await list(-2n)
+  t.same(await fetchAndAskForEnd(1), [], 'nor is it after the member has chosen its start')
+  await join()
+  t.match(await fetchAndAskForEnd(2), [{ groupIds: [groupId], reason: 'end', abandoned: { start: 0, end: 3 } }])
 })

@@ -10,6 +10,8 @@ import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 import { sentOffsets } from './sent-offsets.ts'
 
 const MAX_TOLD_ENDS = 8
+/** Of one reading. They matter only before its first commit, and a handler may ask for the end with each record. */
+const MAX_LISTINGS = 16
 const MAX_PARTITIONS = 10_000
 /** By the type of an acknowledgement. The others mark a gap, or renew a lock. */
 const OUTCOMES = [undefined, 'accepted', 'released', 'rejected'] as const
@@ -28,12 +30,31 @@ interface Reading {
   repeats: number
   /** The value of `#endsTold` at that time. */
   endsTold: number
+  listings: number
   entry: OpenEntry<'received'> | undefined
   repeated: OpenEntry<'repeated'> | undefined
 }
 
 const whileOpen = (reading: Reading, open: ReadonlySet<number>, connection: number) => (): boolean =>
   !reading.isOver && open.has(connection)
+
+const startOf = (
+  link: Link,
+  { topic, index: partition, replica: { log } }: Cursor,
+  offset: number,
+  was: number | undefined,
+  isEnd: boolean,
+) => ({
+  ...clientOf(link),
+  topic,
+  partition,
+  offset,
+  was,
+  logStart: log.logStartOffset,
+  logEnd: log.logEndOffset,
+  isEnd,
+  software: softwareOf(link),
+})
 
 /** Notes who writes records, where readers begin, and what they receive. */
 export class RecordNotes implements Facts {
@@ -96,11 +117,15 @@ export class RecordNotes implements Facts {
     }
   }
 
-  listed({ clientId, isTool }: Link, { topicId, index }: Place, offset: number, isEnd: boolean): void {
-    if (!isEnd || isTool) return
+  listed(link: Link, { topicId, index }: Place, offset: number, isEnd: boolean, cursor?: Cursor): void {
+    if (link.isTool) return
+    const reading = cursor && this.#readings.get(cursor)
+    if (reading !== undefined && this.#notebook.hasTraffic && reading.listings++ < MAX_LISTINGS)
+      this.#notebook.note('traffic', { kind: 'listed', ...startOf(link, cursor!, offset, reading.position, isEnd) })
+    if (!isEnd) return
     this.#endsTold++
     const ends = this.#toldEnds.get(`${topicId} ${index}`) ?? []
-    pushBounded(ends, `${offset} ${clientId}`, MAX_TOLD_ENDS)
+    pushBounded(ends, `${offset} ${link.clientId}`, MAX_TOLD_ENDS)
     this.#toldEnds.set(`${topicId} ${index}`, ends)
   }
 
@@ -117,7 +142,7 @@ export class RecordNotes implements Facts {
   }
 
   #begin(link: Link, cursor: Cursor): void {
-    const { offset, replica, topic, index: partition } = cursor
+    const { offset, replica } = cursor
     const known = this.#readings.get(cursor)
     const { logStartOffset: logStart, logEndOffset: logEnd } = replica.log
     if (offset < logStart || offset > logEnd) return
@@ -132,6 +157,7 @@ export class RecordNotes implements Facts {
       sentEnd: -1,
       repeats: 0,
       endsTold: 0,
+      listings: 0,
       entry: undefined,
       repeated: undefined,
     }
@@ -141,18 +167,9 @@ export class RecordNotes implements Facts {
     const notebook = this.#notebook
     notebook.use(link)
     const isEnd = this.#wasToldEnd(link, cursor) || offset >= replica.highWatermark
-    const start = {
-      topic,
-      partition,
-      offset,
-      was: known?.position,
-      logStart,
-      logEnd,
-      isEnd,
-      software: softwareOf(link),
-    }
+    const start = startOf(link, cursor, offset, known?.position, isEnd)
     const holds = link.isTool ? undefined : whileOpen(reading, notebook.used, link.number)
-    const { id } = notebook.note('starts', { kind: 'began', ...clientOf(link), ...start }, holds)
+    const { id } = notebook.note('starts', { kind: 'began', ...start }, holds)
     if (known !== undefined && offset > known.to && !link.isTool) this.#onJump(cursor, id)
   }
 

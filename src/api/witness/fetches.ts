@@ -128,7 +128,8 @@ export class Fetches {
         for (const { partitionIndex, errorCode, offset = -1, oldStyleOffsets } of partitions) {
           const place = errorCode ? undefined : placeIn(topicOf(name, undefined), partitionIndex)
           const isEnd = ends.has(`${partitionIndex} ${name}`)
-          if (place) tell.listed(link, place, oldStyleOffsets?.[0] ?? offset, isEnd)
+          const cursor = this.#fetchers.get(link)?.cursors.get(name)?.get(partitionIndex)
+          if (place) tell.listed(link, place, oldStyleOffsets?.[0] ?? offset, isEnd, cursor)
         }
       }
     }),

@@ -19,7 +19,7 @@ const EXAMINE = { leastMs: 1000, mostMs: 60_000, untilMs: 17 * 60_000 }
 const URGENT = { examinations: 2, share: 0.05 }
 /** A working application causes these all the time. They are news only after a pause. */
 const TRAFFIC = {
-  kinds: new Set([...TRAFFIC_KINDS, 'looked-up']),
+  kinds: new Set([...TRAFFIC_KINDS, 'looked-up', 'listed']),
   pauseMs: 5000,
 }
 

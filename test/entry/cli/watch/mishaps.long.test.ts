@@ -170,8 +170,8 @@ t.test('a consumer that never resolves an offset has its repeats counted, until 
   await consumer.run({
     eachBatchAutoResolve: false,
     async eachBatch({ resolveOffset, pause }) {
-      if (++calls === 121) pause()
-      if (calls > 121) resolveOffset('0')
+      if (++calls % 121 === 0) pause()
+      if (calls > 242) resolveOffset('1')
     },
   })
   await until(() => calls === 121)
@@ -180,6 +180,12 @@ t.test('a consumer that never resolves an offset has its repeats counted, until 
     evidence: [/again 120 times/],
     advice: /resolveOffset.*its log\.$/,
   })
+  await broker.clear()
+  t.same(await broker.findings(), [])
+  await broker.produce('orders', keyed('k'))
+  consumer.resume([{ topic: 'orders' }])
+  await until(() => calls === 242)
+  t.match(await findingOf(broker, 'group-stuck'), { evidence: [/again 120 times/] }, 'the count begins anew at clear')
   consumer.resume([{ topic: 'orders' }])
   await until(async () => (await broker.findings()).length === 0)
 })
