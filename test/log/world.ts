@@ -1,13 +1,15 @@
+import { BatchView } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch, type RecordInput } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { defaultsOf } from '../../src/base/config.ts'
+import { DiskError } from '../../src/base/disk.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { Slices } from '../../src/base/slices.ts'
 import { createLogEnvironment, type LogEnvironment } from '../../src/log/environment.ts'
 import { type AppendInfo, type LeaderAppend, Log, type LogOptions } from '../../src/log/log.ts'
 import { type TopicConfig, topicConfig } from '../../src/log/topic-config.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { type DiskOperation, MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 export const DIR = '/data/t-0'
@@ -135,4 +137,25 @@ export function batchOf(bytes: number, spec: BatchSpec = {}): Buffer {
     valueBytes += bytes - built.length
   }
   throw new Error(`no batch has ${bytes} bytes`)
+}
+
+/** Returns a flushed and committed log of the offsets 0 to 8. Each segment has three batches of 200 bytes. */
+export async function threeSegments(config: Record<string, unknown> = {}): Promise<LogWorld> {
+  const w = new LogWorld(config)
+  for (let offset = 0; offset < 9; offset++) {
+    if (offset === 3 || offset === 6) w.log.roll()
+    w.append(batchOf(200, { timestamp: NOW_MS + offset }))
+  }
+  w.log.highWatermark = 9
+  await w.log.flush()
+  w.forgetTail()
+  return w
+}
+
+export const offsetsIn = (log: Log, from?: number): number[] =>
+  [...log.batches(from)].map((bytes) => BatchView.at(bytes).baseOffset)
+
+export function failOn(disk: MemoryDisk, kind: DiskOperation['kind'], path: RegExp, code: string): void {
+  disk.hook = (call) =>
+    call.kind === kind && path.test(call.path) ? new DiskError(code, `${kind}: ${code}`) : undefined
 }

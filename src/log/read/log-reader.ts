@@ -320,6 +320,8 @@ export class LogReader {
       if (!isIndexed(segment) && !(await isStored(segment))) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
       if (found !== undefined) return found
+      // The largest timestamp of this segment may be that of a deleted record.
+      if (segment.baseOffset < from) continue
       // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
       // rounded when the segment is chosen, so the record may be in a later segment.
       if (typeof timestamp === 'number' && !segment.damage.hasOffsets && (await isStored(segment))) break
@@ -345,7 +347,7 @@ export class LogReader {
 
   async maxTimestamp(): Promise<FoundRecord | undefined> {
     if (this.#lacksTimestamps) await this.#loadTimestamps()
-    const { all } = this.#log.segments
+    const { all, revision } = this.#log.segments
     const largest = all.reduce((max, segment) => Math.max(max, segment.maxTimestamp.timestamp), -1)
     if (largest < 0) return undefined
     const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
@@ -354,6 +356,6 @@ export class LogReader {
       const found = await this.#search(segment, (isAlone) => findMaxTimestamp(segment, isAlone))
       if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
     }
-    return latest
+    return this.#log.segments.revision === revision ? latest : this.maxTimestamp()
   }
 }
