@@ -242,6 +242,7 @@ export class ProducerState {
 
   /** Removes batches from those that count for duplicates. */
   forgetBatches(isLost: (batch: ProducerBatch) => boolean): void {
+    this.#cancelSliced()
     this.#undo.reset(this.#endOffset)
     for (const entry of this.#producers.values())
       if (entry.batches.some(isLost)) entry.batches = entry.batches.filter((batch) => !isLost(batch))
