@@ -226,12 +226,16 @@ function watchSegment(
   const stored = storedIndexes(disk, path.dirname(segment.path), base)
   const indexBytes = disk.stat(stored.offsetIndex.path)?.size
   if (indexBytes === undefined) report(OFFSET_INDEX_SUFFIX, 'it is missing; the next start builds it from the segment')
-  if (!stored.txnIndex.isSane(base)) report(TXN_INDEX_SUFFIX, 'it is damaged; the next start builds it again')
+  const hasSaneAborts = stored.txnIndex.isSane(base)
+  if (!hasSaneAborts) {
+    report(TXN_INDEX_SUFFIX, 'it is damaged; the next start builds it again')
+    stored.txnIndex.clear()
+  }
   // A roll or a clean stop completes the indexes, and at last cuts the unused space off the offset index.
   const isClosed = indexBytes === stored.offsetIndex.count * OFFSET_ENTRY_BYTES
   const indexes = new IndexChecks(stored, {
     aborts,
-    hasAllAborts: isClosed,
+    hasAllAborts: isClosed && hasSaneAborts,
     hasLastTime: isClosed && !isActive,
     report,
   })

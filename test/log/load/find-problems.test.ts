@@ -1,6 +1,6 @@
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
-import { findProblems } from '../../../src/log/load/find-problems.ts'
+import { findProblems, findSharedProblems } from '../../../src/log/load/find-problems.ts'
 import { batch, DIR, LogWorld, NOW_MS } from '../world.ts'
 
 /** Returns a closed log with several segments, indexes, an aborted transaction and a producer snapshot. */
@@ -94,4 +94,41 @@ t.test('a segment that is gone with all its files is reported, unless the log is
   t.match([...findProblems(w.environment, DIR)], [{ problem: /^the offsets 5 to 9 are damaged: a segment is missing/ }])
   w.disk.replaceFile('/data/cleaner-offset-checkpoint', '0\n1\nt 0 10\n')
   t.same([...findProblems(w.environment, DIR)], [])
+})
+
+t.test('an interrupted compaction is checked as the next start will complete it, and stays untouched', async (t) => {
+  const w = await closedLog()
+  const { path } = w.log.segments[1]!
+  w.disk.rename(path, `${path}.swap`)
+  const before = w.files()
+  t.same(
+    [...findProblems(w.environment, DIR)].map(({ file }) => file),
+    ['00000000000000000005.log.swap'],
+  )
+  t.same(w.files(), before)
+})
+
+t.test('a metadata snapshot is reported if it is empty, cut or damaged', async (t) => {
+  const w = await closedLog()
+  const counts = [batch(), Buffer.alloc(0), batch().subarray(0, -1), batch().fill(1, 70)].map((bytes) => {
+    w.disk.replaceFile('/data/bootstrap.checkpoint', bytes)
+    return [...findSharedProblems(w.disk, '/data')].length
+  })
+  t.same(counts, [0, 1, 1, 1])
+})
+
+t.test('a missing log that had records is reported after a clean shutdown', async (t) => {
+  const { disk } = await closedLog()
+  const files = () => [...findSharedProblems(disk, '/data')].map(({ file }) => file)
+  disk.replaceFile('/data/recovery-point-offset-checkpoint', '0\n3\nt 0 22\nt 1 1\nt 2 0\n')
+  t.same(files(), [])
+  disk.replaceFile('/data/.kafka_cleanshutdown', '')
+  t.same(files(), ['t-1'])
+})
+
+t.test('a transaction index with a bad block is reported, and the next start builds it again', async (t) => {
+  const w = await closedLog()
+  w.disk.failReads(w.log.segments.at(-1)!.txnIndex.path, { start: 0, end: 1 })
+  t.match([...findProblems(w.environment, DIR)], [{ file: /txnindex$/, problem: /the next start builds it again/ }])
+  t.match(w.open({ clean: true }).segments.at(-1)!.txnIndex.entries(), [{ firstOffset: 20, lastOffset: 21 }])
 })
