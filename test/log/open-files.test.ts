@@ -9,3 +9,16 @@ t.test('a busy file stays open while many others are used once', async (t) => {
   for (let i = 0; i < 50; i++) for (const path of ['/busy', `/quiet-${i}`]) files.use(path, () => {}, true)
   t.strictSame([opens.calls.length, files.size], [51, 8])
 })
+
+t.test('a file in use keeps its place at the limit, and so its records if it has lost its name', async (t) => {
+  const disk = new MemoryDisk()
+  disk.replaceFile('/used', 'records')
+  const files = new OpenFiles(disk, 1)
+  files.lease('/used')
+  disk.remove('/used')
+  files.use('/other', () => {}, true)
+  t.equal(
+    files.use('/used', (file) => file.size()),
+    7,
+  )
+})

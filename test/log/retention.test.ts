@@ -1,7 +1,7 @@
 import t from 'tap'
 import { futureDirName } from '../../src/log/file-names.ts'
 import type { LogOptions } from '../../src/log/log.ts'
-import { batchOf, LogWorld, NOW_MS } from './world.ts'
+import { batchOf, flipBit, LogWorld, NOW_MS } from './world.ts'
 
 const MINUTE_MS = 60_000
 
@@ -90,3 +90,16 @@ t.test(
     t.equal(w.log.applyRetention(), 2 * 400)
   },
 )
+
+t.test('a damaged last segment is as old as the empty one after it, whatever its intact records say', async (t) => {
+  const w = new LogWorld({ 'retention.ms': 1000 })
+  for (const timestamp of [NOW_MS - 5000, NOW_MS]) w.append(batchOf(100, { timestamp }))
+  w.log.roll()
+  flipBit(w.disk, w.log.segments[0]!.path, 190)
+  w.disk.remove(w.log.segments[0]!.offsetIndex.path)
+  await w.reopenClean({ highWatermark: 2 })
+  await w.time.run(1000)
+  t.equal(w.log.applyRetention(), 0)
+  await w.time.run(1)
+  t.equal(w.log.applyRetention(), 200)
+})

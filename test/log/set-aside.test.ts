@@ -4,7 +4,7 @@ import { silentLogger } from '../../src/base/logger.ts'
 import { runAtOnce } from '../../src/log/disk-work.ts'
 import { parseDirName } from '../../src/log/file-names.ts'
 import { SET_ASIDE_DIR, SetAside } from '../../src/log/set-aside.ts'
-import { batchOf, LogWorld } from './world.ts'
+import { batchOf, DIR, LogWorld } from './world.ts'
 
 /** Returns a flushed log with the offsets 0 to 8, in three segments of 300 bytes. */
 async function filled(): Promise<LogWorld> {
@@ -102,4 +102,31 @@ t.test('the directories of an entry are synced before a file moves into them', a
     operations.findIndex((one) => /^rename .*\.log$/.test(one)),
   )
   for (const dir of ['/data', `/data/${SET_ASIDE_DIR}`]) t.ok(before.includes(`syncDir ${dir}`), dir)
+})
+
+t.test('two entries of the same offsets and time do not overwrite each other', async (t) => {
+  const world = await filled()
+  for (let i = 0; i < 2; i++) {
+    world.log.truncateTo(8, 'diverged')
+    world.append(batchOf(100))
+  }
+  for (const name of ['notes', 't-0.0-1.mine.0']) world.disk.makeDir(`/data/${SET_ASIDE_DIR}/${name}`)
+  t.strictSame(stored(world), [[8], [8]], 'other directories are no entries')
+})
+
+t.test('an entry whose topic is deleted while it is written stays only if it is a loss', async (t) => {
+  for (const [reason, deleted, count] of [
+    ['refetched', 't', 0],
+    ['refetched', 'u', 1],
+    ['diverged', 't', 1],
+  ] as const) {
+    const world = await filled()
+    const { setAside } = world.environment
+    const writer = setAside.open(DIR, { start: 0, end: 3, reason })
+    runAtOnce(writer.add([{ file: world.log.segments[0]!.path, baseOffset: 0 }]))
+    runAtOnce(setAside.removePrecautions((topic) => topic === deleted))
+    writer.close()
+    runAtOnce(setAside.expire())
+    t.equal(stored(world).length, count)
+  }
 })

@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap'
 import { Codec, codecOf, compress } from '../../protocol/compression/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { BatchField, type BatchView, writeBatchCrc } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { buildControlBatch, buildMarker, ControlType } from '../../protocol/records/control.ts'
@@ -450,4 +451,18 @@ t.test('damaged records with a valid checksum are rejected', async (t) => {
     writeBatchCrc(made, 0, made.length)
     refused(t, 87, made)
   }
+})
+
+t.test('records that the log could store only in part, or under another producer id, are refused', async (t) => {
+  const legacy = () =>
+    buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: NOW_MS, key: null, value: null }] })
+  const idempotent = batch({ producerId: 1, producerEpoch: 0, baseSequence: 0 })
+  const cases: [Buffer, Partial<ValidationContext>][] = [
+    [Buffer.concat([legacy(), batch()]), { version: undefined }],
+    [forge(idempotent, (bytes) => bytes.writeBigInt64BE(2n ** 53n + 1n, BatchField.PRODUCER_ID)), {}],
+    [legacy(), { origin: 'coordinator' }],
+    [batch().subarray(0, -1), { origin: 'coordinator' }],
+    [Buffer.concat([batch(), batch().subarray(0, -1)]), { origin: 'coordinator' }],
+  ]
+  for (const [records, context] of cases) refused(t, ErrorCode.INVALID_RECORD, records, {}, context)
 })

@@ -51,12 +51,12 @@ function finishSwapNames(files: LogFiles): void {
 function finishReplacements(files: LogFiles, logger: Logger): void {
   for (const name of files.endingIn(DELETED_SUFFIX)) files.remove(name)
   const cleaned = files.endingIn(CLEANED_SUFFIX)
-  const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
+  const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name)!))
   // A segment's log file must lose its .swap suffix before its index files do. Otherwise a crash could leave the new
   // segment as 0.log.swap plus 0.index. The next startup would then delete 0.index, taking it for a file of the old
   // segment.
   const swaps = files.endingIn(SWAP_SUFFIX).sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
-  for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) files.remove(name)
+  for (const name of swaps) if (offsetOfFile(name)! >= firstCleaned) files.remove(name)
   // Remove the .cleaned files last, because their presence marks the .swap files as the output of an unfinished
   // compaction. If the .cleaned files were removed first, a restart in the middle of this cleanup would install the
   // incomplete .swap files.
@@ -75,7 +75,7 @@ function removeReplaced(files: LogFiles, swaps: readonly string[], logger: Logge
   let [first, end] = [Number.POSITIVE_INFINITY, 0]
   let damaged: string | undefined
   for (const name of swaps.filter(isSwapLog)) {
-    const base = offsetOfFile(name) ?? 0
+    const base = offsetOfFile(name)!
     const content = contentOf(files, name, base)
     if (!content.isWhole) damaged = name
     first = Math.min(first, base)

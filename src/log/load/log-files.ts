@@ -53,7 +53,7 @@ export class LogFiles {
   /** Returns the offsets in the names that end in `suffix`, in ascending order. */
   offsets(suffix: string): number[] {
     return this.endingIn(suffix)
-      .flatMap((name) => offsetOfFile(name) ?? [])
+      .map((name) => offsetOfFile(name)!)
       .sort((a, b) => a - b)
   }
 

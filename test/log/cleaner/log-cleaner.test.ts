@@ -1,4 +1,5 @@
 import t from 'tap'
+import { writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
@@ -9,7 +10,7 @@ import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
-import { configWith, TOPIC_ID } from '../world.ts'
+import { batchOf, configWith, failOn, offsetsIn, TOPIC_ID } from '../world.ts'
 
 const BACKOFF_MS = 15_000
 const COMPACT = { 'cleanup.policy': ['compact'] }
@@ -219,4 +220,47 @@ t.test('retention removes a large number of segments in several steps, not all a
   await w.time.run(1000)
   await removing
   t.equal(log.segments.length, 1)
+})
+
+t.test('a log with a malformed record under a valid checksum stays whole, and is not tried again', async (t) => {
+  const w = await World.start()
+  const log = w.create('a')
+  const malformed = batchOf(100, { leaderEpoch: 0 }).fill(0xff, 61)
+  writeBatchCrc(malformed, 0, malformed.length)
+  log.appendAsFollower(malformed, { leaderEpoch: 0 })
+  w.fill(log, 'xx')
+  await w.time.run(3 * BACKOFF_MS)
+  t.same([offsetsIn(log), w.warnings.length], [[0, 1, 2], 1])
+})
+
+t.test('a tiered log is not compacted, even on request', async (t) => {
+  const w = await World.start()
+  const logs = [w.create('a'), w.create('b', { ...COMPACT, 'remote.storage.enable': true })]
+  for (const log of logs) w.fill(log, 'xx')
+  await w.time.settle()
+  await Promise.all([w.logs.cleaner.compactNow(), w.time.run(1000)])
+  t.same(
+    logs.map((log) => offsetsIn(log)),
+    [[1], [0, 1]],
+  )
+})
+
+t.test('compaction keeps to log.cleaner.io.max.bytes.per.second', async (t) => {
+  const w = await World.start({ 'log.cleaner.io.max.bytes.per.second': 100 })
+  const log = w.create('a')
+  w.fill(log, 'xx')
+  // It reads two batches of 74 bytes twice, and writes one.
+  await w.time.run(BACKOFF_MS + 3500)
+  t.equal(log.compactedTo, undefined)
+  await w.time.run(500)
+  t.equal(log.compactedTo, 2)
+})
+
+t.test('a disk error during retention takes the log offline, and does not end the cleaner', async (t) => {
+  const w = await World.start()
+  const log = w.create('a', { 'retention.bytes': 0 })
+  w.fill(log, 'x')
+  failOn(w.disk, 'rename', /log$/, 'EIO')
+  await w.logs.cleaner.removeOldSegments()
+  t.equal(log.failure?.code, 'EIO')
 })

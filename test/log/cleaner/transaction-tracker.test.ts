@@ -1,6 +1,7 @@
 import t from 'tap'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { buildControlBatch, ControlType } from '../../../protocol/records/control.ts'
 import { TransactionTracker } from '../../../src/log/cleaner/transaction-tracker.ts'
 
 t.test('compaction reads aborted transactions only until no later one can include its batch', async (t) => {
@@ -13,4 +14,12 @@ t.test('compaction reads aborted transactions only until no later one can includ
   const first = buildBatch({ producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true, records })
   t.ok(new TransactionTracker(aborted).canDiscard(BatchView.at(first)))
   t.match([...aborted], [{ producerId: 3 }])
+})
+
+t.test('compaction keeps a control batch that is no transaction marker', async (t) => {
+  const control = buildControlBatch({
+    timestamp: 0,
+    records: [{ type: ControlType.LEADER_CHANGE, value: Buffer.alloc(8) }],
+  })
+  t.notOk(new TransactionTracker([].values()).canDiscard(BatchView.at(control)))
 })

@@ -1,5 +1,7 @@
 import t from 'tap'
+import { BatchField } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { scanSegment } from '../../../src/log/damage/scan-segment.ts'
 import { runSync } from '../../../src/log/read/disk-reader.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
@@ -31,3 +33,37 @@ t.test(
     }
   },
 )
+
+function validOffsets(parts: Buffer[]): number[] {
+  const file = new MemoryDisk().open('/segment', { create: true })
+  file.write(0, parts)
+  const valid: number[] = []
+  runSync(
+    file,
+    scanSegment({ sizeBytes: file.size(), baseOffset: 0 }, ({ baseOffset }) => valid.push(baseOffset)),
+  )
+  return valid
+}
+
+t.test('of two batches whose offsets overlap, one stays only if the other must be wrong', async (t) => {
+  t.same(validOffsets([0, 1, 1, 3].map(batchAt)), [0, 1, 3])
+  t.same(validOffsets([0, 5, 2, 3].map(batchAt)), [0, 2, 3])
+  t.same(validOffsets([0, 5, 3, 7].map(batchAt)), [0, 7])
+})
+
+t.test('batches in the value of a damaged record do not enter the log, and do not hide the next batch', async (t) => {
+  for (const count of [1, 300]) {
+    const value = Buffer.concat(Array.from({ length: count }, () => batchAt(1)))
+    const outer = buildBatch({ baseOffset: 1, records: [{ timestamp: 0, key: null, value }] })
+    outer[BatchField.CRC]! ^= 1
+    t.same(validOffsets([batchAt(0), outer, batchAt(2)]), [0, 2])
+  }
+})
+
+t.test('a scan finds the messages of an old format that follow a damaged one', async (t) => {
+  const messages = OFFSETS.map((offset) =>
+    buildMessageSet({ magic: 1, records: [{ offset, timestamp: 0, key: null, value: Buffer.alloc(50) }] }),
+  )
+  messages[1]![60]! ^= 1
+  t.same(validOffsets(messages), [0, 2, 3, 4])
+})

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import t from 'tap'
 import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../../protocol/checkpoint/offset-checkpoint.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
@@ -10,7 +11,7 @@ import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
-import { batch, configWith, NOW_MS, TOPIC_ID } from '../world.ts'
+import { batch, configWith, failOn, NOW_MS, TOPIC_ID } from '../world.ts'
 
 class World {
   readonly time = new ManualTime(NOW_MS)
@@ -820,4 +821,163 @@ t.test('a replaced file is found at once if its log takes writes, and in its tur
     for (; checks < 10 && last.failure === undefined; checks++) manager.checkDirs('due')
     t.equal(checks, expectedChecks)
   }
+})
+
+t.test('flush.ms syncs the records of an idle log', async (t) => {
+  const w = new World()
+  const manager = await w.open({ keys: { 'log.flush.scheduler.interval.ms': 100 } })
+  const logs = [500, 501].map((ms) => manager.getOrCreate('t', ms, TOPIC_ID, configWith({ 'flush.ms': ms })))
+  await w.time.settle()
+  for (const log of logs) append(log)
+  await w.time.run(500)
+  t.same(
+    logs.map(({ recoveryPoint }) => recoveryPoint),
+    [1, 0],
+  )
+})
+
+t.test('a file that cannot be opened at a start is not taken for damaged or missing', async (t) => {
+  for (const name of [
+    't-0',
+    'log-start-offset-checkpoint',
+    'partition.metadata',
+    'leader-epoch-checkpoint',
+    '.snapshot',
+  ]) {
+    const w = new World()
+    const options = { dirs: ['/a', '/b'] }
+    const first = await w.open(options)
+    append(create(first, 't'), 3)
+    await first.shutdown()
+    const names = w.names('/a/t-0')
+    const allowed = (path: string): string => {
+      if (path.startsWith(resolve('/a')) && path.endsWith(name)) throw new DiskError('EACCES', path)
+      return path
+    }
+    const { list, readFile } = w.disk
+    w.disk.list = (path) => list.call(w.disk, allowed(path))
+    w.disk.readFile = (path) => readFile.call(w.disk, allowed(path))
+    const { dirs } = await w.open(options)
+    w.disk.list = list
+    t.same([dirs.map(({ isOnline }) => isOnline), w.names('/a/t-0')], [[false, true], names], name)
+  }
+})
+
+t.test('a log directory goes offline if it loses meta.properties, or an active segment is replaced', async (t) => {
+  for (const isReplaced of [false, true]) {
+    const w = new World()
+    const manager = await w.open()
+    const log = create(manager, 't')
+    if (isReplaced) manager.environment.files.hasLostName = () => true
+    else w.disk.remove('/a/meta.properties')
+    manager.checkDirs('all')
+    t.throws(() => append(log), { code: ErrorCode.KAFKA_STORAGE_ERROR })
+    t.throws(() => create(manager, 'u'), DiskError)
+  }
+})
+
+t.test('a log directory goes offline if the removal of its clean shutdown marker cannot be synced', async (t) => {
+  const w = new World()
+  await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
+  failOn(w.disk, 'syncDir', /a$/, 'EIO')
+  const manager = await w.open({ dirs: ['/a', '/b'] })
+  await w.time.settle()
+  t.same(
+    manager.usage().map(({ isOnline }) => isOnline),
+    [false, true],
+  )
+})
+
+t.test('a shutdown after a kill does not mark the directory as clean', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  manager.abandon()
+  await manager.shutdown()
+  t.notOk((await w.open()).wasShutDownCleanly)
+})
+
+t.test('the checkpoints list a lost log until the cluster metadata is known', async (t) => {
+  const w = new World()
+  const first = await w.open()
+  append(create(first, 't'), 3)
+  first.get('t', 0)!.highWatermark = 3
+  first.topicIds.repair(() => undefined)
+  await first.shutdown()
+  w.disk.removeTree('/a/t-0')
+  for (const isKnown of [false, true]) {
+    const manager = await w.open()
+    if (isKnown) manager.retainOnly(() => true)
+    await manager.shutdown()
+    for (const name of ['recovery-point', 'replication'])
+      t.equal(w.checkpoint(`/a/${name}-offset-checkpoint`).includes('t 0 3'), !isKnown)
+  }
+})
+
+t.test('a stray log takes the place only of an empty log or one of another topic, whose records stay', async (t) => {
+  const otherId = 'topic0000000000000002A'
+  const cases: [
+    name: string,
+    prepare: (manager: LogManager, w: World) => unknown,
+    end: number | undefined,
+    strayEnds: number[],
+  ][] = [
+    ['an empty log', (manager) => create(manager, 't'), 3, []],
+    ['a log with a record', (manager) => append(create(manager, 't')), 1, [3]],
+    ['another topic', (manager) => append(manager.getOrCreate('t', 0, otherId, configWith())), 3, [1]],
+    ['a log that moves', (manager) => manager.createFuture(create(manager, 't'), resolve('/b')), 0, [3]],
+    ['an empty directory', (_, w) => w.disk.makeDir('/a/t-0'), 3, []],
+    ['a directory with a file', (_, w) => w.makeEmptyLog('/a/t-0'), undefined, [3]],
+  ]
+  for (const [name, prepare, end, strayEnds] of cases) {
+    const w = new World()
+    const manager = await w.open({ dirs: ['/a', '/b'] })
+    append(create(manager, 't'), 3)
+    manager.retainOnly(() => false)
+    prepare(manager, w)
+    manager.takeBack(({ topic }) => topic)
+    manager.strays.report(() => true)
+    t.same(
+      [manager.get('t', 0)?.logEndOffset, manager.strays.reported.map((stray) => stray.end)],
+      [end, strayEnds],
+      name,
+    )
+  }
+})
+
+t.test('a node that recovers by itself keeps the longer of two logs that fit equally well', async (t) => {
+  for (const counts of [
+    [1, 2],
+    [2, 1],
+  ]) {
+    const w = new World()
+    const dirs = ['/a', '/b']
+    await (await w.open({ dirs })).shutdown()
+    for (const [index, dir] of dirs.entries()) {
+      const alone = await w.open({ dirs: [dir] })
+      append(create(alone, 't'), counts[index])
+      await alone.shutdown()
+    }
+    const manager = await w.open({ dirs, keys: { 'odradek.auto.recover.enable': true } })
+    manager.resolveDuplicates(() => 1)
+    t.same([manager.get('t', 0)?.logEndOffset, manager.strays.find().length], [2, 1])
+  }
+})
+
+t.test('the records of a moved log are not removed if they cannot be set aside', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  append(create(manager, 't'))
+  failOn(w.disk, 'rename', /log$/, 'EIO')
+  manager.delete('t', 0, 'moved')
+  await w.time.run(61_000)
+  t.same([manager.dirs[0]!.isOnline, w.disk.paths().filter((path) => path.endsWith('.log')).length], [false, 1])
+})
+
+t.test('a future log that cannot be renamed at a start takes its directory offline', async (t) => {
+  const w = new World()
+  w.makeEmptyLog(`/a/t-0.${'0'.repeat(32)}-future`)
+  const manager = await w.open()
+  failOn(w.disk, 'rename', /future$/, 'EIO')
+  await manager.promoteFutures(() => true)
+  t.same([manager.get('t', 0), manager.dirs[0]!.isOnline], [undefined, false])
 })

@@ -4,7 +4,7 @@ import { readSegmentEnds } from '../../../src/log/dirs/own-segments.ts'
 import { runAtOnce } from '../../../src/log/disk-work.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { CountingDisk } from '../counting-disk.ts'
-import { batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
+import { batchOf, DIR, LogWorld, NOW_MS, threeSegments } from '../world.ts'
 
 const FILE = '/data/own-segment-checkpoint'
 const list = (w: LogWorld) => w.environment.ownSegments.list('/data', [w.log])
@@ -146,5 +146,13 @@ t.test('a header that a power failure has torn is not foreign, and no loss', asy
     w.disk.tamper(file, w.disk.peek(file).subarray(0, -80))
     t.notOk(w.open({ recoveryPoint: before, highWatermark: before + 1 }).hadForeignFiles)
     t.match(w.environment.setAside.list(), [{ start: before, reason: 'torn' }])
+  }
+})
+
+t.test('a log with records that the list lacks is from another run', async (t) => {
+  for (const isListed of [true, false]) {
+    const { log, environment } = await threeSegments()
+    environment.ownSegments.list('/data', isListed ? [log] : [])
+    t.equal(environment.ownSegments.hasForeignFiles(log), !isListed)
   }
 })

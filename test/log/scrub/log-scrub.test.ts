@@ -6,7 +6,7 @@ import { scrubLog } from '../../../src/log/scrub/log-scrub.ts'
 import { Pace } from '../../../src/log/scrub/pace.ts'
 import type { Flaw } from '../../../src/log/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
@@ -204,4 +204,20 @@ t.test('a truncation leaves no empty transaction index for the next start to dis
   const w = await filled()
   w.log.truncateTo(10)
   t.notOk((await w.reopenClean()).segments.some(({ isRecovered }) => isRecovered))
+})
+
+t.test('a scrub removes an abort that has no marker, which would hide committed records', async (t) => {
+  const w = await filled()
+  const { txnIndex } = w.log.segments[0]!
+  txnIndex.append({ producerId: 1, firstOffset: 0, lastOffset: 3, lastStableOffset: 4 })
+  txnIndex.persist()
+  t.match(await scrub(w), [{ reason: /^1 of its transactions have no marker/, isRepaired: true }])
+  t.equal(w.log.segments[0]!.txnIndex.count, 0)
+})
+
+t.test('a scrub takes a truncation during its pass for no damage', async (t) => {
+  const w = await filled()
+  const scrubbing = scrub(w)
+  w.log.truncateTo(2)
+  t.same([await scrubbing, holesOf(w.log), offsetsIn(w.log)], [[], [], [0, 1]])
 })

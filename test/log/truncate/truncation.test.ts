@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import type { Log } from '../../../src/log/log.ts'
-import { batch, batchOf, LogWorld, NOW_MS } from '../world.ts'
+import { batch, batchOf, failOn, flipBit, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 150 }
 
@@ -84,5 +85,73 @@ t.test('records that are set aside are reported once, in the step of the first c
     const reports: number[] = []
     await w.log.truncate({ kind: 'cut', to }, { keepAs: 'diverged', afterCut: () => reports.push(errors().length) })
     t.same([reports[0], Math.max(...reports.slice(1), errors().length)], [1, 0])
+  }
+})
+
+t.test('a truncation whose read or sync fails takes the log offline', async (t) => {
+  for (const call of ['readAsync', 'syncAsync'] as const) {
+    const w = await threeSegments()
+    const { log, environment } = w
+    w.append(batch())
+    environment.files.use(log.segments[2]!.path, (file) => {
+      file[call] = () => Promise.reject<never>(new DiskError('EBADF', call))
+    })
+    const isDone = await log.truncate({ kind: 'cut', to: 7 }).catch(() => false)
+    t.same([isDone, log.failure?.message], [false, call])
+  }
+})
+
+t.test('nothing is cut if the recovery point cannot be lowered, unless the disk is full', async (t) => {
+  for (const [code, end] of [
+    ['EIO', 9],
+    ['ENOSPC', 7],
+  ] as const) {
+    const w = await threeSegments()
+    const lowerCheckpoints = () => {
+      if (w.log.logEndOffset === 9) throw new DiskError(code, 'cannot write the checkpoint')
+    }
+    await w.reopenClean({ lowerCheckpoints })
+    const isDone = await w.log.truncate({ kind: 'cut', to: 7 }).catch(() => false)
+    t.same([isDone, w.reopenUnclean().logEndOffset], [end === 7, end], code)
+  }
+})
+
+t.test('the caller can stop a truncation whose records find no room to be set aside', async (t) => {
+  const { log, disk } = await threeSegments()
+  failOn(disk, 'write', /diverged/, 'ENOSPC')
+  let hasRoom = true
+  const onNoRoom = () => {
+    hasRoom = false
+  }
+  const isDone = await log.truncate({ kind: 'cut', to: 7 }, { keepAs: 'diverged', onNoRoom, isWanted: () => hasRoom })
+  t.same([isDone, offsetsIn(log, 6)], [false, [6, 7, 8]])
+})
+
+t.test('a truncation below damage restores the producer state, so that snapshots are written again', async (t) => {
+  const w = await threeSegments()
+  flipBit(w.disk, w.log.segments[2]!.path, 300)
+  const log = w.reopenUnclean({ recoveryPoint: 8 })
+  w.append(batch())
+  const states = [9, 7].map((end) => {
+    log.truncateTo(end)
+    return [log.producers.isPartial, log.producers.snapshots.latest()]
+  })
+  t.same(states, [
+    [true, 6],
+    [false, 7],
+  ])
+})
+
+t.test('a file that is being sent is cut in place only if the disk cannot hold or read a copy', async (t) => {
+  for (const [code, end] of [
+    ['ENOSPC', 7],
+    ['EIO', 7],
+    ['EACCES', 9],
+  ] as const) {
+    const w = await threeSegments()
+    w.log.segments[2]!.range(0, 600, () => 9)
+    failOn(w.disk, 'write', /6\.log\./, code)
+    const isDone = await w.log.truncate({ kind: 'cut', to: 7 }).catch(() => false)
+    t.same([isDone, w.reopenUnclean().logEndOffset], [end === 7, end], code)
   }
 })

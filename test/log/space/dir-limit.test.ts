@@ -1,0 +1,29 @@
+import t from 'tap'
+import { DirLimit } from '../../../src/log/space/dir-limit.ts'
+import { configWith, threeSegments } from '../world.ts'
+
+t.test('the limit removes nothing before the topic configs are known', async (t) => {
+  const w = await threeSegments()
+  const { log } = w
+  const other = w.open({ dir: '/data/u-0', topic: 'u', hasTopicConfig: false })
+  const limit = new DirLimit(w.environment)
+  await limit.apply([log, other], 1200)
+  t.equal(log.logStartOffset, 0)
+  other.config = w.config
+  await limit.apply([log, other], 1200)
+  t.equal(log.logStartOffset, 3)
+})
+
+t.test('the limit spares a log that changes between two removals', async (t) => {
+  const cases: [change: object, logStartOffset: number][] = [
+    [{ highWatermark: 6 }, 6],
+    [{ highWatermark: 5 }, 3],
+    [{ config: configWith({ 'cleanup.policy': ['compact'] }) }, 3],
+  ]
+  for (const [change, logStartOffset] of cases) {
+    const { log, environment } = await threeSegments()
+    environment.removals.runNow = () => void Object.assign(log, change)
+    await new DirLimit(environment).apply([log], 600)
+    t.equal(log.logStartOffset, logStartOffset)
+  }
+})
