@@ -1,5 +1,5 @@
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecordInput } from '../../protocol/metadata/index.ts'
-import { batches } from '../../protocol/records/batch.ts'
+import { BatchView, batches } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { buffersOf, type Chunk } from '../../src/base/chunks.ts'
@@ -266,6 +266,11 @@ export class World {
     return results[0]!
   }
 
+  /** Makes the next reads go to the disk. */
+  evictTails(): void {
+    this.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  }
+
   /** Makes every write fail from now on. */
   breakDisk(code = 'EIO'): void {
     this.disk.hook = ({ kind }) => (kind === 'write' ? new DiskError(code, `write: ${code}`) : undefined)
@@ -318,4 +323,19 @@ export const size = (records: readonly Chunk[]): number => records.reduce((sum, 
 /** Returns the base offsets of the complete batches in fetched records. */
 export function offsets(records: readonly Chunk[]): number[] {
   return [...batches(Buffer.concat(buffersOf(records)))].map(({ baseOffset }) => baseOffset)
+}
+
+/** Returns a batch of one record, as a log stores it. */
+export const storedAt = (baseOffset: number, leaderEpoch = 0, value = 'x'): BatchView =>
+  BatchView.at(batch([value], { baseOffset, leaderEpoch }))
+
+/** Makes the syncs of a log wait until the returned function is called. They fail if it gets an error. */
+export function holdSyncs({ log }: Partition): (error?: Error) => void {
+  let release = (_error?: Error) => {}
+  const released = new Promise<void>((resolve, reject) => {
+    release = (error) => (error ? reject(error) : resolve())
+  })
+  const flush = log.flush.bind(log)
+  log.flush = (upTo) => released.then(() => flush(upTo))
+  return release
 }
