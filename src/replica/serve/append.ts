@@ -84,6 +84,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
 interface Appended {
   readonly partition: Partition
   readonly lastOffset: Offset
+  readonly truncations: number
   readonly result: ProduceResult
 }
 
@@ -230,7 +231,7 @@ export class ProduceOperation implements WriteWaiter {
     this.#request.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
-    this.#appended.push({ partition, lastOffset: info.lastOffset, result })
+    this.#appended.push({ partition, lastOffset: info.lastOffset, truncations: partition.truncations, result })
     if (info.lastOffset >= partition.writtenEnd) {
       this.#unwritten += 1
       partition.whenWritten(this)
@@ -290,8 +291,11 @@ export class ProduceOperation implements WriteWaiter {
    * Returns whether the wait for replication is over. It is over when the records are below the high watermark, or when
    * this broker no longer leads the partition.
    */
-  #isReplicated({ partition, lastOffset, result }: Appended): boolean {
-    const code = partition.check(-1, true)
+  #isReplicated({ partition, lastOffset, truncations, result }: Appended): boolean {
+    let code = partition.check(-1, true)
+    // The leadership may have gone and come back while the request waited for a write. The offsets may then hold
+    // other records.
+    if (code === ErrorCode.NONE && partition.truncations !== truncations) code = ErrorCode.NOT_LEADER_OR_FOLLOWER
     if (code === ErrorCode.NONE) {
       if (partition.highWatermark <= lastOffset) return false
       const { maximalIsr } = partition.leaderState!

@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { topicConfig } from '../../../src/log/topic-config.ts'
-import { batch, offsets, World } from '../world.ts'
+import { batch, holdSyncs, offsets, World } from '../world.ts'
 
 const EMPTY = Buffer.alloc(0)
 
@@ -581,4 +581,41 @@ t.test('an append that names no partitions completes at once', async (t) => {
       .then((r) => r.length),
     1,
   )
+})
+
+t.test(
+  'acks=all does not acknowledge records that were truncated while another partition waited for its fsync',
+  async (t) => {
+    const w = await world({ replicas: [1, 2] })
+    w.createTopic('slow', { config: { 'flush.messages': '1' } })
+    const endSync = holdSyncs(w.partition('slow'))
+    const results = w.append([{ records: batch(['lost']) }, { topic: 'slow', records: batch(['x']) }], { acks: -1 })
+    await w.time.settle()
+    w.change('t', 0, { leader: 2 })
+    void w.partition('t').truncate({ kind: 'cut', to: 0 })
+    await w.time.run(100)
+    w.change('t', 0, { leader: 1, isr: [1] })
+    t.match(await w.produce(batch(['other']), { acks: -1 }), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+    endSync()
+    await w.time.settle()
+    t.match(await results, [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }, { errorCode: ErrorCode.NONE }])
+  },
+)
+
+t.test('an append with the id of a deleted topic does not reach a new topic of that name', async (t) => {
+  const w = await world()
+  const topicId = w.idOf('t')
+  w.apply(w.deleteRecord('t'))
+  w.createTopic('t')
+  const results = w.append([{ topicId, records: batch(['a']) }])
+  await w.time.settle()
+  t.strictSame([(await results)[0]!.errorCode, w.partition('t').log.logEndOffset], [ErrorCode.UNKNOWN_TOPIC_ID, 0])
+})
+
+t.test('a conditional append succeeds only at the log end offset', async (t) => {
+  const w = await world()
+  const results = w.append([1, 0, 0, 2, 1].map((expectedOffset) => ({ expectedOffset, records: batch(['a']) })))
+  await w.time.settle()
+  const refused = { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
+  t.match(await results, [refused, { baseOffset: 0 }, refused, refused, { baseOffset: 1 }])
 })
