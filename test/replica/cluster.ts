@@ -24,7 +24,7 @@ import { EMPTY_IMAGE, type MetadataImage, type PartitionImage, RESOURCE } from '
 import { replicaConfig } from '../../src/replica/config.ts'
 import { FetchSessionCache } from '../../src/replica/fetch-session/fetch-session.ts'
 import type { Partition } from '../../src/replica/partition.ts'
-import type { LeaderLink } from '../../src/replica/ports.ts'
+import type { LeaderLink, PartitionAnswer } from '../../src/replica/ports.ts'
 import { ReplicaManager } from '../../src/replica/replica-manager.ts'
 import { FetchSet } from '../../src/replica/serve/fetch-set.ts'
 import type {
@@ -66,6 +66,8 @@ export class Node {
   readonly links = new Set<LeaderLink>()
   /** Sees each Fetch request of this broker, and returns the request that the other broker gets. */
   onFetch = (request: typeof FetchRequest.Input): typeof FetchRequest.Input => request
+  /** Sees each partition of the Fetch responses to this broker, and returns the fields to replace. */
+  onAnswer: ((answer: PartitionAnswer) => Partial<PartitionAnswer>) | undefined
   readonly #cluster: Cluster
   #parts: { system: KillableSystem; logs: LogManager; replicas: ReplicaManager; api: Map<number, Handler> } | undefined
   #applied = 0
@@ -222,6 +224,8 @@ export class Node {
       if (leader.#death !== life || !leader.isUp) return death
       const answer = await Promise.race([closed, death, leader.serve(request, response, version, body)])
       await this.#untilResumed(closed)
+      for (const { partitions } of (answer as Partial<FetchResponse>).responses ?? [])
+        for (const partition of partitions) Object.assign(partition, this.onAnswer?.(partition))
       return answer
     }
     const link: LeaderLink = {

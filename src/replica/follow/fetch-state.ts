@@ -66,11 +66,12 @@ export class FetchState<Target extends FetchTarget = Partition> {
 
   /** Truncates the log in slices, during which nothing may be fetched. Returns false if that was given up. */
   truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
-    const afterCut = () => {
-      this.fetchOffset = this.partition.log.logEndOffset
-      this.lastFetchedEpoch = this.partition.log.latestEpoch
-    }
-    return this.partition.truncate(target, { ...options, afterCut })
+    return this.partition.truncate(target, { ...options, afterCut: () => this.#moveToLogEnd() })
+  }
+
+  #moveToLogEnd(): void {
+    this.fetchOffset = this.partition.log.logEndOffset
+    this.lastFetchedEpoch = this.partition.log.latestEpoch
   }
 
   /**
@@ -88,8 +89,7 @@ export class FetchState<Target extends FetchTarget = Partition> {
     this.#makeRoomFor(records)
     const info = log.appendAsFollower(restOfFiller(records, log.logEndOffset) ?? records, { leaderEpoch })
     if (info.firstOffset < 0) return false
-    this.fetchOffset = log.logEndOffset
-    this.lastFetchedEpoch = log.latestEpoch
+    this.#moveToLogEnd()
     return true
   }
 
@@ -103,8 +103,10 @@ export class FetchState<Target extends FetchTarget = Partition> {
     const size = wholeBatchSize(records, 0)
     if (size === 0) return
     const first = new BatchView(records, 0, size)
-    if (first.baseOffset < log.logEndOffset && first.lastOffset >= log.logEndOffset)
-      this.partition.restartAt(first.baseOffset)
+    if (first.baseOffset >= log.logEndOffset || first.lastOffset < log.logEndOffset) return
+    this.partition.restartAt(first.baseOffset)
+    // The append may still refuse the batch.
+    this.#moveToLogEnd()
   }
 
   advanced(leaderHighWatermark: Offset): void {
