@@ -2,9 +2,11 @@
 // topic that was once compacted, or loaded from a dump. The other replicas show the difference (ADR 23).
 
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { hasGaps } from '../../log/purge.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
+import { batchesBelow, firstSkipped } from '../repair/shared-gaps.ts'
 import type { FetchState } from './fetch-state.ts'
 
 /** Returns whether fetched records skip committed offsets of a topic that is not compacted. */
@@ -22,7 +24,7 @@ export interface GapVerdict {
   /** The batches to append: those of the leader, or those of a replica that has what the leader skips. */
   readonly records?: Buffer
   /** Why the leader's batches are not taken. */
-  readonly refusal?: string
+  readonly refusal?: string | undefined
 }
 
 /** Compares the batches that the leader has sent with those of the other replicas. */
@@ -32,27 +34,27 @@ export async function checkGaps(
   fetched: readonly BatchView[],
 ): Promise<GapVerdict> {
   if (fetched.length === 0) return {}
-  const bases = new Set(fetched.map(({ baseOffset }) => baseOffset))
-  const last = fetched.at(-1)!
-  let end = last.nextOffset
+  let taken = fetched
+  let refusal: string | undefined
   for (const brokerId of peers.of(partition)) {
     if (brokerId === partition.leader) continue
     const isInSync = partition.isr.includes(brokerId)
     const copy = await peers.read(brokerId, partition, offset)
     if (copy === undefined && isInSync)
       return { refusal: `the leader skips offsets, and broker ${brokerId} does not say whether it has them` }
+    const last = taken.at(-1)!
     // A replica outside the ISR may have diverged, but not within an epoch that the leader's batches continue.
     const theirs = copy?.batches.filter(({ nextOffset }) => nextOffset <= last.nextOffset) ?? []
     if (!isInSync && theirs.at(-1)?.partitionLeaderEpoch !== last.partitionLeaderEpoch) continue
-    const skipped = theirs.find(({ baseOffset, recordCount }) => recordCount !== 0 && !bases.has(baseOffset))
-    if (skipped !== undefined)
-      return {
-        records: joined(theirs),
-        refusal: `the leader skips offset ${skipped.baseOffset}; copying it from broker ${brokerId}`,
-      }
-    end = Math.min(end, copy?.batches.at(-1)?.nextOffset ?? end)
+    const skipped = firstSkipped(taken, theirs)
+    const skippedByThem = firstSkipped(theirs, taken)
+    if (skipped < skippedByThem) {
+      taken = batchesBelow(theirs, skippedByThem)
+      refusal = `the leader skips offset ${skipped}; copying it from broker ${brokerId}`
+      if (!hasGaps(taken, offset)) break
+    } else {
+      taken = batchesBelow(taken, Math.min(skipped, copy?.batches.at(-1)?.nextOffset ?? skipped))
+    }
   }
-  return { records: joined(fetched.filter(({ nextOffset }, i) => i === 0 || nextOffset <= end)) }
+  return { records: Buffer.concat(taken.map(({ bytes }) => bytes)), refusal }
 }
-
-const joined = (list: readonly BatchView[]): Buffer => Buffer.concat(list.map(({ bytes }) => bytes))

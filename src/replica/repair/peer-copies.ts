@@ -5,6 +5,7 @@ import type { DamagedRange } from '../../log/damage/log-damage.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerCopy, PeerReader } from './peer-reader.ts'
+import { batchesBelow, firstSkipped } from './shared-gaps.ts'
 
 /** Finds copies of a partition's damaged offsets on the other replicas, for one attempt at a repair. */
 export class PeerCopies implements CopySource {
@@ -49,6 +50,7 @@ export class PeerCopies implements CopySource {
     const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
     let withoutRecords: { piece: Piece; brokerId: number } | undefined
+    const pieces: Piece[] = []
     let next = end
     for (const brokerId of asked) {
       const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
@@ -56,6 +58,7 @@ export class PeerCopies implements CopySource {
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
       if (trusted !== undefined) return this.#take(trusted, brokerId)
+      pieces.push(piece)
       if (withoutRecords === undefined || firstRecordOf(piece) < firstRecordOf(withoutRecords.piece))
         withoutRecords = { piece, brokerId }
     }
@@ -63,7 +66,9 @@ export class PeerCopies implements CopySource {
     const haveAllAnswered = this.silent.size === 0 && asked.size >= partition.replicas.length - 1
     if (withoutRecords === undefined || !haveAllAnswered) return { batches: [], next, isMissing: true }
     const { piece, brokerId } = withoutRecords
-    return this.#take(pieceOf(partition.log, piece.batches, offset, next) ?? { batches: [], next }, brokerId)
+    const agreedEnd = Math.min(...pieces.flatMap((other) => [other.next, firstSkipped(piece.batches, other.batches)]))
+    const agreed = batchesBelow(piece.batches, agreedEnd)
+    return this.#take(pieceOf(partition.log, agreed, offset, next) ?? { batches: [], next }, brokerId)
   }
 
   /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow or yet to be elected. */

@@ -1,9 +1,12 @@
 import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
+import { filler } from '../../../src/log/damage/copies.ts'
 import type { Partition } from '../../../src/replica/partition.ts'
 import { PeerCopies } from '../../../src/replica/repair/peer-copies.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'
 import { batch, LogWorld } from '../../log/world.ts'
+import { storedAt } from '../world.ts'
 
 t.test('a compacted log takes no copy from outside the ISR while an in-sync replica does not answer', async (t) => {
   const copy = { batches: [BatchView.at(batch())], resumesAt: -1 }
@@ -18,4 +21,64 @@ t.test('a compacted log takes no copy from outside the ISR while an in-sync repl
     [false, true, true],
   )
   t.notOk(await takesCopy('compact', []), 'nor during an election')
+})
+
+/** Broker 3 has damage at the offsets 0 to 2, between the epochs 0 and 2. `live` has the batches of the brokers 1 and 2. */
+function damaged(held: (BatchView[] | undefined)[], { policy = 'delete', isr = [1, 2] } = {}) {
+  const { log } = new LogWorld({ 'cleanup.policy': [policy] })
+  log.appendAsFollower(Buffer.concat([storedAt(0).bytes, storedAt(3, 2).bytes]), { leaderEpoch: 2, isFilling: true })
+  const live = new Map(held.map((copy, place) => [place + 1, copy]))
+  const peers = {
+    of: () => [...live.keys()],
+    read: async (id: number) => live.get(id) && { batches: live.get(id), resumesAt: -1 },
+  }
+  return { live, copies: new PeerCopies({ log, isr, replicas: [1, 2, 3] } as never, peers as never) }
+}
+
+t.test('a repair takes a gap or an accepted loss only if no replica may have records there', async (t) => {
+  const cases: [what: string, held: (BatchView[] | undefined)[], taken: number[] | 'missing'][] = [
+    ['a gap after the first batch', [[storedAt(0), storedAt(2)], undefined], [0]],
+    ['a gap, and a replica with the record', [[storedAt(1)], [storedAt(0)]], [0]],
+    ['a gap, and a silent replica', [[storedAt(1)], undefined], 'missing'],
+    ['a loss, and a fenced replica', [[filler(0, 3, 0)]], 'missing'],
+    ['a long and a short gap', [[storedAt(2)], [storedAt(1)]], [1]],
+    ['a short gap and a long loss', [[storedAt(1)], [filler(0, 3, 0)]], [1]],
+  ]
+  for (const [what, held, taken] of cases) {
+    const piece = await damaged(held).copies.read(0, 3)
+    t.strictSame(piece.isMissing ? 'missing' : piece.batches.map(({ baseOffset }) => baseOffset), taken, what)
+  }
+})
+
+t.test('a gap that all replicas share does not excuse a later gap of one of them', async (t) => {
+  const withGaps = [storedAt(1), storedAt(3, 2)]
+  const endOfCopy = async (other: BatchView[]) => (await damaged([withGaps, other]).copies.read(0, 4)).next
+  t.equal(await endOfCopy([storedAt(1), storedAt(2), storedAt(3, 2)]), 2)
+  t.equal(await endOfCopy([storedAt(1)]), 2, 'the other answer ends before the gap')
+  t.equal(await endOfCopy(withGaps), 4, 'shared gaps need no further request')
+})
+
+t.test('batches of an epoch that the log does not know are taken only from the ISR', async (t) => {
+  const endOfCopy = async (isr: number[]) =>
+    (await damaged([[storedAt(0), storedAt(1, 1)]], { isr }).copies.read(0, 3)).next
+  t.strictSame([await endOfCopy([1]), await endOfCopy([3])], [2, 1])
+})
+
+t.test('a replica that has missed one question of an attempt does not count as having answered', async (t) => {
+  for (const absence of ['fenced', 'silent']) {
+    const { live, copies } = damaged([[], []])
+    if (absence === 'fenced') live.delete(2)
+    else live.set(2, undefined)
+    await copies.read(0, 3)
+    live.set(2, [])
+    await copies.read(0, 3)
+    t.strictSame(copies.answered, [1], absence)
+  }
+})
+
+t.test('the repair of a compacted log fails if the replica that it copies stops answering', async (t) => {
+  const { live, copies } = damaged([[storedAt(0)], [storedAt(1)]], { policy: 'compact' })
+  await copies.read(0, 3)
+  live.set(1, undefined)
+  await t.rejects(copies.read(1, 3), { code: ErrorCode.REPLICA_NOT_AVAILABLE })
 })
