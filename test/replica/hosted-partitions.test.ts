@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import { DiskError } from '../../src/base/disk.ts'
@@ -64,3 +65,15 @@ t.test(
     t.strictSame([...log.batches()], [old])
   },
 )
+
+t.test('a lower min.insync.replicas completes the appends that it commits', async (t) => {
+  const w = await World.start()
+  w.createTopic('t', { replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
+  const results = w.append([{ records: batch(['a']) }], { acks: -1 })
+  await w.time.settle()
+  w.change('t', 0, { isr: [1] })
+  t.equal(w.partition('t').highWatermark, 0)
+  w.setTopicConfig('t', 'min.insync.replicas', '1')
+  await w.time.run(1000)
+  t.match(await results, [{ errorCode: ErrorCode.NONE }])
+})

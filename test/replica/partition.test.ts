@@ -6,6 +6,7 @@ import type { Log } from '../../src/log/log.ts'
 import { topicConfig } from '../../src/log/topic-config.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { Partition } from '../../src/replica/partition.ts'
+import { batch, World } from './world.ts'
 
 /** A stub of a log, with only the members that a partition needs for leadership changes and the high watermark. */
 class StubLog {
@@ -384,3 +385,33 @@ t.test(
     t.end()
   },
 )
+
+const STORE = { logStartOffset: 9, offset: 9, epochs: [], producerSnapshot: undefined }
+
+t.test(
+  'a leader that already serves continues after the records in tiered storage, and sets its own aside',
+  async (t) => {
+    const w = await World.start()
+    w.createTopic('t')
+    await w.produce(batch(['a']))
+    await w.partition('t').continueAfter(STORE)
+    t.match(w.partition('t'), { highWatermark: 9, epochStartOffset: 9, writtenEnd: 9 })
+    t.match(w.logs.environment.setAside.list(), [{ reason: 'outdated' }])
+    t.equal((await w.produce(batch(['b']))).baseOffset, 9)
+  },
+)
+
+t.test('a new leader epoch ends the move past the records in tiered storage', async (t) => {
+  for (const leader of [1, 2]) {
+    const w = await World.start()
+    w.createTopic('t', { replicas: [1, 2] })
+    await w.produce(batch(['a']))
+    w.partition('t').awaitsStore = true
+    w.partition('t').log.truncate = async () => false
+    const moving = w.partition('t').continueAfter(STORE)
+    w.change('t', 0, { leader })
+    await w.time.run(100)
+    await moving
+    t.match(w.partition('t').log, { logEndOffset: 1, highWatermark: 0 })
+  }
+})

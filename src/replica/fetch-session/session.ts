@@ -86,7 +86,6 @@ export const NO_SESSION = 0
 
 /** Returns the next fetch session epoch. After 2147483647 it wraps around to 1. */
 export function nextSessionEpoch(epoch: number): number {
-  if (epoch < 0) return FINAL_EPOCH
   return epoch === MAX_INT32 ? 1 : epoch + 1
 }
 

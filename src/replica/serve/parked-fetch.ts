@@ -84,7 +84,7 @@ class Arrivals {
     // `log.read` returns a promise when it has to go to disk. Waiting for disk reads just to check min_bytes is too
     // costly, so answer the fetch now.
     if (slice instanceof Promise) {
-      slice.catch(() => {})
+      slice.then(({ records }) => giveBack(records)).catch(() => {})
       return true
     }
     giveBack(slice.records)

@@ -1,8 +1,15 @@
 import t from 'tap'
 import type { FetchRequest } from '../../../protocol/api/01-fetch.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
+import { DiskError } from '../../../src/base/disk.ts'
+import { filler } from '../../../src/log/damage/copies.ts'
+import { FetchState } from '../../../src/replica/follow/fetch-state.ts'
+import { findOtherHistory } from '../../../src/replica/follow/history-check.ts'
+import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'
 import { Cluster, ROUNDS_MS } from '../cluster.ts'
-import { batch } from '../world.ts'
+import { replicasWith } from '../repair/replicas.ts'
+import { batch, storedAt } from '../world.ts'
 
 type Topics = (typeof FetchRequest.Input)['topics']
 
@@ -83,4 +90,45 @@ t.test('a partition whose digest always times out keeps no other out of the ISR'
     return topics.some(({ topicId }) => topicId === stuck)
   })
   t.equal(inSync.length, TOPICS.length - 1)
+})
+
+t.test('a follower truncates at its first other batch, unless a third replica agrees with it', async (t) => {
+  const cases: [leader: string, third: string, from: number | undefined][] = [
+    ['abcd', 'abcd', undefined],
+    ['abcD', 'abcD', 3],
+    ['abCD', 'ab', 2],
+    ['aBCD', 'aBCD', 1],
+    ['ABCD', 'ABCD', 0],
+    ['abCD', 'abcd', undefined],
+  ]
+  for (const [leader, third, from] of cases) {
+    const { partition, peers } = await replicasWith('abcd', leader, third)
+    t.equal(await findOtherHistory(new FetchState(partition), peers), from, `${leader} and ${third}`)
+  }
+})
+
+t.test('a follower truncates nothing without a verified batch that differs', async (t) => {
+  const { partition, peers } = await replicasWith('abcd', 'abCD')
+  const sends = (...copy: BatchView[]) => ({ read: async () => ({ batches: copy, resumesAt: -1 }) })
+  const cases: [what: string, change: Partial<PeerReader>, outcome: 'later' | undefined][] = [
+    ['no answer about the epochs', { probe: async () => undefined }, 'later'],
+    ['a final refusal', { probe: async () => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }) as never }, undefined],
+    ['no answer to the read', { read: async () => undefined }, 'later'],
+    [
+      'no answer during the search',
+      { digest: async (id, of, range) => (range.start < 3 ? undefined : peers.digest(id, of, range)) },
+      'later',
+    ],
+    ['a damaged batch', sends(), undefined],
+    ['an accepted loss', sends(filler(3, 4, 0)), undefined],
+    ['a gap', sends(storedAt(4)), undefined],
+    ['only the digest differs', sends(storedAt(3, 0, 'd')), undefined],
+    [
+      'the own log is unreadable',
+      { ownReads: { run: () => Promise.reject(new DiskError('EIO', 'read')) } as never },
+      undefined,
+    ],
+  ]
+  for (const [what, change, outcome] of cases)
+    t.equal(await findOtherHistory(new FetchState(partition), { ...peers, ...change } as PeerReader), outcome, what)
 })

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import t from 'tap'
-import { batch, World } from '../world.ts'
+import { buildMessageSet } from '../../../protocol/records/legacy.ts'
+import { batch, storedAt, World } from '../world.ts'
 
 const dirs = ['/a', '/b']
 
@@ -32,4 +33,70 @@ t.test('the unfinished move of an earlier topic of the same name is not resumed'
   w.logs.requestDir('t', 0, resolve('/a'))
   w.createTopic('t')
   t.same([w.partition('t').log.logEndOffset, w.partition('t').future !== undefined], [0, false])
+})
+
+t.test('a move waits at damage, and does not replace the log with a copy that hides it', async (t) => {
+  const w = await World.start({ dirs })
+  w.logs.requestDir('t', 0, resolve('/a'))
+  w.createTopic('t')
+  for (const value of 'xy') await w.produce(batch([value]))
+  w.evictTails()
+  w.disk.open(w.partition('t').log.segments[0]!.path).write(30, [Buffer.of(9)])
+  w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
+  await w.time.run(1000)
+  t.strictSame(
+    [w.partition('t').log.dir, w.replicas.moves.of(w.partition('t'))?.log.logEndOffset],
+    [resolve('/a/t-0'), 0],
+  )
+})
+
+t.test('a copy repeats a truncation that it had to give up', async (t) => {
+  const w = await moving({ keepsDirectories: true })
+  const partition = w.partition('t')
+  const { log } = w.replicas.moves.of(partition)!
+  const truncate = log.truncate.bind(log)
+  let attempts = 0
+  log.truncate = async (...args) => ++attempts > 1 && truncate(...args)
+  w.change('t', 0, { leader: 2 })
+  // The same leader epoch and end offset, so that only the truncation tells the logs apart.
+  partition.restartAt(0)
+  for (const offset of [0, 1]) partition.log.appendAsFollower(storedAt(offset, 0, 'new').bytes, { leaderEpoch: 0 })
+  w.replicas.writer.add(partition)
+  await w.time.run(1000)
+  t.strictSame([...log.batches()], [...partition.log.batches()])
+})
+
+t.test('the copy of a follower that restarts at a higher offset restarts there too', async (t) => {
+  const w = await moving({ keepsDirectories: true })
+  w.change('t', 0, { leader: 2 })
+  void w.partition('t').truncate({ kind: 'restart', at: 9 })
+  await w.time.run(1000)
+  t.match(w.replicas.moves.of(w.partition('t'))!.log, { logStartOffset: 9, logEndOffset: 9, sizeBytes: 0 })
+})
+
+t.test('the controller is not told of a move that is cancelled while its copy is synced', async (t) => {
+  const w = await World.start({ dirs, keepsDirectories: true })
+  w.logs.requestDir('t', 0, resolve('/a'))
+  w.createTopic('t')
+  await w.produce(batch(['x']))
+  w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
+  w.replicas.moves.of(w.partition('t'))!.log.flush = async () => w.replicas.moves.cancel(w.partition('t'))
+  await w.time.run(100)
+  t.strictSame([w.reported, w.replicas.moves.size, w.partition('t').log.dir], [[], 0, resolve('/a/t-0')])
+})
+
+t.test('a copy without leader epochs copies its uncommitted records again in a new leader epoch', async (t) => {
+  const w = await World.start({ dirs, keepsDirectories: true })
+  w.logs.requestDir('t', 0, resolve('/a'))
+  w.createTopic('t', { replicas: [1, 2], leader: 2 })
+  const partition = w.partition('t')
+  const future = w.logs.createFuture(partition.log, resolve('/b'))
+  for (const log of [partition.log, future]) {
+    const records = [{ offset: 0, timestamp: w.time.wallMs(), key: null, value: Buffer.from(log.dir) }]
+    log.appendAsFollower(buildMessageSet({ magic: 1, records }), { leaderEpoch: 0 })
+    await log.write()
+  }
+  w.change('t', 0, { leader: 2 })
+  await w.time.run(100)
+  t.strictSame([...future.batches()], [...partition.log.batches()])
 })

@@ -4,6 +4,7 @@ import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
@@ -254,4 +255,29 @@ t.test('a copy anew is no loss, even if a restart has cost the leader its high w
   await c.run(10_000)
   t.equal(keysOn(3), 'a,b,x')
   t.match(c.node(3).logs.environment.setAside.list(), [{ reason: 'refetched' }])
+})
+
+t.test('a compacted log is repaired only once the partition has a leader', async (t) => {
+  const c = await filled()
+  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'compact')
+  c.change({ leader: -1 })
+  zero(c, 3, 2, 3)
+  await c.read(c.node(3), 2)
+  await c.run(ROUNDS_MS)
+  t.match(c.node(3).partition().log.damage, { obstacle: 'the partition has no leader', ranges: [{ start: 2 }] })
+  c.change({ leader: 1 })
+  await c.run(ROUNDS_MS)
+  t.same(c.bytes(3), c.bytes(1))
+})
+
+t.test('a disk error during a repair takes the replica offline, unless the disk is only full', async (t) => {
+  for (const [code, state] of Object.entries({ EIO: 'offline', ENOSPC: 'follower' })) {
+    const c = await filled()
+    const partition = c.node(3).partition()
+    partition.log.repair.run = () => Promise.reject(new DiskError(code, `write: ${code}`))
+    zero(c, 3, 2, 3)
+    await c.read(c.node(3), 2)
+    await c.run(100)
+    t.equal(partition.state, state)
+  }
 })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { batch, World } from '../world.ts'
 
 async function filled(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
@@ -87,3 +88,11 @@ t.test(
     t.match(await deleteTo(w, 70), { errorCode: 0, lowWatermark: 70 })
   },
 )
+
+t.test('a deletion that the log cannot store is not acknowledged', async (t) => {
+  const w = await filled()
+  w.partition('t').log.advanceLogStart = () => {
+    throw new DiskError('EIO', 'write: EIO')
+  }
+  t.match(await deleteTo(w, 10), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, lowWatermark: -1 })
+})

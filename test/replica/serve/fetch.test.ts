@@ -5,6 +5,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { bytesOf } from '../../../src/base/chunks.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { endOfTurn } from '../../../src/base/time.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, isWatched, offsets, size, World } from '../world.ts'
@@ -654,5 +655,60 @@ t.test('an old batch that does not fit takes no room from later partitions', asy
   t.same(
     results.map(({ records }) => size(records)),
     [200, 0, 200],
+  )
+})
+
+t.test('a waiting fetch learns at once that its offset was truncated or deleted', async (t) => {
+  const outOfRange = { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
+  const cases = [
+    { target: { kind: 'cut', to: 1 }, lastFetchedEpoch: 0, result: { divergingEpoch: { epoch: 0, endOffset: 1 } } },
+    { target: { kind: 'cut', to: 1 }, lastFetchedEpoch: -1, result: outOfRange },
+    { target: { kind: 'restart', at: 3 }, lastFetchedEpoch: -1, result: outOfRange },
+  ] as const
+  for (const { target, lastFetchedEpoch, result } of cases) {
+    const w = await world({ replicas: [1, 2] })
+    for (const value of 'ab') await w.produce(batch([value]))
+    w.change('t', 0, { leader: 2 })
+    const fetched = watch(w.fetchOne({ fetchOffset: 2, lastFetchedEpoch }, { maxWaitMs: 5000, minBytes: 1000 }))
+    void w
+      .partition('t')
+      .truncate(target)
+      .then(() => w.replicas.changed(w.partition('t')))
+    await w.time.run(100)
+    t.match(fetched.value, result)
+  }
+})
+
+t.test('a fetch stops waiting for min_bytes if newly committed records are only on disk', async (t) => {
+  const w = await world({ replicas: [1, 2] })
+  await w.produce(batch(['a']))
+  w.evictTails()
+  const fetched = watch(w.fetchOne({}, { maxWaitMs: 5000, minBytes: 1000 }))
+  await w.fetchOne({ fetchOffset: 1 }, { replicaId: 2 })
+  await w.time.settle()
+  t.strictSame(offsets(fetched.value!.records), [0])
+})
+
+t.test('a leader that cannot verify its leader epochs makes no follower truncate', async (t) => {
+  const w = await world({ replicas: [1, 2] })
+  await w.produce(batch(['a']))
+  w.partition('t').log.repair.checkEpochsAt = () => {
+    throw new DiskError('EIO', 'read: EIO')
+  }
+  const { errorCode, divergingEpoch } = await w.fetchOne({ fetchOffset: 2, lastFetchedEpoch: 0 }, { replicaId: 2 })
+  t.strictSame(
+    [errorCode, divergingEpoch, w.partition('t').highWatermark],
+    [ErrorCode.KAFKA_STORAGE_ERROR, undefined, 0],
+  )
+})
+
+t.test('an old client gets an error for a batch that cannot be converted, and the other partitions', async (t) => {
+  const w = await world({ partitions: 2 })
+  await w.produce(batch(['a'], { codec: Codec.ZSTD }))
+  await w.produce(batch(['b']), { partition: 1 })
+  const [refused, other] = await w.fetch([{}, { partition: 1 }], { apiVersion: 3 })
+  t.strictSame(
+    [refused!.errorCode, refused!.records, offsets(other!.records)],
+    [ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, [], [0]],
   )
 })

@@ -55,3 +55,11 @@ t.test(
     t.doesNotThrow(() => fc.assert(property))
   },
 )
+
+t.test('a split into more than a thousand runs keeps the runs before and after it', async (t) => {
+  const records = new InFlightRecords(0)
+  for (const end of [1, 1200, 1201]) records.extendTo(end)
+  const all = [...Array(1201).keys()]
+  records.split(all.slice(2, -1))
+  t.equal(records.runs.map(({ lastOffset }) => lastOffset).join(), all.join())
+})

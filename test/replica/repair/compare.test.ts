@@ -1,0 +1,88 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Digest } from '../../../src/log/scrub/digest.ts'
+import { compareReplicas } from '../../../src/replica/repair/compare.ts'
+import { replicasWith } from './replicas.ts'
+
+type Replicas = Awaited<ReturnType<typeof replicasWith>>
+
+/** Returns the offsets that the replica gives up, those that differ without a majority, and what was left out. */
+async function compare({ partition, peers }: Replicas) {
+  const text = ({ start, end }: { start: number; end: number }) => `${start}-${end - 1}`
+  const outvoted: string[] = []
+  partition.log.repair.disown = (_segment, odd) => void outvoted.push(...odd.map(text))
+  await compareReplicas(partition, peers, { advance: async () => {}, pause: async () => {} } as never)
+  const { differences = [], omissions = [] } = partition.log.damage.comparison ?? {}
+  return { outvoted, open: differences.map(text), omissions }
+}
+
+const UNSETTLED = 'ranges that were damaged or changing'
+
+t.test('a replica gives up only the batches that a majority of all replicas contradicts', async (t) => {
+  const cases = [
+    { others: ['aBCdE', 'aBCdE'], outvoted: ['1-2', '4-4'] },
+    { others: ['aBCdE', 'abcde'] },
+    { others: ['aBCdE'], open: ['1-2', '4-4'] },
+    { others: ['aBcde', 'aXcde'], open: ['1-1'] },
+    { others: ['aBcde', 'aBcde', 'abcde'], open: ['1-1'] },
+    { others: ['abcdE', 'abc'], open: ['4-4'], omissions: [UNSETTLED] },
+  ]
+  for (const { others, outvoted = [], open = [], omissions = [] } of cases)
+    t.strictSame(await compare(await replicasWith('abcde', ...others)), { outvoted, open, omissions }, others.join())
+})
+
+t.test('a replica that sends no digest has no vote', async (t) => {
+  const cases = [
+    [undefined, 'broker 3 is absent'],
+    [ErrorCode.UNSUPPORTED_VERSION, 'broker 3 runs Apache Kafka or an earlier release'],
+    [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'broker 3 is not in sync'],
+    [ErrorCode.CORRUPT_MESSAGE, UNSETTLED],
+  ] as const
+  for (const [code, omission] of cases) {
+    const all = await replicasWith('a', 'A', 'A')
+    all.w.change('t', 0, { isr: [1, 2] })
+    const { digest } = all.peers
+    all.peers.digest = async (id, ...rest) => (id === 3 ? code : digest(id, ...rest))
+    t.strictSame(await compare(all), { outvoted: [], open: ['0-0'], omissions: [omission] })
+  }
+})
+
+t.test('digests alone outvote no batch', async (t) => {
+  const all = await replicasWith('a', 'A', 'A')
+  all.peers.read = async () => undefined
+  t.strictSame(await compare(all), { outvoted: [], open: [], omissions: [UNSETTLED] })
+})
+
+t.test('ranges that another replica has compacted are left out', async (t) => {
+  const all = await replicasWith('a', 'A', 'A')
+  const { digest } = all.peers
+  all.peers.digest = async (...args) => ({ ...((await digest(...args)) as Digest), isCompacted: true })
+  t.strictSame(await compare(all), { outvoted: [], open: [], omissions: ['compacted ranges'] })
+})
+
+t.test('records above the high watermark are not compared', async (t) => {
+  const all = await replicasWith('ab', 'AB', 'AB')
+  all.partition.log.highWatermark = 1
+  t.strictSame((await compare(all)).outvoted, ['0-0'])
+})
+
+t.test('a vote does not outlast its leader epoch, and is not repeated outside the ISR', async (t) => {
+  const all = await replicasWith('a', 'A', 'A')
+  const { read } = all.peers
+  all.peers.read = (...args) => {
+    if (all.partition.isInSync) all.w.change('t', 0, { leader: 3, isr: [2, 3] })
+    return read(...args)
+  }
+  t.strictSame(await compare(all), { outvoted: [], open: [], omissions: [UNSETTLED] })
+})
+
+t.test('a replica compares only the offsets that it has not compacted', async (t) => {
+  for (const [compactedTo, outvoted] of [
+    [1, ['1-1']],
+    [2, []],
+  ] as const) {
+    const all = await replicasWith('ab', 'AB', 'AB')
+    Object.defineProperty(all.partition.log, 'compactedTo', { value: compactedTo })
+    t.strictSame(await compare(all), { outvoted, open: [], omissions: ['compacted ranges'] })
+  }
+})
