@@ -1,16 +1,9 @@
-import { DecodeError } from '../../../protocol/errors.ts'
 import type { MetadataRecord } from '../../../protocol/metadata/index.ts'
 import type { Disk } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
-import { LOG_SUFFIX } from '../../log/file-names.ts'
-import { eachBatch, runSync } from '../../log/read/disk-reader.ts'
 import { MetadataDelta } from '../../metadata/delta.ts'
-import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
 import { record } from '../../metadata/record.ts'
-import { decodeBatches } from '../batches.ts'
-import { snapshotIdOf } from '../snapshot.ts'
-import { isDamage } from './metadata-damage.ts'
-import { EPOCH_JUMP } from './recover.ts'
+import { type FoundBatch, type FoundRecord, findTopicRecords } from './topic-records.ts'
 
 interface FormerPartition {
   /** The PartitionRecord and its changes. */
@@ -35,28 +28,26 @@ type IsUsed = (topicId: string) => boolean
 export class TopicHistory {
   readonly deleted = new Set<string>()
   readonly #topics: ReadonlyMap<string, FormerTopic>
-  /** The topic that each name stands for, as far as the files have been read. */
+  /** The topic that each name stands for, as far as the records have been replayed. */
   readonly #named = new Map<string, FormerTopic | undefined>()
 
   constructor(disk: Disk, logDirs: readonly string[], topicIds: ReadonlySet<string>) {
     this.#topics = new Map([...topicIds].map((id) => [id, { id, configs: new Map(), partitions: new Map() }]))
-    for (const dir of topicIds.size === 0 ? [] : logDirs.filter((dir) => disk.exists(dir))) {
-      const names = disk.list(dir).map(({ name }) => name)
-      const lastEpoch = Math.max(0, ...names.map((name) => snapshotIdOf(name)?.epoch ?? 0))
-      for (const name of names.filter((name) => name.endsWith(LOG_SUFFIX) || snapshotIdOf(name)).sort())
-        readRecords(disk, fileIn(dir, name), (next, epoch) => this.#add(next, lastEpoch - epoch > EPOCH_JUMP / 2))
-    }
+    if (topicIds.size === 0) return
+    for (const batch of findTopicRecords(disk, logDirs, topicIds))
+      for (const found of batch.records) this.#add(found, batch)
   }
 
-  #add(next: MetadataRecord, isSuperseded: boolean): void {
+  #add({ next, topicId }: FoundRecord, { source, isSuperseded }: FoundBatch): void {
     const { type, value } = next
-    const topic = 'topicId' in value ? this.#topics.get(value.topicId) : undefined
+    const topic = topicId === undefined ? undefined : this.#topics.get(topicId)
+    // A snapshot has no record for a deleted config.
+    if (type === 'TopicRecord' && source === 'snapshot') topic?.configs.clear()
     if (type === 'RemoveTopicRecord') this.deleted.add(value.topicId)
     if (type === 'TopicRecord') this.#named.set(value.name, topic && Object.assign(topic, { name: value.name }))
     if (type === 'PartitionRecord') topic?.partitions.set(value.partitionId, { records: [next], isSuperseded })
     if (type === 'PartitionChangeRecord') topic?.partitions.get(value.partitionId)?.records.push(next)
-    if (type === 'ConfigRecord' && value.resourceType === RESOURCE.TOPIC)
-      this.#named.get(value.resourceName)?.configs.set(value.name, next)
+    if (type === 'ConfigRecord') (topic ?? this.#named.get(value.resourceName))?.configs.set(value.name, next)
   }
 
   /** Returns whether files have come back that let `restoreIn` add something. */
@@ -92,24 +83,5 @@ export class TopicHistory {
     const lacking: FormerPartition[] = []
     for (let index = known?.partitions.size ?? 0; partitions.has(index); index++) lacking.push(partitions.get(index)!)
     return lacking
-  }
-}
-
-/** Visits the records of a segment or snapshot, up to its first damage. */
-function readRecords(disk: Disk, path: string, visit: (next: MetadataRecord, epoch: number) => void): void {
-  try {
-    const file = disk.open(path, { readOnly: true })
-    try {
-      const reading = eachBatch(0, file.size(), ({ bytes }) => {
-        for (const batch of decodeBatches(bytes))
-          if (!batch.control) for (const next of batch.records) visit(next, batch.epoch)
-        return true
-      })
-      runSync(file, reading)
-    } finally {
-      file.close()
-    }
-  } catch (error) {
-    if (!(error instanceof DecodeError || isDamage(error))) throw error
   }
 }
