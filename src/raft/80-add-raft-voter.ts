@@ -78,7 +78,7 @@ export function requestApiVersions(quorum: QuorumState, leader: Leader): number 
 export function handleApiVersionsResponse(quorum: QuorumState, from: Peer, response: ApiVersionsResponse): boolean {
   const { role } = quorum
   if (role.name !== 'leader' || role.candidate?.request.voterId !== from.id) return true
-  if (response.errorCode !== ErrorCode.NONE) return handleApiVersionsError(quorum)
+  if (response.errorCode !== ErrorCode.NONE) return handleApiVersionsError(quorum, from)
   const feature = response.supportedFeatures.find(({ name }) => name === FEATURE)
   const range = feature && { minSupportedVersion: feature.minVersion, maxSupportedVersion: feature.maxVersion }
   add(quorum, role, role.candidate.request, range)
@@ -89,9 +89,9 @@ export function handleApiVersionsResponse(quorum: QuorumState, from: Peer, respo
  * Handles a failed ApiVersions request to the node that is being added as a voter. The AddRaftVoter request then fails
  * too, because a node that does not answer would be unable to vote.
  */
-export function handleApiVersionsError({ role }: QuorumState): boolean {
-  if (role.name !== 'leader' || role.candidate === undefined) return false
-  const message = `node ${role.candidate.request.voterId} was not added: it did not answer ApiVersions at its endpoint`
+export function handleApiVersionsError({ role }: QuorumState, from: Peer): boolean {
+  if (role.name !== 'leader' || role.candidate?.request.voterId !== from.id) return false
+  const message = `node ${from.id} was not added: it did not answer ApiVersions at its endpoint`
   role.endChange(ErrorCode.REQUEST_TIMED_OUT, message)
   return false
 }

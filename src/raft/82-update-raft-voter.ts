@@ -48,7 +48,7 @@ function isPossible(
  * values in memory, since an upgrade of kraft.version needs them.
  */
 function report(quorum: QuorumState, leader: Leader, voter: Voter): ErrorCode {
-  if (leader.change !== undefined || leader.highWatermark === UNKNOWN_OFFSET) return ErrorCode.REQUEST_TIMED_OUT
+  if (leader.highWatermark === UNKNOWN_OFFSET) return ErrorCode.REQUEST_TIMED_OUT
   if (voterOf(quorum.voters, voter.id) === undefined) return ErrorCode.VOTER_NOT_FOUND
   leader.reported.set(voter.id, voter)
   leader.recordContact(voter, quorum)

@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts'
+import { assert } from '../base/assert.ts'
 import type { QuorumState } from './quorum-state.ts'
 import { NO_NODE } from './role.ts'
 import type { VoterEndpoint } from './types.ts'
@@ -43,7 +44,7 @@ export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: 
 export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
   const { role } = quorum
   const { epoch, leaderId } = info
-  if (epoch < role.epoch || !isConsistent(quorum, info)) return
+  assert(epoch >= role.epoch && isConsistent(quorum, info), 'the reported leader is outdated or a second one')
   const endpoints =
     leaderId === NO_NODE || leaderId === quorum.local.id ? [] : quorum.endpointsOf(leaderId, info.endpoints)
   if (epoch > role.epoch) {

@@ -1,6 +1,5 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { Offset } from '../base/brand.ts'
 import { completeFetches, handleFetchRequest } from './01-fetch.ts'
 import { handleVoteError, handleVoteRequest, handleVoteResponse } from './52-vote.ts'
 import { handleBeginQuorumEpochRequest, handleBeginQuorumEpochResponse } from './53-begin-quorum-epoch.ts'
@@ -174,11 +173,6 @@ export class Raft {
     return role.name === 'leader' || (heard?.epoch === role.epoch && nowMs < heard.untilMs) ? role.leaderId : NO_NODE
   }
 
-  /** The high watermark of the metadata log, or -1 if it is unknown. */
-  get highWatermark(): Offset {
-    return this.#quorum.role.highWatermark
-  }
-
   /**
    * Whether this node is sure to have all committed records. For a follower, this is true if it has caught up to the
    * leader's last reported high watermark. For a leader, this is true once the high watermark is known.
@@ -267,7 +261,7 @@ const RESPONSE_HANDLERS: ResponseHandlers = {
 const ERROR_HANDLERS: {
   readonly [apiKey: number]: (quorum: QuorumState, errorCode: ErrorCode, from: Peer) => boolean
 } = {
-  [API_KEY.API_VERSIONS]: handleApiVersionsError,
+  [API_KEY.API_VERSIONS]: (quorum, _, from) => handleApiVersionsError(quorum, from),
   [API_KEY.VOTE]: handleVoteError,
   [API_KEY.UPDATE_RAFT_VOTER]: handleUpdateRaftVoterError,
 }

@@ -31,15 +31,11 @@ export function voterRequestError(quorum: QuorumState, epoch: number, id: number
   return id < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE
 }
 
-/**
- * Checks that this node is the leader of `epoch` and is not shutting down. Returns NONE if so, and otherwise the error
- * code for the response.
- */
+/** Returns NONE if this node is the leader of `epoch`, and otherwise the error code for the response. */
 export function leaderRequestError(quorum: QuorumState, epoch: number): ErrorCode {
   if (epoch < quorum.role.epoch) return ErrorCode.FENCED_LEADER_EPOCH
   if (epoch > quorum.role.epoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
-  if (quorum.role.name !== 'leader') return ErrorCode.NOT_LEADER_OR_FOLLOWER
-  return quorum.isShuttingDown ? ErrorCode.BROKER_NOT_AVAILABLE : ErrorCode.NONE
+  return quorum.role.name === 'leader' ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER
 }
 
 /**

@@ -245,3 +245,28 @@ t.test(
     t.equal(sim.time.monotonicMs(), 0)
   },
 )
+
+t.test('a voter that asks for pre-votes still grants only one vote, and none in an epoch with a leader', async (t) => {
+  for (const leaderId of [-1, 3]) {
+    const { sim, node } = isolatedVoter({ leaderId })
+    sim.until('a pre-vote', () => node.raft.leadership.role === 'prospective')
+    const grants = (id: number, last = NOW) => votes(sim, node, { id, epoch: 3, last }).voteGranted
+    t.equal(grants(2, { epoch: 1, offset: 0 }), false)
+    t.strictSame([grants(2), grants(3), grants(2)], [leaderId < 0, false, leaderId < 0])
+    t.equal(node.stored?.votedKey?.id, leaderId < 0 ? 2 : undefined)
+  }
+})
+
+t.test('a leader that has resigned grants no vote in its epoch', async (t) => {
+  const { sim, node } = isolatedVoter({ leaderId: 1 })
+  t.hasStrict(votes(sim, node, { id: 2, epoch: 3, last: NOW }), { errorCode: 0, voteGranted: false })
+})
+
+t.test("a request in the voter's own name, from a second leader or for no partition changes nothing", async (t) => {
+  const { sim, node } = isolatedVoter({ leaderId: 2 })
+  const invalid = { errorCode: ErrorCode.INVALID_REQUEST }
+  t.hasStrict(votes(sim, node, { id: 1, epoch: 4, last: NOW }), { ...invalid, voteGranted: false })
+  for (const body of [end(1, 4, []), end(3, 3, [])]) t.hasStrict(partitionOf(request(sim, node, 54, body)), invalid)
+  for (const apiKey of [53, 54]) t.hasStrict(request(sim, node, apiKey, { topics: [] }), invalid)
+  t.hasStrict(node.raft.leadership, { role: 'follower', epoch: 3, leaderId: 2 })
+})

@@ -144,3 +144,22 @@ t.test('a new cluster elects its first leader, and a voter that joins late helps
   sim.until('a leader again', () => sim.leader !== undefined)
   t.not(sim.leader!.id, first.id)
 })
+
+t.test(
+  'a voter that has lost records votes only for a log that is sure to have them, and a recovered one for none',
+  async (t) => {
+    const formerEnd = { epoch: 2, endOffset: 5 }
+    for (const [standing, ids, offset, expected] of [
+      [{ kind: 'forgetful', formerEnd }, [1, 2, 3], 4, false],
+      [{ kind: 'forgetful', formerEnd }, [1, 2, 3], 5, true],
+      [{ kind: 'forgetful' }, [1, 2], 0, false],
+      [{ kind: 'forgetful' }, [1, 2], 1, true],
+      [{ kind: 'recovered' }, [1, 2], 5, false],
+    ] as const) {
+      const sim = new Simulation(5)
+      const node = sim.add({ id: 1, log: new MemoryLog(), staticVoters: ids.map(staticVoter), standing })
+      const asked = vote({ id: 2, epoch: 4, last: { epoch: 2, offset } })
+      t.equal(partitionOf(request(sim, node, 52, asked)).voteGranted, expected)
+    }
+  },
+)

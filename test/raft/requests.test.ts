@@ -15,6 +15,7 @@ import {
   update,
 } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
+import { API_VERSIONS } from './transcript.ts'
 
 /** Starts three voters whose logs contain some records. The tests send their requests as an observer with id 9. */
 function quorum(kraftVersion: 0 | 1 = 1) {
@@ -399,3 +400,49 @@ t.test('a leader backs off before it asks an unreachable new voter again', async
   sim.run(CONFIG.retryBackoffMs)
   t.equal(asked(), 1)
 })
+
+t.test('a node is not added as a voter unless it reports support for the kraft.version', async (t) => {
+  const upTo = (maxVersion: number) => [{ name: 'kraft.version', minVersion: 0, maxVersion }]
+  for (const [errorCode, supportedFeatures, expected] of [
+    [ErrorCode.NONE, [], ErrorCode.INVALID_REQUEST],
+    [ErrorCode.NONE, upTo(0), ErrorCode.INVALID_REQUEST],
+    [ErrorCode.UNSUPPORTED_VERSION, upTo(1), ErrorCode.REQUEST_TIMED_OUT],
+  ] as const) {
+    const { sim, leader, epoch } = quorum()
+    fetches(sim, leader, { id: 4, epoch, offset: leader.log.endOffset, lastEpoch: epoch })
+    const answers: unknown[] = []
+    leader.receive({ apiKey: 80, version: 1, body: { clusterId: null, ...addition(4) } } as never, (answer) =>
+      answers.push(answer),
+    )
+    leader.answer(18, { errorCode, supportedFeatures })
+    t.hasStrict([leader.raft.voters.length, ...answers], [3, { errorCode: expected }])
+  }
+})
+
+t.test('the late result of an abandoned addition does not decide the addition of another voter', async (t) => {
+  for (const isFailure of [false, true]) {
+    const { sim, leader, epoch } = quorum()
+    const send = sim.request.bind(sim)
+    sim.request = (from, sent, answer) => (sent.apiKey === 18 ? undefined : send(from, sent, answer))
+    request(sim, leader, 80, addition(4), 2100)
+    fetches(sim, leader, { id: 5, epoch, offset: leader.log.endOffset, lastEpoch: epoch })
+    request(sim, leader, 80, addition(5))
+    if (isFailure) leader.refuse(18, ErrorCode.REQUEST_TIMED_OUT)
+    else leader.answer(18, API_VERSIONS)
+    t.equal(leader.raft.voters.length, 3)
+    leader.answer(18, API_VERSIONS)
+    t.equal(leader.raft.voters.at(-1)!.id, 5)
+  }
+})
+
+t.test(
+  'the leader of a static quorum takes UpdateRaftVoter only from a voter, and after its first commit',
+  async (t) => {
+    const sim = Simulation.of(11, { count: 3, kraftVersion: 0 })
+    sim.until('a leader', () => sim.leader !== undefined)
+    const error = (id: number) => request(sim, sim.leader!, 82, update(id, sim.leader!.raft.leadership.epoch)).errorCode
+    t.equal(error(2), ErrorCode.REQUEST_TIMED_OUT)
+    sim.settle()
+    t.strictSame([error(2), error(7)], [ErrorCode.NONE, ErrorCode.VOTER_NOT_FOUND])
+  },
+)
