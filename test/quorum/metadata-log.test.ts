@@ -1,4 +1,5 @@
 import t from 'tap'
+import { batches } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { createLogEnvironment } from '../../src/log/environment.ts'
 import { MetadataLog } from '../../src/quorum/metadata-log.ts'
@@ -6,6 +7,9 @@ import { snapshotBatches } from '../../src/quorum/snapshot.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { topic } from './cluster.ts'
+import { flip } from './damage/harness.ts'
+import { LogFiles } from './log-files.ts'
 
 /** Returns a metadata log on a memory disk, with nine records in several segments. */
 function filled() {
@@ -78,3 +82,72 @@ t.test(
     t.same([startOffset, endOffset], [7, 9])
   },
 )
+
+/** Returns a log with the offsets 2 to 4 in epoch 2, and a snapshot of the earlier ones. */
+function stored() {
+  const files = new LogFiles()
+  files.snapshot(0, [], { epoch: 0 })
+  files.snapshot(2, [topic('a')])
+  const file = files.segment(2, [2, topic('b'), topic('c')])
+  return { disk: files.disk, file, log: files.open() }
+}
+
+t.test('a log lacks a batch unless it has the same end, epoch and time, or a snapshot covers it', async (t) => {
+  const { log } = stored()
+  const { timestamp: now } = log.appendRecords([topic('d'), topic('e')], 2)
+  for (const [epoch, endOffset, timestamp, expected] of [
+    [9, 2, 9, false],
+    [2, 3, 7, false],
+    [1, 3, 7, true],
+    [2, 5, 8, true],
+    [2, 6, now, true],
+    [2, 7, now, false],
+    [2, 8, now, true],
+  ] as const)
+    t.equal(log.lacks({ epoch, endOffset, timestamp }), expected, `${epoch} ${endOffset} ${timestamp}`)
+})
+
+t.test(
+  'a batch that is damaged after the start is neither served nor replayed, and proves no other history',
+  async (t) => {
+    for (const [field, position] of Object.entries({ offset: 7, timestamp: 40 })) {
+      const { disk, file, log } = stored()
+      flip(disk, file, [...batches(disk.peek(file))][2]!.start + position, 8)
+      const damaged = { name: 'DamagedMetadataError' }
+      t.equal(log.lacks({ epoch: 2, endOffset: 5, timestamp: 7 }), false, field)
+      t.throws(() => [...log.batches(2)], damaged, field)
+      await t.rejects(log.read({ offset: 4, maxBytes: 1000 }), damaged, field)
+    }
+  },
+)
+
+t.test('an epoch from before the log ends with the oldest snapshot', async (t) => {
+  t.strictSame(stored().log.endOfEpoch(1), { epoch: 1, endOffset: 2 })
+})
+
+t.test('the snapshot of a formatted directory is not served, and ends no epoch', async (t) => {
+  const files = new LogFiles()
+  files.snapshot(0, [], { epoch: 0 })
+  const log = files.open()
+  t.equal(log.snapshotSize({ offset: 0, epoch: 0 }), undefined)
+  t.strictSame(log.endOfEpoch(1), { epoch: 0, endOffset: 0 })
+})
+
+t.test('a snapshot that is damaged after the start is not loaded, and counts as old', async (t) => {
+  const {
+    disk,
+    log: { snapshots },
+  } = stored()
+  const id = snapshots.latest!
+  flip(disk, snapshots.pathOf(id), 30)
+  t.throws(() => snapshots.records(id), { name: 'DamagedMetadataError' })
+  t.equal(snapshots.timestampOf(id), 0)
+})
+
+t.test('a batch whose epoch is damaged after the start is served and replayed with its true epoch', async (t) => {
+  const { disk, file, log } = stored()
+  flip(disk, file, [...batches(disk.peek(file))][2]!.start + 15, 8)
+  const [served] = batches(Buffer.concat(await log.read({ offset: 4, maxBytes: 1000 })))
+  const [replayed] = log.batches(4)
+  t.strictSame([served!.partitionLeaderEpoch, replayed!.epoch], [2, 2])
+})

@@ -35,6 +35,7 @@ import {
   newTopic,
   registrationOf,
 } from '../controller/harness.ts'
+import { fetchSnapshot, partitionOf } from '../raft/request-helpers.ts'
 
 const DIR = '/disk/data'
 const LOG_DIR = `${DIR}/__cluster_metadata-0`
@@ -646,4 +647,34 @@ t.test('a directory that Apache Kafka has formatted is used unchanged', async (t
   const quorum = open(system, { freshRecords, directoryId: '7k6e8qTgTeCTG_sG-AALVg' })
   t.strictSame(contents(quorum), [{ offset: 0, epoch: 1, types: [2, 5, 6] }])
   t.strictSame(quorum.bootstrapRecords, APACHE_RECORDS)
+})
+
+t.test('a damaged segment is replaced only once the image has all of its records', async (t) => {
+  const quorum = loaded(world())
+  const replace = () => quorum.replaceIfCommitted({ file: quorum.log.segments[0]!.path, reason: 'damaged', start: 0 })
+  t.equal(await replace(), false, 'before the start')
+  quorum.start()
+  await quorum.append([topic('a')])
+  const appended = quorum.append([record('BeginTransactionRecord', 0, { name: null }), topic('b')])
+  t.equal(await replace(), false, 'before a commit')
+  await appended
+  t.equal(await replace(), false, 'in a transaction')
+  t.strictSame([quorum.log.logStartOffset, quorum.imageLag], [0, 2])
+  await quorum.append([record('EndTransactionRecord', 0, {})])
+  t.equal(await replace(), true)
+  t.equal(quorum.log.logStartOffset, quorum.nextOffset)
+})
+
+t.test('a snapshot that becomes unreadable during a download yields no bytes, and is written anew', async (t) => {
+  const system = world()
+  const config = { ...defaultsOf(quorumConfig), 'metadata.log.max.record.bytes.between.snapshots': 1 }
+  const quorum = open(system, { config })
+  await quorum.append([topic('a')])
+  await system.time.run(10)
+  const id = quorum.snapshots.ids.at(-1)!
+  const body = { clusterId: null, ...fetchSnapshot(quorum.epoch, id, 10) }
+  const part = async () =>
+    partitionOf((await quorum.handle(59, 1, body, { listener: 'CONTROLLER' })) as never).unalignedRecords as Buffer
+  system.disk.failReads(quorum.snapshots.pathOf(id), { start: 10, end: 11 })
+  t.strictSame([(await part()).length, (await part()).length], [0, 10])
 })

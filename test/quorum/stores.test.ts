@@ -9,6 +9,7 @@ import { votersRecords } from '../../src/raft/voters.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { directoryOf } from '../controller/harness.ts'
 import { voterOf } from './cluster.ts'
+import { LogFiles } from './log-files.ts'
 
 const ZERO = 'AAAAAAAAAAAAAAAAAAAAAA'
 
@@ -105,4 +106,19 @@ t.test('addresses of voters and bootstrap servers are parsed, and invalid addres
     t.match(parseInitialControllers(`1@c1:9091:${id}`, 'C'), `directory id ${id} of controller 1 is reserved`)
   const twice = `1@a:1:${directoryOf(1)}`
   t.match(parseInitialControllers(`${twice},${twice}`, 'C'), /named twice/)
+})
+
+t.test('an election state that is deferred while an earlier one is being written is not lost', async (t) => {
+  const { disk, logDir } = new LogFiles()
+  const store = new QuorumStateStore(disk, logDir)
+  const defer = (epoch: number) =>
+    store.write({ epoch, leaderId: 1, votedKey: undefined }, { kraftVersion: 1, voterIds: [] }, false)
+  defer(1)
+  const settling = store.settle()
+  defer(2)
+  await settling
+  t.equal(store.isSettled, false)
+  await store.settle()
+  disk.crash('synced')
+  t.strictSame([store.isSettled, store.read()?.epoch], [true, 2])
 })
