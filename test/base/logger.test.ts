@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { createLogger } from '../../src/base/system/logger.ts'
 
 function lines() {
@@ -86,4 +87,13 @@ t.test('the json format is one object per line', async (t) => {
     msg: 'failed',
     err: { type: 'RangeError', message: 'broken', stack: /^RangeError: broken.*caused by Error: deeper/s },
   })
+})
+
+t.test('an expected error has a stack trace only if a bug has caused it', async (t) => {
+  const sink = lines()
+  for (const cause of [undefined, Object.assign(new Error('EIO'), { syscall: 'read' }), new TypeError('a bug')])
+    createLogger({ sink }).error('failed', {
+      error: new ProtocolError(ErrorCode.CORRUPT_MESSAGE, 'damaged', { cause }),
+    })
+  t.match(sink.written, [/\(error=damaged\)\n$/, /\(error=damaged\)\n$/, /caused by TypeError: a bug\n +at /])
 })

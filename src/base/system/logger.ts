@@ -1,3 +1,4 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { LogLevels, ROOT } from '../log-levels.ts'
 import type { LogFields, Logger, LogLevel } from '../logger.ts'
 import { type WriteLine, withoutRepeats } from '../repeated-lines.ts'
@@ -86,14 +87,19 @@ function jsonValue(_: string, value: unknown): unknown {
 
 /**
  * Formats a log event as a line such as `2026-12-17T17:30:01.123Z warn message (topic=orders partition=3)`. At the
- * level `error`, stack traces follow the line.
+ * level `error`, the stack traces of unexpected errors follow the line.
  */
 function textLine(level: LogLevel, message: string, fields: LogFields): string {
   const shown = Object.entries(fields).filter(([, value]) => value !== undefined)
   const notes = shown.map(([name, value]) => `${name}=${text(value)}`).join(' ')
-  const trace =
-    level === 'error' ? shown.map(([, value]) => (value instanceof Error ? traceOf(value) : '')).join('') : ''
+  const trace = level === 'error' ? shown.map(([, value]) => (isUnexpected(value) ? traceOf(value) : '')).join('') : ''
   return `${now()} ${level.padEnd(5)} ${oneLine(message)}${notes === '' ? '' : ` (${notes})`}\n${trace}`
+}
+
+/** An expected error can wrap a bug. A cause that a system call has returned is none. */
+function isUnexpected(value: unknown): value is Error {
+  if (!(value instanceof ExpectedError)) return value instanceof Error
+  return isUnexpected(value.cause) && !('syscall' in value.cause)
 }
 
 function text(value: unknown): string {
