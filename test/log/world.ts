@@ -159,3 +159,8 @@ export function failOn(disk: MemoryDisk, kind: DiskOperation['kind'], path: RegE
   disk.hook = (call) =>
     call.kind === kind && path.test(call.path) ? new DiskError(code, `${kind}: ${code}`) : undefined
 }
+
+/** Makes the volume report that it is full, while writes to the disk still succeed. */
+export function leaveOnlyReserve({ environment }: LogWorld): void {
+  environment.volumes.of = () => ({ isFull: true, hasRoom: () => false }) as never
+}

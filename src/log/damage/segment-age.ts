@@ -62,7 +62,7 @@ export function* readNewestTimestampMs(segment: Segment): Reading<number> {
   if (newest === timestamp) segment.age.isMaxConfirmed = true
   if (segment.age.isMaxConfirmed) return segment.largestTimestampMs
   yield* readFrom(0)
-  return newest >= 0 ? newest : segment.largestTimestampMs
+  return newest >= 0 ? newest : segment.modifiedMs
 }
 
 /** Returns whether the last write is so much later than the time index says that this may have lost its end. */
@@ -78,7 +78,9 @@ export function* readInheritedMax(segment: Segment): Reading<void> {
   })
   if (newest.timestamp > segment.largestTimestampMs && !(yield* isValidAt(newest.position, segment.writtenBytes)))
     throw new SuspectedDamage(segment.path, newest.position)
-  segment.age.inheritedMaxMs = newest.timestamp
+  // Records without timestamps are as old as the last write, whatever the time index says.
+  const isIndexWrong = newest.timestamp < 0 && segment.maxTimestamp.timestamp >= 0
+  segment.age.inheritedMaxMs = isIndexWrong ? segment.modifiedMs : newest.timestamp
 }
 
 /** Reads the time indexes that no one has needed since the start, up to the first segment that reaches `untilMs`. */

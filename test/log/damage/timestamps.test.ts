@@ -1,7 +1,8 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { readNewestTimestampMs } from '../../../src/log/damage/segment-age.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
-import { batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
+import { batchOf, DIR, LogWorld, leaveOnlyReserve, NOW_MS } from '../world.ts'
 
 const BATCH_BYTES = 128
 const CONFIG = { 'internal.segment.bytes': 5 * BATCH_BYTES, 'index.interval.bytes': 1, 'retention.ms': 1000 }
@@ -107,4 +108,41 @@ t.test('an append does not make a search trust an emptied time index', async (t)
   w.open({ clean: true })
   w.append(batchOf(BATCH_BYTES, { timestamp: ASCENDING[0]! }))
   t.match(await w.log.offsetForTimestamp(ASCENDING[1]!), { offset: 1 })
+})
+
+t.test('a wrong time index gives way to the newest batch, however far that is from the indexed ones', async (t) => {
+  const w = new LogWorld()
+  for (let i = 0; i < 5; i++) w.append(batchOf(600_000, { timestamp: i === 3 ? NOW_MS : NOW_MS - 5000 }))
+  w.log.roll()
+  await w.log.close()
+  const entry = Buffer.alloc(12)
+  entry.writeBigInt64BE(BigInt(NOW_MS - 4000))
+  w.disk.tamper(segmentFile(DIR, 0, '.timeindex'), entry)
+  const segment = w.open({ clean: true }).segments[0]!
+  t.equal(segment.readSync(readNewestTimestampMs(segment)), NOW_MS)
+})
+
+t.test(
+  'on a full disk, retention deletes expired segments without waiting for a scan, and keeps the others',
+  async (t) => {
+    const w = await closedWith(ASCENDING.map((timestamp, offset) => (offset === 7 ? NOW_MS : timestamp - 100_000)))
+    const log = w.open({ clean: true, highWatermark: 15 })
+    t.equal(log.applyRetention(), 0)
+    leaveOnlyReserve(w)
+    log.applyRetention()
+    t.equal(log.logStartOffset, 5)
+  },
+)
+
+t.test('a segment without timestamps does not count as ancient if its time index is wrong', async (t) => {
+  for (const ageMs of [4000, 100_000]) {
+    const w = await closedWith(new Array(6).fill(-1))
+    const entry = Buffer.alloc(12)
+    entry.writeBigInt64BE(BigInt(NOW_MS - ageMs))
+    w.disk.tamper(segmentFile(DIR, 0, '.timeindex'), entry)
+    await w.open({ clean: true, highWatermark: 6 }).repair.readDoubtfulAge()
+    t.equal(w.log.applyRetention(), 0)
+    await w.time.advance(1001)
+    t.equal(w.log.applyRetention(), 6 * BATCH_BYTES)
+  }
 })
