@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { Shard } from '../../src/coordinator/runtime/shard.ts'
 import { coordinator, joined } from './group-harness.ts'
 import { type RequestOf, TestBroker } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
@@ -38,6 +39,14 @@ t.test('TxnOffsetCommit', async (t) => {
     const { committedOffset, errorCode } = groups[0]!.topics[0]!.partitions[0]!
     return [committedOffset, errorCode]
   }
+
+  await t.test('while the coordinator loads, each version gets an error that its clients retry', async (t) => {
+    t.capture(Shard.prototype, 'run', (_: unknown, reply: (code: ErrorCode) => void) =>
+      reply(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS),
+    )
+    for (const version of [0, 1]) t.strictSame(await commit(version, 1), [ErrorCode.COORDINATOR_NOT_AVAILABLE])
+    t.strictSame(await commit(2, 1), [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
+  })
 
   await t.test(
     'the offsets of a transaction stay pending until a commit marker applies them or an abort marker drops them',

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { Shard } from '../../src/coordinator/runtime/shard.ts'
 import { type RequestOf, TestBroker, versionsOf } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
 
@@ -19,6 +20,11 @@ t.test('ListTransactions', async (t) => {
       unknownStateFilters,
     }
   }
+
+  await t.test('a coordinator that is loading answers with an error, and not with an empty list', async (t) => {
+    t.intercept(Shard.prototype, 'availability', { value: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS })
+    t.equal((await list(0)).errorCode, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+  })
 
   await t.test(
     'in every API version, the response lists the transactional ids that pass the filters of the request',

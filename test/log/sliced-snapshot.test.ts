@@ -1,5 +1,6 @@
 import t from 'tap'
 import { BatchView } from '../../protocol/records/batch.ts'
+import { DiskError } from '../../src/base/disk.ts'
 import type { ProducerState } from '../../src/log/producers/producer-state.ts'
 import { batch, LogWorld, NOW_MS } from './world.ts'
 
@@ -35,4 +36,27 @@ t.test('a snapshot in steps has no batch that is appended meanwhile', async (t) 
 t.test('a snapshot in steps has no batch whose loss is accepted meanwhile', async (t) => {
   const producers = restoredAfter(({ log }) => log.producers.forgetBatches(({ lastOffset }) => lastOffset === 0))
   t.equal(producers.findDuplicate(BatchView.at(sent(0))), undefined)
+})
+
+t.test('a snapshot in steps ends with its log, and a disk error in it takes the log offline', async (t) => {
+  for (const failure of [undefined, new DiskError('EIO', 'cannot write')]) {
+    const w = new LogWorld()
+    const { log } = w
+    w.append(sent(0))
+    Object.defineProperty(log.producers.producers, 'size', { value: 1e6 })
+    let steps = 0
+    let nowMs = 0
+    w.time.monotonicMs = () => nowMs
+    t.capture(log.producers, 'takeSnapshotInSteps', function* () {
+      for (; steps < 100; steps++) {
+        if (steps === 1 && failure) throw failure
+        if (steps === 1) log.abandon()
+        nowMs += 1000
+        yield
+      }
+    })
+    log.roll()
+    await w.time.run(10)
+    t.same([steps, log.failure], [1, failure])
+  }
 })

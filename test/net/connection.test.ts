@@ -621,3 +621,13 @@ t.test('a closed connection frees the memory of a request that it has read but n
     [1, 3],
   )
 })
+
+t.test('a request that arrives on a closing connection is neither run nor answered', async (t) => {
+  const { connect, settle, held, server } = await memoryServer()
+  const client = await connect()
+  await settle()
+  for (const connection of server.connections.values()) connection.close()
+  client.send(smallRequest(API_KEY.PRODUCE, 1))
+  await settle()
+  t.same([held, client.answers, client.closed], [[], [], true])
+})

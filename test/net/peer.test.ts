@@ -1,5 +1,6 @@
 import t from 'tap'
 import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { encodeResponse } from '../../protocol/frame.ts'
 import type { IncomingRequest, Reply } from '../../src/base/request.ts'
 import { SlabPool } from '../../src/base/slabs.ts'
@@ -346,4 +347,46 @@ t.test('a closed pool of peers sends nothing', async (t) => {
   const sending = pool.send({ id: 1, host: 'localhost', port: 9092 }, API_KEY.METADATA, { topics: [] }, 1000)
   await Promise.all([t.rejects(sending, { code: 'ECLOSED' }), settle()])
   t.equal(server.connections.size, 0)
+})
+
+t.test('a request beyond the limit of the queue is refused, and displaces none', async (t) => {
+  const { open } = await world(() => new Promise(() => {}))
+  const peer = await open()
+  const codes = Array.from({ length: 256 + 10_000 + 1 }, () =>
+    peer.send(API_KEY.METADATA, { topics: [] }).catch(({ code }) => code),
+  )
+  peer.close()
+  t.same((await Promise.all(codes)).slice(-2), ['ECLOSED', 'EOVERLOAD'])
+})
+
+t.test('a failed re-authentication closes the connection, so that no request waits for it', async (t) => {
+  const { SASL_HANDSHAKE, SASL_AUTHENTICATE } = API_KEY
+  let errorCode = 0
+  const { system, time } = await memoryServer({
+    dispatch: (request) => {
+      const { apiKey, apiVersion, correlationId } = request.header
+      if (apiKey === API_KEY.API_VERSIONS)
+        return apiVersionsReply(request, [...SERVED, [SASL_HANDSHAKE, 1, 1], [SASL_AUTHENTICATE, 1, 1]])
+      const body = {
+        errorCode,
+        errorMessage: null,
+        mechanisms: [],
+        authBytes: Buffer.alloc(0),
+        sessionLifetimeMs: 1000,
+      }
+      const chunks = encodeResponse(apiByKey(apiKey as typeof SASL_HANDSHAKE), apiVersion, correlationId, body)
+      return { kind: 'reply', chunks: [Buffer.concat(chunks).subarray(4)] }
+    },
+  })
+  const login = {
+    mechanism: 'PLAIN',
+    begin: () => ({ answer: (challenge?: Buffer) => (challenge ? undefined : Buffer.of(1)) }),
+  }
+  const [peer] = await Promise.all([
+    Peer.connect({ system, address: { host: 'localhost', port: 9092 }, clientId: 'test', login }),
+    time.run(0),
+  ])
+  errorCode = ErrorCode.SASL_AUTHENTICATION_FAILED
+  await time.run(1000)
+  await Promise.all([t.rejects(peer.send(API_KEY.METADATA, { topics: [] }), { code: 'EAUTH' }), time.run(0)])
 })

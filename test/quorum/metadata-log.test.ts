@@ -1,5 +1,6 @@
 import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
+import { DiskError } from '../../src/base/disk.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { createLogEnvironment } from '../../src/log/environment.ts'
 import { MetadataLog } from '../../src/quorum/metadata-log.ts'
@@ -150,4 +151,24 @@ t.test('a batch whose epoch is damaged after the start is served and replayed wi
   const [served] = batches(Buffer.concat(await log.read({ offset: 4, maxBytes: 1000 })))
   const [replayed] = log.batches(4)
   t.strictSame([served!.partitionLeaderEpoch, replayed!.epoch], [2, 2])
+})
+
+t.test('a read that fails during a truncation is no damage', async (t) => {
+  const { log } = stored()
+  log.log.read = () => Promise.reject(new DiskError('EIO', 'the file is shorter'))
+  const read = log.read({ offset: 4, maxBytes: 1000 })
+  log.truncateTo(4)
+  t.same(await read, [])
+})
+
+t.test('a close notes the end of the log as synced, unless the log has failed', async (t) => {
+  for (const hasFailed of [false, true]) {
+    const { log } = stored()
+    await log.flush()
+    log.appendRecords([topic('d')], 2)
+    await log.log.flush()
+    if (hasFailed) log.log.fail(new DiskError('EIO', 'cannot write'))
+    await log.close()
+    t.equal(log.progress.current.synced.endOffset, hasFailed ? 5 : 6)
+  }
 })

@@ -5,7 +5,9 @@ import t from 'tap'
 import { decodeQuorumState, encodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { encodeMetadataRecord } from '../../protocol/metadata/index.ts'
 import { batches } from '../../protocol/records/batch.ts'
+import { buildBatch } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { defaultsOf } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
@@ -36,6 +38,7 @@ import {
   registrationOf,
 } from '../controller/harness.ts'
 import { fetchSnapshot, partitionOf } from '../raft/request-helpers.ts'
+import { LogFiles } from './log-files.ts'
 
 const DIR = '/disk/data'
 const LOG_DIR = `${DIR}/__cluster_metadata-0`
@@ -677,4 +680,26 @@ t.test('a snapshot that becomes unreadable during a download yields no bytes, an
     partitionOf((await quorum.handle(59, 1, body, { listener: 'CONTROLLER' })) as never).unalignedRecords as Buffer
   system.disk.failReads(quorum.snapshots.pathOf(id), { start: 10, end: 11 })
   t.strictSame([(await part()).length, (await part()).length], [0, 10])
+})
+
+t.test('a metadata record with a key, a header or no value is refused, and not skipped', async (t) => {
+  const valid = { timestamp: 0, key: null, value: encodeMetadataRecord(topic('a')) }
+  for (const change of [{ key: Buffer.of(1) }, { value: null }, { headers: [{ key: 'h', value: null }] }])
+    t.throws(
+      () => [...decodeBatches(buildBatch({ records: [{ ...valid, ...change }] }))],
+      /has a key, headers or no value/,
+    )
+})
+
+t.test('an intact batch that cannot be decoded fails the start, and stays in the log', async (t) => {
+  const files = new LogFiles(world(), DIR)
+  const file = files.segment(0, [1, topic('a')])
+  const records = [{ timestamp: 7, key: Buffer.of(0, 0, 0, 6), value: Buffer.of(0, 0, 9) }]
+  const bytes = Buffer.concat([
+    files.disk.peek(file),
+    buildBatch({ baseOffset: 2, leaderEpoch: 1, isControl: true, records }),
+  ])
+  files.disk.tamper(file, bytes)
+  t.throws(() => loaded(files.system), { message: /metadata in .* cannot be read/ })
+  t.same(files.disk.peek(file), bytes)
 })

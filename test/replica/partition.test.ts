@@ -415,3 +415,27 @@ t.test('a new leader epoch ends the move past the records in tiered storage', as
     t.match(w.partition('t').log, { logEndOffset: 1, highWatermark: 0 })
   }
 })
+
+t.test('a leader whose log may be short awaits tiered storage, also after another election', async (t) => {
+  const cases: [
+    what: string,
+    before: Partial<PartitionImage>,
+    elected: Partial<PartitionImage>,
+    sizeBytes: number,
+    awaits: boolean,
+  ][] = [
+    ['in sync', {}, {}, 1, false],
+    ['out of sync', { isr: [2] }, {}, 1, true],
+    ['recovering', {}, { leaderRecoveryState: 1 }, 1, true],
+    ['empty', {}, {}, 0, true],
+  ]
+  for (const [what, before, elected, sizeBytes, awaits] of cases) {
+    const { log, partition } = setUp()
+    Object.assign(log, { isTiered: true, sizeBytes, tiering: { compareEnd: () => true } })
+    partition.apply(registration({ leader: 2, ...before }))
+    partition.apply(registration({ leaderEpoch: 1, partitionEpoch: 1, ...elected }))
+    t.equal(partition.awaitsStore, awaits, what)
+    partition.apply(registration({ leaderEpoch: 2, partitionEpoch: 2 }))
+    t.equal(partition.awaitsStore, awaits, `${what}, elected again`)
+  }
+})

@@ -4,6 +4,7 @@ import { BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import type { CopySource } from '../../../src/log/damage/copies.ts'
+import { Segment } from '../../../src/log/segment.ts'
 import { batchOf, flipBit, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 /** Returns a source of the batches that the log has now. */
@@ -158,4 +159,19 @@ t.test('a check of the leader epochs that meets a damaged header lists the damag
   flipBit(w.disk, log.segments[1]!.path, 200 + BatchField.MAGIC, 6)
   await log.repair.checkEpochsAt(5)
   t.same(holesOf(log), [{ from: 4, to: 5 }])
+})
+
+t.test('a copy that would exceed 2 GiB is given up, and the old segment stays', async (t) => {
+  const w = await threeSegments()
+  const { write } = Segment.prototype
+  const source = copyOf(w)
+  flipBit(w.disk, w.log.segments[0]!.path, 300)
+  await t.rejects(async () => w.log.read({ offset: 1, maxBytes: 200, upTo: 9, minOneBatch: true }))
+  t.capture(Segment.prototype, 'write', function (this: Segment, ...args: Parameters<typeof write>) {
+    write.apply(this, args)
+    this.sizeBytes = 2 ** 31 - 400
+  })
+  await t.rejects(w.log.repair.run(source, w.log.damage.ranges), { code: ErrorCode.RECORD_LIST_TOO_LARGE })
+  t.same([holesOf(w.log), offsetsIn(w.log, 2)], [[{ from: 1, to: 2 }], [2, 3, 4, 5, 6, 7, 8]])
+  t.notMatch(Object.keys(w.files()).join(), /cleaned/)
 })

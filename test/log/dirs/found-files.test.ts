@@ -85,3 +85,23 @@ t.test('a crash at any step of taking back a stray directory leaves its records 
     }
   }
 })
+
+t.test('a stray log that is taken back reports a loss if the partition had more records', async (t) => {
+  for (const formerEnd of [3, 4]) {
+    const disk = await diskWithRecords()
+    disk.rename('/a/orders-0', `/a/orders-0.${'a'.repeat(32)}-stray`)
+    disk.replaceFile('/a/topic-id-checkpoint', `0\n1\n${TOPIC_ID}:orders 0 0\n`)
+    for (const name of ['recovery-point', 'replication'])
+      disk.replaceFile(`/a/${name}-offset-checkpoint`, `0\n1\norders 0 ${formerEnd}\n`)
+    const manager = await open(disk)
+    manager.takeBack(({ topic }) => topic)
+    const { damage, logEndOffset } = manager.get('orders', 0)!
+    const errors = t.capture(manager.environment.logger, 'error')
+    damage.losses.noteLeading(logEndOffset)
+    t.match(
+      errors().map(({ args }) => args),
+      formerEnd > 3 ? [[/records are lost/, { firstOffset: 3, lastOffset: 3 }]] : { length: 0 },
+    )
+    errors.restore()
+  }
+})

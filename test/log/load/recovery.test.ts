@@ -2,7 +2,8 @@ import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
+import { filler } from '../../../src/log/damage/copies.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 /**
  * Creates a log of ten batches: three segments with three batches each, followed by one more batch. Each batch has 300
@@ -520,4 +521,40 @@ t.test('a torn write above all checkpoints is cut off, and neither set aside nor
   const keep = t.capture(w.environment.setAside, 'keep')
   t.match(w.reopenUnclean({ recoveryPoint: 9, highWatermark: 10 }), { logEndOffset: 10, wasIncomplete: false })
   t.same(keep(), [])
+})
+
+t.test('a log that ends below its start offset is set aside, as a loss if the stop was clean', async (t) => {
+  for (const [clean, reason] of [
+    [true, 'returned'],
+    [false, 'outdated'],
+  ] as const) {
+    const w = await threeSegments()
+    await w.log.close()
+    t.equal(w.open({ clean, lastWriter: 'us', logStartOffset: 20 }).logEndOffset, 20)
+    t.match(w.environment.setAside.list(), [{ start: 0, end: 9, reason }])
+  }
+})
+
+t.test('of the batches that overlap the next segment, only those with records are set aside', async (t) => {
+  const empty = filler(3, 4, 0).bytes
+  const record = batch({ baseOffset: 4, leaderEpoch: 0 })
+  for (const [tail, expected] of [
+    [[empty], []],
+    [[empty, record], [[4, 5]]],
+  ] as const) {
+    const w = await threeSegments()
+    w.disk.open(w.log.segments[0]!.path).write(600, [...tail])
+    t.same(offsetsIn(w.reopenUnclean()), [0, 1, 2, 3, 4, 5, 6, 7, 8])
+    t.same(
+      w.environment.setAside.list().map(({ start, end }) => [start, end]),
+      expected,
+    )
+  }
+})
+
+t.test('a bad block in the offset index does not change where a closed segment ends', async (t) => {
+  const w = await threeSegments({ 'index.interval.bytes': 1 })
+  const segment = (await w.reopenClean()).segments[0]!
+  w.disk.failReads(segment.offsetIndex.path, { start: 0, end: 16 })
+  t.same([segment.offsetIndex.peekLast(), segment.readEndOffset()], [{ offset: 0, position: 0 }, 3])
 })

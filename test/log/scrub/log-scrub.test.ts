@@ -6,7 +6,7 @@ import { scrubLog } from '../../../src/log/scrub/log-scrub.ts'
 import { Pace } from '../../../src/log/scrub/pace.ts'
 import type { Flaw } from '../../../src/log/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn } from '../world.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
@@ -220,4 +220,40 @@ t.test('a scrub takes a truncation during its pass for no damage', async (t) => 
   const scrubbing = scrub(w)
   w.log.truncateTo(2)
   t.same([await scrubbing, holesOf(w.log), offsetsIn(w.log)], [[], [], [0, 1]])
+})
+
+t.test('a round restores a file that another program has replaced, from the file that is still open', async (t) => {
+  const w = await filled()
+  const original = w.disk.readFile(fileOf(4))
+  w.environment.files.use(fileOf(4), ({ underlying }) => Object.assign(underlying, { isReplacedAt: () => true }))
+  w.disk.replaceFile(fileOf(4), Buffer.alloc(original.length))
+  t.match(await scrub(w), [{ reason: 'another program has replaced it', isRepaired: true }])
+  t.ok(w.disk.readFile(fileOf(4)).equals(original))
+})
+
+t.test('a round finds that a segment was cut or emptied during a stop', async (t) => {
+  for (const left of [2, 0]) {
+    const w = await threeSegments()
+    await w.log.close()
+    cut(left * 200)(w.disk, fileOf(3))
+    w.open({ clean: true, highWatermark: 9 })
+    await scrub(w)
+    t.same(holesOf(w.log), [{ from: 3 + left, to: 6 }])
+  }
+})
+
+t.test('batches stay readable if the list of leader epochs lacks their epoch', async (t) => {
+  const w = new LogWorld()
+  for (const leaderEpoch of [0, 0, 1, 1, 1]) w.append(batch(), { leaderEpoch })
+  const log = await w.reopenClean({ highWatermark: 5 })
+  log.epochs.truncateEnd(2)
+  t.same([await scrub(w), holesOf(log), log.segments[0]!.hasUnlistedEpochs], [[], [], true])
+  t.same(offsetsIn(log), [0, 1, 2, 3, 4])
+})
+
+t.test('a round finds the missing offsets of an empty segment that the start has accepted', async (t) => {
+  const w = await threeSegments()
+  cut(0)(w.disk, fileOf(3))
+  Object.defineProperties(w.log.segments[1]!, { sizeBytes: { value: 0 }, writtenBytes: { value: 0 } })
+  t.same([holesOf(w.log), await scrub(w), holesOf(w.log)], [[], [], [{ from: 3, to: 6 }]])
 })

@@ -4,7 +4,17 @@ import { buildMarker } from '../../../protocol/records/control.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import type { Log } from '../../../src/log/log.ts'
-import { batch, batchOf, failOn, flipBit, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
+import {
+  batch,
+  batchOf,
+  failOn,
+  flipBit,
+  LogWorld,
+  leaveOnlyReserve,
+  NOW_MS,
+  offsetsIn,
+  threeSegments,
+} from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 150 }
 
@@ -154,4 +164,23 @@ t.test('a file that is being sent is cut in place only if the disk cannot hold o
     const isDone = await w.log.truncate({ kind: 'cut', to: 7 }).catch(() => false)
     t.same([isDone, w.reopenUnclean().logEndOffset], [end === 7, end], code)
   }
+})
+
+t.test('records are not cut if setting them aside needs the reserve, and the caller wants them kept', async (t) => {
+  const w = await threeSegments()
+  leaveOnlyReserve(w)
+  let hasRoom = true
+  const onNoRoom = () => {
+    hasRoom = false
+  }
+  const options = { keepAs: 'diverged', onNoRoom, isWanted: () => hasRoom } as const
+  t.same([await w.log.truncate({ kind: 'cut', to: 7 }, options), offsetsIn(w.log, 6)], [false, [6, 7, 8]])
+})
+
+t.test('a file that is being sent is cut in place if a copy would need the reserve', async (t) => {
+  const w = await threeSegments()
+  w.log.segments[2]!.range(0, 600, () => 9)
+  leaveOnlyReserve(w)
+  failOn(w.disk, 'write', /6\.log\./, 'EACCES')
+  t.same([await w.log.truncate({ kind: 'cut', to: 7 }), offsetsIn(w.log, 6)], [true, [6]])
 })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import type { PartitionAnswer } from '../../../src/replica/ports.ts'
 import { clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
@@ -83,4 +84,28 @@ t.test('a replica that is elected while it asks about a gap appends nothing of t
   await c.start(2)
   await c.run(ROUNDS_MS)
   t.strictSame([answers, c.node(2).partition().log.logEndOffset], [2, 0])
+})
+
+t.test('a follower acknowledges nothing if its append fails after a gap check', async (t) => {
+  const { c, skipFirst } = await sentGap()
+  let answers = 0
+  c.node(2).onAnswer = (answer) => {
+    c.node(2).partition().log.appendAsFollower = () => {
+      throw new DiskError('EIO', 'cannot write')
+    }
+    return ++answers === 1 ? skipFirst(answer) : {}
+  }
+  await c.start(2)
+  await c.run(ROUNDS_MS)
+  t.strictSame([answers, c.node(2).replicas.fetchers!.failedPartitions, c.registration().isr], [2, 1, [1, 3]])
+})
+
+t.test('a follower that cannot apply the offsets of its leader acknowledges no further record', async (t) => {
+  const c = await clusterWithTopic()
+  t.capture(c.node(2).partition(), 'applyLeaderOffsets', () => {
+    throw new DiskError('EIO', 'cannot write')
+  })
+  void c.append(['a'])
+  await c.run(ROUNDS_MS)
+  t.strictSame([c.node(2).replicas.fetchers!.failedPartitions, c.node(1).partition().highWatermark], [1, 0])
 })

@@ -86,3 +86,22 @@ t.test('a replica compares only the offsets that it has not compacted', async (t
     t.strictSame(await compare(all), { outvoted, open: [], omissions: ['compacted ranges'] })
   }
 })
+
+t.test('a large segment is compared in ranges that leave out no batch', async (t) => {
+  const all = await replicasWith('abcde', 'aBCdE', 'aBCdE')
+  const entries = [1, 1, 3].map((offset) => ({ offset, position: 0 }))
+  all.partition.log.segments[0]!.offsetIndex.firstAtPosition = () => entries.shift()
+  const { digest } = all.peers
+  const asked = new Set<string>()
+  all.peers.digest = (id, partition, range) => {
+    asked.add(`${range.start}-${range.end}`)
+    return digest(id, partition, range)
+  }
+  t.strictSame(
+    [(await compare(all)).outvoted, [...asked]],
+    [
+      ['1-2', '4-4'],
+      ['0-2', '2-4', '4-5'],
+    ],
+  )
+})

@@ -281,3 +281,18 @@ t.test('a disk error during a repair takes the replica offline, unless the disk 
     t.equal(partition.state, state)
   }
 })
+
+t.test('the repair of a compacted log makes a move to another directory copy from the start', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of 'abc') await write(key, Buffer.of(1), [1, 2, 3])
+  const node = c.node(1)
+  const restarts: number[] = []
+  const future = { truncated: (offset: number) => void restarts.push(offset) }
+  Object.assign(node.partition(), { future })
+  node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  node.disk.open(node.partition().log.segments[0]!.path).write(30, [Buffer.of(9)])
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  await c.read(node, 0)
+  await c.run(10_000)
+  t.same([keysOn(1), restarts], ['a,b,c', [0]])
+})

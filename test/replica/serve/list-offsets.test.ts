@@ -210,3 +210,16 @@ t.test('ListOffsets v0 shows offsets above the high watermark only to replicas',
   const latest = async (replicaId: number) => (await w.listOne(-1, { apiVersion: 0, replicaId })).oldStyleOffsets
   t.same([await latest(-1), await latest(2)], [[0], [8]])
 })
+
+t.test('ListOffsets v0 includes the records that only tiered storage has', async (t) => {
+  const w = await world()
+  const partition = w.partition('t')
+  await partition.continueAfter({ logStartOffset: 9, offset: 9, epochs: [], producerSnapshot: undefined })
+  Object.defineProperty(partition.log, 'logStartOffset', { value: 2 })
+  for (const [timestamp, offsets] of [
+    [-2, [2]],
+    [-1, [9, 2]],
+    [1, [2]],
+  ] as const)
+    t.same((await w.listOne(timestamp, { apiVersion: 0, maxNumOffsets: 10 })).oldStyleOffsets, offsets)
+})

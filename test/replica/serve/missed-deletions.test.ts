@@ -40,3 +40,20 @@ t.test('a leader makes no follower give up records that are damaged in its own l
     t.strictSame((await fetchTwice(1))[1], answer)
   }
 })
+
+t.test('a follower gets no file range if tombstones were removed during the read', async (t) => {
+  const { w } = await leading('compact', [1])
+  const { log } = w.partition('t')
+  const segment = log.segments[0]!
+  const read = log.readToSend.bind(log)
+  log.readToSend = async (options) => {
+    const slice = await read(options, undefined)
+    Object.defineProperty(log, 'purge', { value: { ...log.purge, to: 3 }, configurable: true })
+    return { ...slice, records: [segment.range(0, segment.sizeBytes, () => 3)!] }
+  }
+  const { errorCode, records, divergingEpoch } = await w.fetchOne(
+    { fetchOffset: 1, lastFetchedEpoch: 0 },
+    { replicaId: 2 },
+  )
+  t.strictSame([errorCode, records, divergingEpoch], [ErrorCode.NONE, [], undefined])
+})
