@@ -8,6 +8,9 @@ import { repeated } from './contender.ts'
 import { RECORD_BYTES } from './values.ts'
 import type { Workload } from './workload.ts'
 
+/** A round has only a few hundred records, so without this time it would measure V8's compiler. */
+const WARM_UP_SECONDS = 20
+
 /**
  * kafkajs has no fetch sessions, so each Fetch names all partitions. The next record is written when the consumer has
  * fetched again, so that each broker serves one Produce, one Fetch and one OffsetCommit for it.
@@ -15,7 +18,10 @@ import type { Workload } from './workload.ts'
 export const kafkajsOneBusyPartition: Workload = {
   partitions: 300,
   share: 0,
-  prepare: async () => {},
+  async prepare(run) {
+    if (!run.settings.isTrial)
+      await kafkajsOneBusyPartition.measure({ ...run, settings: { ...run.settings, seconds: WARM_UP_SECONDS } })
+  },
   async measure({ contender, settings, topic, group }) {
     const kafka = new kafkajs.Kafka({ brokers: [...contender.bootstrap], logLevel: kafkajs.logLevel.NOTHING })
     const consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 500 })
