@@ -4,10 +4,6 @@ import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
 /** V8's own limit up to Node 22. Node 24 allows 64 MiB, which adds 80 MiB to a node that has loaded many partitions. */
 const MAX_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 const PART_OF_OLD_SPACE = 1 / 16
-const IS_NODE = !('bun' in process.versions || 'deno' in process.versions)
-const NODE_MAJOR = Number.parseInt(process.versions.node, 10)
-/** By then a node has loaded the rest of its code, for which the compile cache needs the original flags. */
-const LOADED_MS = 3000
 
 /**
  * Limits the young generation, also in proportion to a small --max-old-space-size, which does not shrink it. V8 begins a full
@@ -18,13 +14,14 @@ const LOADED_MS = 3000
  * so the library must not call it.
  */
 export function limitYoungGeneration(): void {
-  if (hasSemiSpaceFlag() || !IS_NODE) return
+  if (hasSemiSpaceFlag() || 'bun' in process.versions || 'deno' in process.versions) return
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
   const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, MAX_SEMI_SPACE_BYTES)
-  if (maxBytes === MAX_SEMI_SPACE_BYTES && NODE_MAJOR <= 22) return
+  if (maxBytes === MAX_SEMI_SPACE_BYTES && Number.parseInt(process.versions.node, 10) <= 22) return
   const load = createRequire(import.meta.url)
   let v8: typeof import('node:v8') | undefined
   const { PerformanceObserver } = load('node:perf_hooks') as typeof import('node:perf_hooks')
+  const events: NodeJS.EventEmitter = process
   let factor = 2
   // V8 shrinks an idle semi-space, which must then be allowed to grow again.
   new PerformanceObserver(() => {
@@ -34,25 +31,9 @@ export function limitYoungGeneration(): void {
     const space = v8.getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
     const wanted = space && 2 * (space.space_used_size + space.space_available_size) > maxBytes ? 1 : 2
     if (wanted === factor) return
-    setFlags(`--semi-space-growth-factor=${wanted}`)
+    // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.
+    events.emit('odradek:v8-flags')
+    v8.setFlagsFromString(`--semi-space-growth-factor=${wanted}`)
     factor = wanted
   }).observe({ entryTypes: ['gc'] })
-}
-
-/**
- * Lets the main thread collect the young generation without helper threads. A collection takes a fraction of a
- * millisecond, but with helpers it often waits several for a core, and a write with acks=all meets the pauses of all
- * replicas. This affects the whole process. V8 prints an error for a flag that it lacks, so a newer Node is left alone.
- */
-export function scavengeOnMainThread(): void {
-  if (!IS_NODE || NODE_MAJOR > 24 || hasSemiSpaceFlag()) return
-  setTimeout(setFlags, LOADED_MS, '--no-parallel-scavenge --no-concurrent-array-buffer-sweeping').unref()
-}
-
-function setFlags(flags: string): void {
-  const v8 = createRequire(import.meta.url)('node:v8') as typeof import('node:v8')
-  const events: NodeJS.EventEmitter = process
-  // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.
-  events.emit('odradek:v8-flags')
-  v8.setFlagsFromString(flags)
 }

@@ -6,7 +6,7 @@ import { createSystem } from '../../base/system/create-system.ts'
 import { createLogger } from '../../base/system/logger.ts'
 import { allowFreeingBuffers } from '../../base/system/object-stores/free-buffer.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
-import { limitYoungGeneration, scavengeOnMainThread } from '../../base/system/young-generation.ts'
+import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
 import type { ClusterLayout } from '../../node/config/cluster-layout.ts'
 import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
@@ -126,7 +126,6 @@ export async function runNode(
   await starting.catch((error: DiskError) => {
     throw isDiskFull(error) ? new DiskError(error.code, `${error.message}; ${NO_ROOM}`, error) : error
   })
-  if (broker.hasOtherNodes) scavengeOnMainThread()
   maybeLogPauses(setup.config.values, logger)
   for (const { advertised } of broker.listeners) {
     if (!isLoopback(advertised.host)) warnIfUnresolvable(advertised.host, logger)

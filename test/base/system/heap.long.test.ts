@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import t from 'tap'
 
 const MODULE = new URL('../../../src/base/system/heap.js', import.meta.url)
@@ -30,20 +30,4 @@ t.test('the young generation stops growing at a sixteenth of a small heap, and a
   })`
   t.match(limitMib(['--max-old-space-size=64'], '', script), /^[34]$/)
   t.match(limitMib([], '', script), /^1[56]$/)
-})
-
-t.test('V8 gives up its helper threads without a complaint, also while it frees buffers', async (t) => {
-  const script = `import(${JSON.stringify(new URL('young-generation.js', MODULE))}).then((young) => {
-    globalThis.setTimeout = (task, _ms, flags) => ({ unref: () => task(flags) })
-    for (let i = 0; i < 100_000; i++) {
-      Buffer.allocUnsafeSlow(1000)
-      if (i === 50_000) young.scavengeOnMainThread()
-    }
-    process.stdout.write('done')
-  })`
-  t.hasStrict(spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' }), {
-    status: 0,
-    stdout: 'done',
-    stderr: '',
-  })
 })
