@@ -10,6 +10,7 @@ import type { Timers } from '../../src/base/time.ts'
 import { Peer } from '../../src/net/peer.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { Node } from '../../src/node/node.ts'
+import { livePaths } from '../live-paths.ts'
 import { MonthsLoad } from './months-load.ts'
 import { Checks, type Outcome, type SoakRun, say } from './outcome.ts'
 
@@ -105,9 +106,7 @@ setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
 function usageOf(dataDir: string, timers: number): Usage {
-  const files = readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).flatMap(
-    (name) => statSync(join(dataDir, name), { throwIfNoEntry: false }) ?? [],
-  )
+  const files = livePaths(dataDir).flatMap((name) => statSync(join(dataDir, name), { throwIfNoEntry: false }) ?? [])
   collectGarbage()
   const { heapUsed, external } = process.memoryUsage()
   return {

@@ -1,9 +1,10 @@
-import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { type BrokerOptions, startBroker, startCluster } from '../../src/index.ts'
 import type { TestControls } from '../../src/tools/instruments/controls.ts'
 import { runCommand } from '../entry/cli/command.ts'
+import { livePaths } from '../live-paths.ts'
 import { Program, ready, startBrokerProcess } from '../node/broker-process.ts'
 import { freePortRow } from '../ports.ts'
 import { QUICK_TIERING } from '../soak/tiering.ts'
@@ -19,7 +20,7 @@ function siteOf(t: Test) {
   const dir = temporaryDir()
   const path = (name: string) => join(dir, name)
   const common = { tieredStorage: path('store'), config: QUICK_TIERING, logLevel: 'error' } as const
-  const filesIn = (name: string) => readdirSync(path(name), { recursive: true, encoding: 'utf8' })
+  const filesIn = (name: string) => livePaths(path(name))
   const start = async (name: string, options: BrokerOptions = {}) => {
     const broker = await startBroker({ ...common, dataDir: path(name), ...options })
     t.teardown(() => broker.stop())

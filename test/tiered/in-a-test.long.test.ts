@@ -1,14 +1,14 @@
-import { readdirSync } from 'node:fs'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Found } from '../../src/tools/console/answers.ts'
 import { TestBroker } from '../api/harness.ts'
 import { ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from '../api/share-harness.ts'
+import { livePaths } from '../live-paths.ts'
 import { temporaryDir } from '../temporary-dir.ts'
 import { routesAt } from '../tools/console/routes.ts'
 
 const store = temporaryDir()
-const storedLogs = () => readdirSync(store, { recursive: true }).filter((name) => String(name).endsWith('.log'))
+const storedLogs = () => livePaths(store).filter((name) => name.endsWith('.log'))
 
 t.test(
   'the clock moves records to the store, where the controls, a share group and the console read them',

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { livePaths } from '../../live-paths.ts'
 import { QUICK_TIERING } from '../../soak/tiering.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { start } from '../../tools/instruments/setup.ts'
@@ -21,8 +22,7 @@ t.test(
       await broker.produce('cold', [{ value: 'lost', partition }])
       await until(() => !existsSync(join(dataDir, `cold-${partition}`, FIRST_SEGMENT)))
     }
-    for (const file of readdirSync(store, { recursive: true, encoding: 'utf8' }))
-      if (file.endsWith('.log')) rmSync(join(store, file))
+    for (const file of livePaths(store)) if (file.endsWith('.log')) rmSync(join(store, file))
     const lossesOf = async (flags: string) => {
       const { code, stdout, stderr } = await odradek(`storage give-up cold ${flags}`)
       t.equal(code, 0, stderr)

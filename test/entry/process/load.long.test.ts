@@ -1,7 +1,8 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
+import { livePaths } from '../../live-paths.ts'
 import { Program, ready, run } from '../../node/broker-process.ts'
 import { withoutSignals } from '../../platform.ts'
 import { freePortRow } from '../../ports.ts'
@@ -49,8 +50,7 @@ for (const [layout, flags] of Object.entries(LAYOUTS)) {
     async (t) => {
       const data = path(layout.replaceAll(/\W/g, ''))
       const args = ['start', '-d', data, ...flags]
-      const hasFile = (end: string) =>
-        existsSync(data) && readdirSync(data, { recursive: true, encoding: 'utf8' }).some((file) => file.endsWith(end))
+      const hasFile = (end: string) => existsSync(data) && livePaths(data).some((file) => file.endsWith(end))
       const killed = new Program({ args: [...args, '--load', load] })
       await until(() => hasFile('00000000000000000010.log'))
       await killed.kill()

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
@@ -6,6 +6,7 @@ import type { Running } from '../../../src/entry/library/common.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
+import { livePaths } from '../../live-paths.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
 import {
@@ -230,7 +231,7 @@ for (const since of ['its creation', 'a lost change']) {
       read.map(({ value }) => value),
       ['a', 'b'],
     )
-    const stored = () => readdirSync(tieredStorage, { recursive: true }).filter((name) => String(name).endsWith('.log'))
+    const stored = () => livePaths(tieredStorage).filter((name) => name.endsWith('.log'))
     const before = stored().length
     await command(broker, ['configs', 'alter', 'topic', 'orders', '--add-config', 'local.retention.ms=60000'])
     await broker.produce('orders', ['c'])

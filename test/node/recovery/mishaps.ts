@@ -1,7 +1,8 @@
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
 import fc from 'fast-check'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { livePaths } from '../../live-paths.ts'
 
 /** What a developer, git, tar or a cleaner does to files. The numbers choose among the files and within a file. */
 export const mishaps = fc.record({
@@ -17,7 +18,7 @@ type Mishap = typeof mishaps extends fc.Arbitrary<infer T> ? T : never
 export const EVERYTHING = 'roll back everything'
 
 export const filesIn = (dir: string): string[] =>
-  readdirSync(dir, { recursive: true, encoding: 'utf8' })
+  livePaths(dir)
     .filter((name) => statSync(join(dir, name)).isFile())
     .sort()
 
@@ -110,6 +111,6 @@ export const changedFiles = (dir: string, before: string): string[] =>
 
 /** Returns all names below `dir`, each file with its bytes. */
 export const contentOf = (dir: string): string[] =>
-  readdirSync(dir, { recursive: true, encoding: 'utf8' })
+  livePaths(dir)
     .sort()
     .map((name) => (statSync(join(dir, name)).isFile() ? `${name} ${readFileSync(join(dir, name), 'hex')}` : name))
