@@ -129,7 +129,7 @@ export const javaEndToEnd = (partitions: number): Workload => ({
   share: 0.01,
   prepare: async () => {},
   async measure({ contender, java, settings, topic }) {
-    const [clients, perSecond] = [4, 500]
+    const [clients, perSecond] = [4, 200]
     const words = [partitions, clients, Math.ceil(perSecond * settings.seconds), RECORD_BYTES, perSecond]
     const { p50, p99 } = await java.run('relay', contender.bootstrap.join(), topic, ...words)
     return { 'p50 ms': p50, 'p99 ms': p99 }
