@@ -56,6 +56,13 @@ export function outage({ tab, url }) {
       await shows('Broker 1 is down.', page.getByRole('article'))
       await sees(/Node 1 is down, which affects \d+ partitions/)
       await everyPageShows('Node 1 is down.')
+      // A mark of the journal inherits its color. A real one is in view only if a group has just rebalanced.
+      await page.evaluate(() => {
+        const add = (parent, className) => parent.appendChild(Object.assign(document.createElement('p'), { className }))
+        add(add(document.body, 'good'), 'status').textContent = 'inherited'
+      })
+      assert.deepEqual(await greenMarks(), [])
+      await page.getByText('inherited', { exact: true }).evaluate((mark) => mark.parentElement.remove())
 
       await tab.open(url, '')
       await killed(2, 'There is no active controller.')
