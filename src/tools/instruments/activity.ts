@@ -78,6 +78,12 @@ export class ActivityLog {
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
   }
 
+  /** Events are ordered by time, so those from before the clock was set back would follow all later ones. */
+  clockSetBack(): void {
+    for (const { witness } of this.#brokers()) witness.retell()
+    this.journals.clear()
+  }
+
   #producers(): SeenProducer[] {
     return this.#brokers().flatMap(producersOf)
   }

@@ -251,7 +251,10 @@ export class Instruments {
       await (view.faultyNodes ? coordinatorsReady(view) : view.brokers[0]!.settled())
       await pause.during(async () => {
         await view.waits.atMost(CREATED_WITHIN_MS, () => !pause.mayCreateTopics)
-        await replace()
+        const { aheadMs } = this.#shift
+        await replace().finally(() => {
+          if (this.#shift.aheadMs < aheadMs) this.#activity.clockSetBack()
+        })
       })
     } catch (error) {
       if (hint && error instanceof Error) error.message += ` (${hint})`

@@ -130,6 +130,24 @@ t.test('a read after clear has its group at once, and watch has the events of al
   t.same(['cleared', 'wrote', 'received', 'began', 'assigned', 'gap'].map(countOf), [3, 3, 3, 1, 1, 0])
 })
 
+t.test('clear divides the events at its call, also around a restore that sets the clock back', async (t) => {
+  const { broker } = await start(t, { orders: 1 })
+  const writes = async () => (await broker.activity.events({ kind: 'wrote' })).length
+  await broker.snapshot()
+  await broker.clock.advance('8d')
+  await broker.clear()
+  await broker.restore()
+  await broker.produce('orders', ['a'])
+  t.equal(await writes(), 1, 'an earlier clear hides no later write')
+  await broker.restore()
+  t.equal(await writes(), 1, 'a restore that leaves the clock keeps the events')
+  await broker.clock.advance('8d')
+  await broker.produce('orders', ['b'])
+  await broker.restore()
+  await broker.clear()
+  t.same(await broker.activity.events(), [])
+})
+
 t.test('a client that connects and never writes does not fail waitForIdle with a long quietMs', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1 })
   const producer = kafka.producer()
