@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
+import { OrderedTasks } from '../../../src/base/ordered-tasks.ts'
 import { type RunningCluster, startBroker, startCluster } from '../../../src/index.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { calmKafkajs } from '../../journal/truth/consumers.ts'
@@ -13,6 +14,7 @@ import {
   initialModel,
   PATIENT,
   type Scene,
+  START,
   STEPS,
   startDownNode,
   TOPICS,
@@ -25,7 +27,12 @@ const STEPS_PER_SEED = 15
 const CLICK_INTERVAL_MS = 50
 const OPTIONS = { topics: TOPICS, logLevel: 'error' } as const
 // The session outlasts the pauses of a busy machine, but ends well within the 10 seconds of a wait for a leader.
-const OF_CLUSTER = { 'min.insync.replicas': 2, 'offsets.topic.num.partitions': 3, 'broker.session.timeout.ms': 5000 }
+const OF_CLUSTER = {
+  'min.insync.replicas': 2,
+  'offsets.topic.num.partitions': 3,
+  'transaction.state.log.num.partitions': 3,
+  'broker.session.timeout.ms': 5000,
+}
 
 const clientOf = ({ bootstrapServers }: { readonly bootstrapServers: string }, clientId = 'billing'): Kafka =>
   new Kafka({
@@ -47,17 +54,24 @@ async function startClients(t: Test, running: { readonly bootstrapServers: strin
   const received = new Set<string>()
   await Promise.all([producer.connect(), clicks.connect(), consumer.subscribe({ topic: 'orders', fromBeginning })])
   await consumer.run({ eachMessage: async ({ message }) => void received.add(String(message.value)) })
+  const turns = new OrderedTasks<'clicks'>()
   let isRunning = true
   const clicking = (async () => {
     for (; isRunning; await sleep(CLICK_INTERVAL_MS))
-      await clicks.send({ topic: 'clicks', messages: [{ value: 'click' }] }).catch(() => {})
+      await turns.run('clicks', () => clicks.send({ topic: 'clicks', messages: [{ value: 'click' }] })).catch(() => {})
   })()
   t.teardown(async () => {
     isRunning = false
     await clicking
     await Promise.all([producer, clicks, consumer].map((client) => client.disconnect()))
   })
-  return { producer, received }
+  const transactionalProducer = (transactionalId: string) => {
+    const payments = clientOf(running, 'payments').producer({ transactionalId, maxInFlightRequests: 1 })
+    t.teardown(() => payments.disconnect())
+    return payments
+  }
+  const withoutClicks: Scene['withoutClicks'] = (task) => turns.run('clicks', task)
+  return { producer, received, transactionalProducer, withoutClicks }
 }
 
 t.teardown(calmKafkajs())
@@ -77,9 +91,11 @@ for (const seed of seedsFor(SEEDS)) {
       ...(await startClients(t, controls, isCluster)),
       pick,
       model: initialModel(),
+      snapshots: new Map([[START, initialModel()]]),
       writes: 0,
     }
     await controls.waitForGroup(GROUP, PATIENT)
+    await controls.snapshot(START)
     const drawn: string[] = []
     try {
       while (drawn.length < STEPS_PER_SEED) {
