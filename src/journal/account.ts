@@ -71,10 +71,10 @@ export class Account {
       case 'received': {
         const { groupId, ...fields } = fieldsOf(fact)
         if (groupId !== undefined) return this.#add({ ...fields, groupIds: [groupId], isShareFetch: true })
-        return this.#add({ ...fields, groupIds: [] }, this.#readers.received(fact))
+        return this.#delivered({ ...fields, groupIds: [] }, this.#readers.received(fact))
       }
       case 'repeated':
-        return this.#add({ ...fieldsOf(fact), groupIds: [] }, this.#readers.received(fact))
+        return this.#delivered({ ...fieldsOf(fact), groupIds: [] }, this.#readers.received(fact))
       case 'committed':
         return fact.transactionalId === undefined ? this.#committed(fact) : this.#hold(fact, fact.transactionalId)
       case 'transaction':
@@ -99,6 +99,10 @@ export class Account {
     if (event === undefined) return
     if (reader !== undefined && reader.groupIds.length > 1) Object.assign(event, { rivals: rivalsOf(reader) })
     this.#untold.set(event, reader)
+  }
+
+  #delivered(event: ClusterEvent<'received' | 'repeated'>, reader: Reader): void {
+    this.#add(reader.formerOwner ? { ...event, isOfFormerOwner: true } : event, reader)
   }
 
   #changed(fact: Seen<'topic-created' | 'topic-grown' | 'topic-deleted' | 'replicas'>): void {

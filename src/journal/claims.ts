@@ -36,6 +36,8 @@ export interface Reader {
   readonly fetcher: Fetcher
   /** Set if a journal has lost its start or the assignments before it. Members that are heard later may be its own. */
   isAdopted: boolean
+  /** The member that it has served, from when that lost the partition until it serves a claim again. */
+  formerOwner?: Member | undefined
 }
 
 export interface Claim extends OfPartition {
@@ -86,7 +88,15 @@ export function put(claim: Claim): Claim {
 
 export function withdraw(claim: Claim): void {
   if (claim.spot.claims.get(claim.groupId) === claim) claim.spot.claims.delete(claim.groupId)
+  for (const reader of claim.readers)
+    if (reader.groupIds.length === 1 && reader.groupIds[0] === claim.groupId) reader.formerOwner = claim.member
 }
+
+/** Whether a claim may be of a reader's consumer. One that joins again has a new member id on the same connection. */
+export const mayResume = ({ formerOwner }: Reader, { member }: Claim): boolean =>
+  formerOwner === undefined ||
+  formerOwner === member ||
+  (formerOwner.connection !== '' && formerOwner.connection === member?.connection)
 
 export function close(reader: Reader): void {
   reader.isOpen = false

@@ -13,6 +13,11 @@ interface OfReader {
   readonly rivals?: readonly number[] | undefined
 }
 
+interface OfDelivery extends OfReader {
+  /** Set if the reader's member had lost the partition. It fetches until it learns of that, and may drop the records. */
+  readonly isOfFormerOwner?: true | undefined
+}
+
 /**
  * Why a reader began at an offset:
  * - `commit`: it is the group's commit.
@@ -44,8 +49,8 @@ interface RefinedFields {
       /** The offsets that it also passes over, but that it has received before and not committed. */
       readonly abandoned?: Offsets | undefined
     }
-  received: Omit<FactFields['received'], 'groupId'> & OfReader & { readonly isShareFetch?: true | undefined }
-  repeated: FactFields['repeated'] & OfReader
+  received: Omit<FactFields['received'], 'groupId'> & OfDelivery & { readonly isShareFetch?: true | undefined }
+  repeated: FactFields['repeated'] & OfDelivery
   /** The client has had the partition only since `ownedSinceMs`, so its commit says nothing of earlier deliveries. */
   committed: FactFields['committed'] & { readonly ownedSinceMs?: number | undefined }
   /** Says that the events of a broker are incomplete before `atMs`, or from then on if it is `unreachable`. */

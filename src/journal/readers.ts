@@ -13,6 +13,7 @@ import {
   isPresumed,
   MAX_CLAIMS,
   type Member,
+  mayResume,
   narrow,
   put,
   type Reader,
@@ -144,7 +145,8 @@ export class Readers {
     // A member that gets a partition back may read on without a new start.
     const claim = reader.groupIds.length === 1 ? reader.spot.claims.get(reader.groupIds[0]!) : undefined
     if (claim?.readers.includes(reader)) claim.lookUp = undefined
-    else if (claim?.readers.length === 0) claim.readers = [reader]
+    else if (claim?.readers.length === 0 && mayResume(reader, claim)) claim.readers = [reader]
+    if (claim?.readers.includes(reader)) reader.formerOwner = undefined
     return reader
   }
 
@@ -163,6 +165,8 @@ export class Readers {
       (one) => hasCome(one) && one.start < offset && (one.isOpen || !one.fetcher.hasDefaultId),
     )
     for (const { fetcher, groupIds } of come) if (come.length <= groupIds.length) fetcher.proof = 'certain'
+    // A consumer that has joined again on another connection may have kept its reader.
+    if (claim?.readers.length === 0 && come.length === 1 && come[0]!.formerOwner) claim.readers = come
     if (ofGroup.length > 0 && ofGroup.every(({ groupIds }) => groupIds.length === 1)) return
     // The journal may have forgotten the assignment of a reader that seems to be in no group.
     const [only, other] = (ofGroup.length > 0 ? ofGroup : readers.filter(({ groupIds }) => !groupIds[0])).filter(

@@ -51,6 +51,8 @@ interface Delivery {
   /** Set from a delivery after a commit past the record until the next commit. */
   isAfterCommit: boolean
   hasMemberGone?: boolean
+  readonly isShareFetch: boolean
+  isOfFormerOwner: boolean
   repeats?: { readonly offset: number; readonly count: number }
 }
 
@@ -81,6 +83,12 @@ const abandoned = (cause: string): Verdict =>
   unsure('skipped', `${cause}, after it had received the record and not committed it; a handler may have seen it`)
 const soughtPast = (offset: number): Verdict =>
   unsure('received', `it moved on to ${offset} before it committed the record, so its handler may not have seen it`)
+
+const NOT_ACKNOWLEDGED = unsure(
+  'skipped',
+  'the group has passed it unacknowledged, as at the delivery limit or by a reset; a handler may have seen it',
+)
+const OF_FORMER_OWNER = 'it was sent to a member that had lost the partition'
 
 const holds = (range: Offsets | undefined, offset: number): boolean =>
   range !== undefined && range.start <= offset && offset < range.end
@@ -138,12 +146,11 @@ export class Story {
   }
 
   #ofDelivery({ delivery, isDone, voided, passedBy, outcome }: Progress, isPassed: boolean): Verdict | undefined {
-    if (outcome !== undefined)
-      return sure(
-        outcome === 'released' && !isPassed ? 'waiting' : 'committed',
-        outcome === 'accepted' ? null : outcome,
-      )
-    // The start offset of a share group moves without a commit.
+    if (outcome === 'accepted' || outcome === 'rejected')
+      return sure('committed', outcome === 'accepted' ? null : outcome)
+    if (isPassed && (outcome || delivery?.isShareFetch)) return NOT_ACKNOWLEDGED
+    if (outcome === 'released') return sure('waiting', outcome)
+    // The journals may lack the commit.
     const isCommitted = isPassed && (isDone || !(passedBy || voided))
     if (delivery === undefined || (voided && !isCommitted)) return undefined
     const verdict = isCommitted ? sure('committed') : sure('received', noteOf(delivery))
@@ -221,6 +228,10 @@ export class Story {
     for (const groupId of event.groupIds) this.#progressOf(groupId).reached = event.end
     if (!this.#isOfRecord(event)) return
     this.reads.push(event)
+    if (event.isOfFormerOwner && isPlain(event)) {
+      this.#receivedLate(event)
+      return
+    }
     for (const groupId of event.groupIds) this.#progressOf(groupId).doubt = `${whoOf(event)} has received it`
     const reads = certainOf(event, this.#shared.reads)
     const isolations = [...new Set(reads.map(({ readsCommitted }) => readsCommitted))]
@@ -228,11 +239,22 @@ export class Story {
     for (const groupId of new Set(reads.flatMap(({ groupIds }) => groupIds))) {
       const progress = this.#progressOf(groupId)
       const { passedBy } = progress
-      progress.delivery = { lastMs, isolations, isAfterCommit: passedBy !== undefined }
+      progress.delivery = { ...deliveryOf(event), lastMs, isolations, isAfterCommit: passedBy !== undefined }
       progress.voided = progress.skip = progress.doubt = progress.outcome = undefined
       // One group may have committed before the read of the other has shown that both have the record.
       if (passedBy && reads.some(({ atMs }) => atMs <= passedBy.atMs)) this.#settle(progress, passedBy)
     }
+  }
+
+  /** A former owner may drop the record, so its read undoes nothing that the group has done since. */
+  #receivedLate(event: Read): void {
+    const progress = this.#progressOf(event.groupIds[0]!)
+    const { delivery, skip, passedBy } = progress
+    if (delivery !== undefined) return
+    progress.delivery = deliveryOf(event)
+    const cause =
+      skip?.state === 'skipped' ? skip.note : passedBy && `client ${passedBy.clientId} committed ${passedBy.offset}`
+    if (cause) progress.voided = unsure('skipped', `${cause}; then ${OF_FORMER_OWNER}, so a handler may have seen it`)
   }
 
   #repeated(event: ClusterEvent<'repeated'>): void {
@@ -241,8 +263,9 @@ export class Story {
     if (delivery === undefined) return
     const before = delivery.repeats?.offset === event.start ? delivery.repeats.count : 0
     delivery.repeats = { offset: event.start, count: before + event.count }
+    if (event.isOfFormerOwner) return
     delivery.lastMs = event.lastMs
-    delivery.hasMemberGone = false
+    delivery.hasMemberGone = delivery.isOfFormerOwner = false
     progress.voided = undefined
   }
 
@@ -265,7 +288,8 @@ export class Story {
   }
 
   /** A commit past the record shows that a handler is done with it only if it comes from the member that got it. */
-  #settle(progress: Progress, { clientId, offset, previous = -1, ownedSinceMs = 0 }: Commit): void {
+  #settle(progress: Progress, commit: Commit): void {
+    const { clientId, memberId, transactionalId, offset, previous = -1, ownedSinceMs = 0 } = commit
     const { delivery, voided, reached = 0 } = progress
     if (voided && voided !== SET_BACK) return
     // kafkajs seeks by a commit, which then passes records that the group was never sent.
@@ -273,7 +297,12 @@ export class Story {
       previous <= this.#record.offset &&
       reached < offset &&
       this.#writes.some(({ start, end }) => start < offset && end > reached)
-    if (voided || delivery!.lastMs < ownedSinceMs) progress.voided = abandoned(`client ${clientId} committed ${offset}`)
+    // An administrator may have the client id and host of a member that has gone.
+    const isReset = memberId === '' && transactionalId === undefined && delivery!.hasMemberGone
+    if (voided || isReset || delivery!.lastMs < ownedSinceMs)
+      progress.voided = abandoned(`client ${clientId} committed ${offset}`)
+    else if (delivery!.isOfFormerOwner)
+      progress.voided = unsure('received', `${OF_FORMER_OWNER}, so its handler may not have seen it`)
     else if (isSeek) progress.voided = soughtPast(offset)
     else progress.isDone = true
   }
@@ -282,6 +311,14 @@ export class Story {
     return this.#groups.get(groupId) ?? this.#groups.set(groupId, {}).get(groupId)!
   }
 }
+
+const deliveryOf = ({ lastMs, readsCommitted, isShareFetch, isOfFormerOwner }: Read): Delivery => ({
+  lastMs,
+  isolations: [readsCommitted],
+  isAfterCommit: false,
+  isShareFetch: isShareFetch === true,
+  isOfFormerOwner: isOfFormerOwner === true,
+})
 
 const isPlain = ({ groupIds, isPresumed }: Pick<Read, 'groupIds' | 'isPresumed'>): boolean =>
   groupIds.length === 1 && !isPresumed

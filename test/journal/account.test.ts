@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Account } from '../../src/journal/account.ts'
 import type { ClusterEvent } from '../../src/journal/events.ts'
+import { Ledger } from '../../src/journal/state.ts'
 import { textOf } from '../../src/journal/text.ts'
 
 const COORDINATOR = 9
@@ -28,6 +29,7 @@ class Scene {
       revision: id,
       hasTraffic: this.hasTraffic,
       atMs: id,
+      lastMs: id,
       clientId: 'app',
       host: '::1',
       ...fields,
@@ -87,6 +89,7 @@ class Scene {
         this.commits.set(groupId, position)
         this.note(COORDINATOR, 'committed', { ...member, ...PLACE, offset: position, ...more })
       },
+      expel: () => this.note(COORDINATOR, 'departed', { ...member, how: 'expelled' }),
       die: () => {
         if (member) this.note(COORDINATOR, 'departed', { ...member, how: 'disconnected' })
         close()
@@ -94,6 +97,18 @@ class Scene {
       },
     }
     return steps
+  }
+
+  write() {
+    this.note(this.leader, 'wrote', { ...PLACE, clientId: 'shop', start: this.end, end: ++this.end })
+  }
+
+  /** Returns what a trace says of a group that has committed. */
+  stateOf(groupId: string, offset: number) {
+    this.tell()
+    const standing = { groupId, topics: ['orders'], offsets: [{ ...PLACE, offset: this.commits.get(groupId)! }] }
+    const ledger = new Ledger(this.events, [standing], { sinceMs: 0, lack: '' })
+    return ledger.fateOf({ ...PLACE, offset, timestamp: 0 }).groups[0]
   }
 
   look(offset: number) {
@@ -229,6 +244,34 @@ t.test('a member that is removed just before its first Fetch still reads for its
   scene.note(COORDINATOR, 'looked-up', { groupId: 'billing', ...PLACE, offset: -1 })
   scene.begin(scene.connect(), 0)
   t.match(scene.tell().at(-1), /^one of audit, billing /)
+})
+
+t.test('the commit of a new owner does not count for what a removed member has fetched', async (t) => {
+  for (const stepsBefore of [0, 1, 2]) {
+    const scene = new Scene()
+    const [removed, successor] = [scene.consumer('billing', false), scene.consumer('billing', false)]
+    for (const step of [removed.join, removed.fetch, () => scene.write(), removed.expel]) step()
+    const steps = [successor.join, successor.fetch, () => scene.write(), successor.fetch, successor.commit]
+    for (const step of steps.toSpliced(stepsBefore, 0, removed.fetch)) step()
+    t.match(scene.stateOf('billing', 3), { state: 'skipped', isUncertain: true, note: /^it began at 4/ })
+    t.strictSame(scene.stateOf('billing', 4), { groupId: 'billing', state: 'committed', note: null })
+  }
+})
+
+t.test('a removed member that joins again may keep its reader, which a commit shows at the latest', async (t) => {
+  for (const isSameConnection of [true, false]) {
+    const scene = new Scene()
+    const billing = scene.consumer('billing')
+    for (const step of [billing.join, billing.fetch, billing.fetch, billing.expel]) step()
+    const member = { groupId: 'billing', memberId: 'again', connection: isSameConnection ? 1 : scene.connect() }
+    const assignment = [{ topic: 'orders', partitions: [0] }]
+    scene.note(COORDINATOR, 'assigned', { ...member, cause: 'joined', assignment })
+    for (const offset of [3, 4]) {
+      for (const step of [() => scene.write(), billing.fetch, () => billing.commit(member)]) step()
+      const { state, isUncertain = false } = scene.stateOf('billing', offset)!
+      t.same([state, isUncertain], ['committed', offset === 3 && !isSameConnection])
+    }
+  }
 })
 
 t.test('the end of a first connection, which another follows at once, is not told', async (t) => {

@@ -163,6 +163,23 @@ t.test('a share group acknowledges single records', async (t) => {
   t.equal(statesOf([wrote()], { a: 10 }), 'a: skipped (it stands at 10)')
 })
 
+t.test('a record that a share group passes without accepting or rejecting it is skipped', async (t) => {
+  const stateAfter = (...facts: object[]) =>
+    fateOf([wrote(), received(['a'], { isShareFetch: true }), ...facts], { a: 10 }).groups[0]
+  const dropped = { state: 'skipped', isUncertain: true, note: /unacknowledged.*a handler may have seen it$/ }
+  t.match(stateAfter(), dropped)
+  t.match(stateAfter(acknowledged('released')), dropped)
+  t.strictSame(stateAfter(acknowledged('accepted')), { groupId: 'a', state: 'committed', note: null })
+})
+
+t.test('a reset under the client id of a member that has gone does not commit what it had fetched', async (t) => {
+  const left = { kind: 'departed', groupId: 'a', memberId: 'm', how: 'left', uncommitted: [{ ...COMMON, ...AT_5 }] }
+  const stateAfter = (...facts: object[]) => statesOf([wrote(), received(['a']), ...facts], { a: 6 })
+  t.match(stateAfter(left, committed(6, { memberId: '' })), /^a: skipped .* a handler may have seen it/)
+  t.equal(stateAfter(committed(6, { memberId: '' })), 'a: committed', 'a consumer that is no member')
+  t.equal(stateAfter(left, committed(6, { memberId: '', transactionalId: 'tx' })), 'a: committed')
+})
+
 t.test('the writer is known from the write, or from another write of the same producer', async (t) => {
   const shop = { clientId: 'shop', host: '127.0.0.1' }
   t.has(fateOf([wrote()]), { writer: shop, writerNote: null, atMs: 100 })
