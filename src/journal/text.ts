@@ -7,7 +7,7 @@ const nameOf = ({ topic, partition }: OfPartition): string => `${topic}-${partit
 
 const clientOf = ({ clientId }: { clientId: string }): string => clientId || 'a client without an id'
 
-function readerOf(event: ClusterEvent<'began' | 'received' | 'repeated'>): string {
+export function readerOf(event: ClusterEvent<'began' | 'received' | 'repeated'>): string {
   const { groupIds } = event
   if (groupIds.length === 0) return `client ${clientOf(event)}`
   const groups = groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`

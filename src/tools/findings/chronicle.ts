@@ -24,6 +24,8 @@ export interface Reading {
   readonly began: ClusterEvent<'began'>
   /** Several mean "one of them". A reader outside of groups has none. */
   groupIds: readonly string[]
+  /** Set while the connection may be of another program with the client id of a member. */
+  isPresumed: boolean
   /** The offset after the last record that it is known to have received. */
   position: number
   firstReceivedMs?: number
@@ -163,7 +165,12 @@ export class Chronicle {
   }
 
   #began(event: ClusterEvent<'began'>): Reading {
-    const reading = { began: event, groupIds: event.groupIds, position: event.offset }
+    const reading = {
+      began: event,
+      groupIds: event.groupIds,
+      isPresumed: event.isPresumed === true,
+      position: event.offset,
+    }
     this.#readings.set(reading, true)
     this.#latest.set(readerKey(event), reading)
     return reading
@@ -192,6 +199,7 @@ export class Chronicle {
     const reading = this.#readingOf(event)
     if (reading === undefined) return
     reading.groupIds = event.groupIds
+    reading.isPresumed = event.isPresumed === true
     reading.position = Math.max(reading.position, event.end)
     reading.firstReceivedMs ??= event.atMs
     for (const groupId of event.groupIds) this.#lastReceived.set(placeKey(event, groupId), event)

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import type { ClusterEvent } from '../../../src/journal/events.ts'
 import type { Client } from '../../../src/tools/client/client.ts'
 import { JournalReader } from '../../../src/tools/client/journal.ts'
+import { abandonedRecords } from '../../../src/tools/findings/checks/abandoned-records.ts'
 import { missedRecords } from '../../../src/tools/findings/checks/missed-records.ts'
 import { Chronicle } from '../../../src/tools/findings/chronicle.ts'
 import { Coverage } from '../../../src/tools/findings/coverage.ts'
@@ -61,6 +62,53 @@ for (const [name, groupsOf, found] of [
     t.equal(candidates, found)
     t.ok(looks < 30 * starts.length, `${looks} looks at readings`)
   })
+
+t.test("a presumed reader's start at the end counts for a group only once the reader is proven", async (t) => {
+  const reader = { ...CLIENT, ...ORDERS, groupIds: ['billing'] }
+  const own: ClusterEvent<'began'> = {
+    ...{ ...reader, kind: 'began', reason: 'end', commit: -1 },
+    ...{ offset: 3, logStart: 0, logEnd: 3, isEnd: true, skipped: { start: 0, end: 3 } },
+  }
+  const presumed = { ...own, isPresumed: true } as const
+  const summariesOf = async (...events: ClusterEvent[]) => {
+    const survey = {
+      ...{ chronicle: await chronicleOf(t, events), nowMs: 2, groups: new Set(['billing']), clients: [] },
+      spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 4, stable: 4 }]]),
+      client: { commands: { moveGroupToStart: () => '' } },
+      offsets: async () => [],
+      firstOf: (all: unknown[]) => all,
+      attempt: async () => ({ ageMs: 0, records: 3, unread: 0 }),
+    }
+    return (await missedRecords(survey as unknown as Survey)).map(({ summary }) => summary)
+  }
+  const missed = ['Group billing began at the end of topic orders, and missed 3 records.']
+  t.same(await summariesOf(presumed), [])
+  t.same(await summariesOf(presumed, { ...own, connection: 2 }), missed)
+  t.same(await summariesOf(presumed, { ...reader, kind: 'received', lastMs: 1, start: 3, end: 4 }), missed)
+})
+
+t.test('a presumed reader does not abandon the records that a group has left uncommitted', async (t) => {
+  const first: ClusterEvent<'began'> = {
+    ...{ ...CLIENT, ...ORDERS, kind: 'began', groupIds: ['billing'], reason: 'end', commit: -1 },
+    ...{ offset: 0, logStart: 0, logEnd: 0, isEnd: true },
+  }
+  for (const isPresumed of [true, undefined] as const) {
+    const next = { ...first, connection: 2, offset: 3, abandoned: { start: 0, end: 3 }, isPresumed }
+    let suspects = 0
+    const survey = {
+      ...{ chronicle: await chronicleOf(t, [first, next]), nowMs: 2, groups: new Set(['billing']) },
+      ...{ spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 3 }]]), judgesRepeats: true },
+      positionOf: () => ({ offset: 0 }),
+      offsets: async () => [],
+      firstOf: (all: unknown[]) => {
+        suspects = all.length
+        return []
+      },
+    }
+    await abandonedRecords(survey as unknown as Survey)
+    t.equal(suspects, isPresumed ? 0 : 1)
+  }
+})
 
 t.test('a coverage overlaps exactly the ranges that share an offset with one of its own', async (t) => {
   const all = [0, 1, 2, 3, 4].flatMap((start) => [0, 1, 2, 4].map((length) => ({ start, end: start + length })))

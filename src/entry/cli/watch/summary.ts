@@ -1,5 +1,6 @@
-import { count, listed } from '../../../base/words.ts'
+import { count } from '../../../base/words.ts'
 import { timeOf } from '../../../journal/line.ts'
+import { readerOf } from '../../../journal/text.ts'
 import type { Traffic } from '../../../journal/traffic.ts'
 
 /** A line names this many writers, and as many readers. */
@@ -10,10 +11,7 @@ export const lastMsOf = (event: Traffic): number => ('lastMs' in event ? event.l
 /** Returns the client or the group that has caused an event. */
 export function actorOf(event: Traffic): string {
   if (event.kind === 'committed' || event.kind === 'acknowledged') return event.groupId
-  const client = event.clientId || 'a client without an id'
-  if (event.kind !== 'received') return client
-  const { groupIds } = event
-  return groupIds.length > 1 ? `one of ${listed(groupIds)}` : (groupIds[0] ?? `client ${client}`)
+  return event.kind === 'received' ? readerOf(event) : event.clientId || 'a client without an id'
 }
 
 interface Action {

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { count, listed } from '../../../base/words.ts'
 import { isLookingGroup } from '../../../clients/identity.ts'
 import type { ClusterEvent } from '../../../journal/events.ts'
-import { textOf } from '../../../journal/text.ts'
+import { readerOf, textOf } from '../../../journal/text.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
 
 const MAX_LINES = 15
@@ -18,6 +18,9 @@ type Created = ClusterEvent<'topic-created'>
 export const isStart = ({ groupIds, reason, was, commit }: Began): boolean =>
   !groupIds.every(isLookingGroup) && reason !== 'continued' && (was === undefined || commit !== undefined)
 
+/** A presumed reader may be another program, so it shares no line with the group's own. */
+const whoKey = ({ groupIds, isPresumed, clientId }: Began): string => JSON.stringify([groupIds, isPresumed && clientId])
+
 /**
  * Words the new topics of each client, the start of each group, and members without a subscription. The lines wait for
  * a round without such events, since more of a start may follow.
@@ -28,7 +31,7 @@ export class EventLines {
   readonly #topics = new Map<string, Created>()
   /** By member id. */
   readonly #unsubscribed = new Map<string, ClusterEvent<'assigned'>>()
-  /** By partition and groups. After a rebalance within one start, a partition counts with its first reader. */
+  /** By partition and `whoKey`. After a rebalance within one start, a partition counts with its first reader. */
   readonly #starts = new Map<string, Began>()
   readonly #toldIds = new BoundedMap<string, true>(MAX_TOLD)
   #rounds = 0
@@ -49,7 +52,7 @@ export class EventLines {
 
   add(event: ClusterEvent): void {
     if (event.kind === 'began' && isStart(event)) {
-      const key = JSON.stringify([partitionKey(event), event.groupIds])
+      const key = `${partitionKey(event)} ${whoKey(event)}`
       if (!this.#starts.has(key)) this.#starts.set(key, event)
     } else if (event.kind === 'topic-created' && event.atMs > this.#readyMs && !this.#toldIds.has(event.topicId)) {
       this.#topics.set(event.topicId, event)
@@ -69,10 +72,7 @@ export class EventLines {
     const lines = [
       ...Array.from(groupBy([...this.#topics.values()], ({ clientId }) => clientId).values(), topicsText),
       ...new Set(Array.from(this.#unsubscribed.values(), textOf)),
-      ...Array.from(
-        groupBy([...this.#starts.values()], ({ groupIds }) => JSON.stringify(groupIds)).values(),
-        startText,
-      ),
+      ...Array.from(groupBy([...this.#starts.values()], whoKey).values(), startText),
     ]
     for (const id of [...this.#topics.keys(), ...this.#unsubscribed.keys()]) this.#toldIds.set(id, true)
     for (const events of [this.#topics, this.#unsubscribed, this.#starts]) events.clear()
@@ -111,7 +111,6 @@ function lossOf(starts: readonly Began[], how: 'skipped' | 'abandoned'): string[
 function startText(starts: Began[]): string {
   if (starts.length === 1) return textOf(starts[0]!)
   starts.sort((one, other) => one.partition - other.partition)
-  const { groupIds } = starts[0]!
   const clauses = Array.from(
     groupBy(starts, whyOf),
     ([why, alike]) =>
@@ -119,5 +118,5 @@ function startText(starts: Began[]): string {
   )
   const losses = [...lossOf(starts, 'skipped'), ...lossOf(starts, 'abandoned')]
   const loss = losses.length > 0 ? `. It will not get ${losses.join(', nor ')}` : ''
-  return `${groupIds.length > 1 ? 'one of ' : ''}${listed(groupIds)} began ${clauses.join('; ')}${loss}`
+  return `${readerOf(starts[0]!)} began ${clauses.join('; ')}${loss}`
 }

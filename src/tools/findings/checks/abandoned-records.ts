@@ -46,7 +46,7 @@ export async function abandonedRecords(survey: Survey): Promise<{ findings: Find
 
 function abandonedIn(survey: Survey, span: Span, groupId: string): Abandoned[] {
   const readings: readonly Reading[] = survey.groups.has(groupId)
-    ? survey.chronicle.readingsOf({ ...span, groupId })
+    ? survey.chronicle.readingsOf({ ...span, groupId }).filter(({ isPresumed }) => !isPresumed)
     : []
   const found: Abandoned[] = []
   // A later start that goes back gets the records after all.

@@ -74,7 +74,9 @@ function hasOlderGroup(span: Span, readings: readonly Reading[], commits: readon
 
 /** @param all the readings of the partition. There may be thousands, so none of them may cause a pass over the others. */
 function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly Reading[]): Skip[] {
-  const atEnd = all.filter(
+  // A presumed reader may have read the records for its group, but its start is not held against the group.
+  const proven = all.filter(({ isPresumed }) => !isPresumed)
+  const atEnd = proven.filter(
     ({ began }) => began.reason === 'end' && began.commit === -1 && nowMs - began.atMs <= RECENT_MS,
   )
   if (atEnd.length === 0) return []
@@ -86,15 +88,19 @@ function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly
   const readBy = (readings: readonly Reading[]) =>
     coverages.get(readings) ?? coverages.set(readings, new Coverage(readings.map(rangeOf))).get(readings)!
   const starts = groupBy(
-    all.flatMap(({ began, groupIds }) => groupIds.map((id) => ({ key: `${began.offset} ${id}`, began }))),
+    proven.flatMap(({ began, groupIds }) => groupIds.map((id) => ({ key: `${began.offset} ${id}`, began }))),
     ({ key }) => key,
+  )
+  const ofGroups = groupBy(
+    proven.filter(({ groupIds }) => groupIds.length === 1),
+    ({ groupIds }) => groupIds[0]!,
   )
   return atEnd.flatMap((reading) => {
     const { began, groupIds } = reading
     if (began.skipped === undefined || !groupIds.some((id) => groups.has(id))) return []
     const [start, end] = [Math.max(began.skipped.start, span.start), began.skipped.end]
     const own = groupIds.length === 1 ? chronicle.readingsOf({ ...span, groupId: groupIds[0]! }) : [reading]
-    const isAgain = own[0] !== reading
+    const isAgain = groupIds.length === 1 && ofGroups.get(groupIds[0]!)![0] !== reading
     if (start >= end || readBy(isAgain ? own : all).overlaps({ start, end })) return []
     // If as many connections have begun there as there are groups in question, each of them has.
     const alike = groupIds.flatMap((id) => starts.get(`${began.offset} ${id}`)!.slice(0, groupIds.length))

@@ -59,3 +59,8 @@ t.test('the repeats of one offset are told at once, and then added up', async (t
   const countsAt = (nowMs: number) => fold.next([repeated], nowMs).map((one) => one.kind === 'repeated' && one.count)
   t.same([0, 500, 1000, 5000].map(countsAt), [[40], [], [], [120]])
 })
+
+t.test('a summary keeps the doubt about a presumed reader', async (t) => {
+  const reads = [0, 1, 2, 3].map((at) => ({ ...received(at, at), isPresumed: true as const }))
+  t.same(summaries(new TrafficFold().past(reads)), ['orders client shop, perhaps for billing, received 2 offsets'])
+})

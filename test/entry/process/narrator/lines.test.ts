@@ -21,6 +21,16 @@ t.test('the partitions of one start share a line, also if they arrive in two rou
   t.notOk(lines.isWaiting)
 })
 
+t.test("the start of a presumed reader keeps its doubt, and does not replace the group's own", async (t) => {
+  const lines = new EventLines(0)
+  for (const isPresumed of [true, undefined] as const)
+    for (const partition of [0, 1]) lines.add(began({ partition, isPresumed }))
+  t.same(lines.take(true), [
+    'client app, perhaps for billing, began orders (2 partitions) at its commit',
+    'billing began orders (2 partitions) at its commit',
+  ])
+})
+
 t.test('a look, a seek and a new connection get no line, and a flood gets sixteen', async (t) => {
   const lines = new EventLines(0)
   lines.add(began({ groupIds: [] }))
