@@ -179,12 +179,17 @@ export class LeaderState {
 
   /**
    * Returns whether a follower may join the ISR. The follower's broker must be active, and must not have restarted
-   * since the follower's last fetch (KIP-903). A broker that has stepped back joins only where it is needed.
+   * since the follower's last fetch (KIP-903).
    */
   #isEligible({ brokerId, brokerEpoch }: RemoteReplica): boolean {
-    const { isActive, hasSteppedBack, brokerEpochOf } = this.#context
-    const { isr, effectiveMinIsr } = this.#partition
-    if (hasSteppedBack(brokerId) && canSpareReplica(isr.length, effectiveMinIsr)) return false
+    const { isActive, brokerEpochOf } = this.#context
+    if (this.keepsOut(brokerId)) return false
     return isActive(brokerId) && (brokerEpoch === -1 || brokerEpoch === brokerEpochOf(brokerId))
+  }
+
+  /** A broker that has stepped back joins the ISR only where it is needed. */
+  keepsOut(brokerId: number): boolean {
+    const { isr, effectiveMinIsr } = this.#partition
+    return this.#context.hasSteppedBack(brokerId) && canSpareReplica(isr.length, effectiveMinIsr)
   }
 }

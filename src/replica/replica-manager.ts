@@ -190,7 +190,7 @@ export class ReplicaManager {
         monotonicMs: () => clock.monotonicMs(),
         isAlive: (id) => this.#image.cluster.brokers.get(id)?.fenced === false,
         isActive: (id) => isActive(this.#image, id),
-        hasSteppedBack: (id) => id === this.#steppedBackId,
+        hasSteppedBack: (id) => this.hasSteppedBack(id),
         brokerEpochOf: (id) => this.#image.cluster.brokers.get(id)?.epoch,
         changed: (partition) => this.fetchers?.changed(partition),
       },
@@ -263,6 +263,10 @@ export class ReplicaManager {
     this.fetchers?.restart(restarted)
     if (this.#isLeaving) this.fetchers?.stop(this.#left(changes))
     this.fetchers?.resize(this.#hosted.all())
+  }
+
+  hasSteppedBack(brokerId: number): boolean {
+    return brokerId === this.#steppedBackId
   }
 
   /** Names the broker that has stepped back, which leaders do not wait for (ADR 27). */

@@ -57,7 +57,8 @@ class FetchOperation {
   #checkPremises(): void {
     const { replicaId, replicaEpoch, apiVersion } = this.#request
     const { brokers } = this.#manager.image.cluster
-    this.#set.assume([replicaId, replicaEpoch, apiVersion, this.#rackId, brokers])
+    const hasSteppedBack = this.#manager.hasSteppedBack(replicaId)
+    this.#set.assume([replicaId, replicaEpoch, apiVersion, hasSteppedBack, this.#rackId, brokers])
   }
 
   /** Whether a later Fetch of the session has arrived. This one is then answered with an error. */
@@ -83,8 +84,10 @@ class FetchOperation {
   #isQuiet(entry: FetchEntry, partition: Partition): boolean {
     const request = this.#request
     if (request.isRepair || (this.#set.isIncremental && !isKnown(entry, partition))) return false
-    if (isFollower(request))
-      return entry.fetchOffset === partition.log.logEndOffset && partition.isr.includes(request.replicaId)
+    if (isFollower(request)) {
+      if (entry.fetchOffset !== partition.log.logEndOffset) return false
+      return partition.isr.includes(request.replicaId) || partition.leaderState!.keepsOut(request.replicaId)
+    }
     if (entry.fetchOffset < (partition.stableOffsets ?? partition).highWatermark) return false
     return this.#rackId === '' || followersInRack(partition, this.#rackId, this.#manager.image).length === 0
   }

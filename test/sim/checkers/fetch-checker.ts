@@ -1,3 +1,4 @@
+import { canSpareReplica } from '../../../src/metadata/spare-replica.ts'
 import type { ReplicaManager } from '../../../src/replica/replica-manager.ts'
 import type { FetchEntry } from '../../../src/replica/serve/fetch-entry.ts'
 import { isFollower, readAll } from '../../../src/replica/serve/fetch-read.ts'
@@ -49,12 +50,14 @@ export class FetchChecker implements Checker {
 
   #compare({ host, replicas, request, arrivedMs }: Pass, skipped: readonly FetchEntry[]): void {
     this.#world.count(`passes over quiet partitions: ${isFollower(request) ? 'followers' : 'consumers'}`)
-    const outcome = readAll(replicas, request, skipped, (place, { topic, index, leaderState, isr, log }) => {
+    const outcome = readAll(replicas, request, skipped, (place, partition) => {
       if (!isFollower(request)) return
+      const { topic, index, leaderState, isr, effectiveMinIsr, log } = partition
       const { fetchOffset, logStartOffset } = skipped[place]!
       const remote = leaderState!.remote(request.replicaId)!
+      const isSpare = replicas.hasSteppedBack(remote.brokerId) && canSpareReplica(isr.length, effectiveMinIsr)
       must(
-        isr.includes(remote.brokerId) &&
+        (isr.includes(remote.brokerId) || isSpare) &&
           fetchOffset === log.logEndOffset &&
           remote.logEndOffset === fetchOffset &&
           remote.logStartOffset === logStartOffset &&
