@@ -131,6 +131,11 @@ export class ActiveFault implements Fault {
     return wanted === undefined || wanted === clientId
   }
 
+  /** Whether the fault names a client id with which nodes replicate or send heartbeats. */
+  get isForNode(): boolean {
+    return /^(?:broker|raft-client)-\d/.test(this.#options.clientId ?? '')
+  }
+
   /**
    * Returns whether the request should really be executed, even though the client will see an injected error or a
    * closed connection.

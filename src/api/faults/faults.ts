@@ -105,6 +105,10 @@ export class InjectedFaults implements Faults {
     return this.#active.length === 0
   }
 
+  get hasNodeFaults(): boolean {
+    return this.#active.some(({ isForNode }) => isForNode)
+  }
+
   #add(api: string, effect: Effect, what: string, options: FaultOptions): Fault {
     const key = apiKeyOf(api)
     checkFaultOptions(api, effect, options)

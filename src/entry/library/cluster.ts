@@ -104,7 +104,7 @@ export class Cluster {
     const links = new NodeLinks(system.network, system.timers)
     const clients = new ConnectedClients(system.clock, common)
     const restarts = new Restarts({
-      hasFaults: () => this.controls!.faults.list().length > 0,
+      hasNodeFaults: () => this.#instruments!.hasNodeFaults,
       links,
       timers: system.timers,
       warnings: this.#warnings,

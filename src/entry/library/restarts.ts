@@ -1,7 +1,15 @@
 import type { Logger } from '../../base/logger.ts'
 import { endOfTurn, type Timers } from '../../base/time.ts'
 import type { ClusterView, FaultyNodes } from '../../tools/initial-data/local-cluster/cluster-view.ts'
-import { backlogOf, CAUGHT_UP_WITHIN_MS, lateBroker } from '../../tools/initial-data/local-cluster/readiness.ts'
+import {
+  anyPartition,
+  backlogOf,
+  CAUGHT_UP_WITHIN_MS,
+  isUnthrottled,
+  lateBroker,
+  lateForReplacement,
+  type PartitionFilter,
+} from '../../tools/initial-data/local-cluster/readiness.ts'
 import type { ClusterMember } from './cluster-member.ts'
 import type { NodeLinks } from './node-links.ts'
 
@@ -10,22 +18,13 @@ const STARTED_WITHIN_MS = 60_000
 /** A test that slows replication on purpose must go on within the 5 seconds that its runner gives it. */
 const HINDERED_WITHIN_MS = 1000
 
-const hasThrottle = ({ connectedBrokers }: ClusterView): boolean =>
-  connectedBrokers.some(({ replicas }) =>
-    [...replicas.partitions()].some(
-      ({ log: { config } }) =>
-        config['leader.replication.throttled.replicas'].length > 0 ||
-        config['follower.replication.throttled.replicas'].length > 0,
-    ),
-  )
-
 interface RestartsOptions {
   readonly links: NodeLinks
   readonly timers: Timers
   readonly warnings: Logger
   nodes(): readonly ClusterMember[]
   view(): ClusterView
-  hasFaults(): boolean
+  hasNodeFaults(): boolean
 }
 
 /** Knows which nodes a test has taken down or cut off, and brings them back. */
@@ -65,20 +64,29 @@ export class Restarts implements FaultyNodes {
     }
     const others = [...this.#pending].flatMap(([start, id]) => (this.isIsolated(id) ? [] : start))
     await this.#started(Promise.all([starting, Promise.allSettled(others)]))
-    const view = this.#options.view()
-    await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => (node.isRunning ? lateBroker(view) : undefined))
+    await this.#caughtUp(node, (counts) => lateBroker(this.#options.view(), counts))
   }
 
   /** Waits until a node that was healed or released is in sync. It never rejects, since a test need not await it. */
   async rejoined(node: ClusterMember): Promise<void> {
-    const { hasFaults, warnings } = this.#options
     const view = this.#options.view()
     const backlog = backlogOf(view, node.id)
-    const limitMs = hasFaults() || hasThrottle(view) || !this.hasQuorum() ? HINDERED_WITHIN_MS : CAUGHT_UP_WITHIN_MS
-    const left = await view.waits.obstacleAfter(limitMs, () => {
-      if (!node.isRunning || this.isIsolated(node.id)) return undefined
-      return [...this.#pending.values()].includes(node.id) ? 'it is starting' : (lateBroker(view) ?? backlog())
+    await this.#caughtUp(node, (counts) => {
+      if (this.isIsolated(node.id)) return undefined
+      if ([...this.#pending.values()].includes(node.id)) return 'it is starting'
+      return lateBroker(view, counts) ?? backlog(counts)
     })
+  }
+
+  /** Waits until `obstacle` is gone, or warns. What the test hinders on purpose gets the shorter time limit. */
+  async #caughtUp(node: ClusterMember, obstacle: (counts: PartitionFilter) => string | undefined): Promise<void> {
+    const { hasNodeFaults, warnings } = this.#options
+    const { waits } = this.#options.view()
+    const look = (counts: PartitionFilter) => (node.isRunning ? obstacle(counts) : undefined)
+    if ((await waits.obstacleAfter(HINDERED_WITHIN_MS, () => look(anyPartition))) === undefined) return
+    const unhindered = () => (hasNodeFaults() || !this.hasQuorum() ? undefined : look(isUnthrottled))
+    const stuck = await waits.obstacleAfter(CAUGHT_UP_WITHIN_MS - HINDERED_WITHIN_MS, unhindered)
+    const [left, limitMs] = stuck ? [stuck, CAUGHT_UP_WITHIN_MS] : [look(anyPartition), HINDERED_WITHIN_MS]
     if (left !== undefined) warnings.warn(`node ${node.id} has not caught up after ${limitMs} ms: ${left}`)
   }
 
@@ -88,7 +96,7 @@ export class Restarts implements FaultyNodes {
     await Promise.all(nodes().map(({ stopping }) => stopping))
     for (const node of nodes()) if (!node.isRunning) void this.#begin(node)
     await this.#started(Promise.all(this.#pending.keys()))
-    await view().waits.untilNo(() => lateBroker(view()), 'the ISRs are not full', {}, STARTED_WITHIN_MS)
+    await view().waits.untilNo(() => lateForReplacement(view()), 'the nodes are not in sync', {}, STARTED_WITHIN_MS)
   }
 
   #begin(node: ClusterMember): Promise<void> {

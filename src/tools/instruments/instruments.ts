@@ -13,7 +13,13 @@ import { type InitialData, writeInitialData } from '../initial-data/initial-data
 import { moveLeader, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
 import { ClusterView, type FaultyNodes } from '../initial-data/local-cluster/cluster-view.ts'
 import { produce } from '../initial-data/local-cluster/produce.ts'
-import { CAUGHT_UP_WITHIN_MS, coordinatorsReady, lateBroker } from '../initial-data/local-cluster/readiness.ts'
+import {
+  CAUGHT_UP_WITHIN_MS,
+  coordinatorsReady,
+  isUnthrottled,
+  lateBroker,
+  lateForReplacement,
+} from '../initial-data/local-cluster/readiness.ts'
 import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import type { HttpChaos } from './chaos-routes.ts'
@@ -152,6 +158,11 @@ export class Instruments {
     this.#view.waits.abort()
   }
 
+  /** Whether a fault hits requests between nodes. */
+  get hasNodeFaults(): boolean {
+    return this.#faults.hasNodeFaults
+  }
+
   get #wallMs(): number {
     return this.#system.clock.wallMs() + this.#shift.aheadMs
   }
@@ -179,7 +190,7 @@ export class Instruments {
       }),
       activity: this.#activity.activity,
       findings: async (options) => {
-        if (this.#faults.isEmpty) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view))
+        if (!this.hasNodeFaults) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view, isUnthrottled))
         return (await import('./findings.ts')).findingsOf(
           view,
           this.#system,
@@ -236,6 +247,7 @@ export class Instruments {
       await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
       this.#activity.beginAfter('reset')
     })
+    if (withNodes) await this.#view.waits.untilNo(() => lateBroker(this.#view), 'the ISRs are not full')
   }
 
   /** Runs `replace` when the cluster has settled, and while the requests of clients wait. */
@@ -246,7 +258,7 @@ export class Instruments {
     const hint = faulty && `${faulty}; reset({ nodes: true }) heals and starts all nodes`
     if (hint) this.#options.logger.warn(hint)
     try {
-      await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => lateBroker(view))
+      await view.waits.patiently(CAUGHT_UP_WITHIN_MS, () => lateForReplacement(view))
       // A single node may be part of a cluster whose other coordinators it cannot see.
       await (view.faultyNodes ? coordinatorsReady(view) : view.brokers[0]!.settled())
       await pause.during(async () => {

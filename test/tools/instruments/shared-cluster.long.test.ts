@@ -102,3 +102,44 @@ t.test('a cluster whose brokers are its controllers', async (t) => {
     }
   })
 })
+
+/** Restarts broker 3 so that it lacks records of `orders`, and returns a function that takes the new warnings. */
+async function restartBehind(t: Test, cluster: RunningCluster): Promise<() => string> {
+  const written = t.capture(process.stderr, 'write', () => true)
+  const warnings = () =>
+    written()
+      .map(({ args }) => String(args[0]))
+      .join('')
+  await cluster.node(3).stop()
+  // A throttle lets one batch through in each quota window.
+  for (let batch = 0; batch < 30; batch++) await cluster.produce('orders', ['x'.repeat(1000)])
+  await cluster.node(3).start()
+  t.match(warnings(), 'node 3 has not caught up after 1000 ms')
+  return warnings
+}
+
+const REPLACEMENTS: Record<string, (cluster: RunningCluster) => Promise<void>> = {
+  'restore()': (cluster) => cluster.restore(),
+  'reset()': (cluster) => cluster.reset(),
+  'reset({ nodes: true })': (cluster) => cluster.reset({ nodes: true }),
+}
+
+for (const [name, replace] of Object.entries(REPLACEMENTS)) {
+  t.test(`a throttled follower holds up neither start() nor ${name}`, async (t) => {
+    const config = { 'follower.replication.throttled.rate': 1, 'replica.fetch.max.bytes': 1 }
+    const orders = { config: { 'follower.replication.throttled.replicas': '0:3' } }
+    const cluster = await start(t, { controllers: 1, topics: { orders, other: {} }, config })
+    await cluster.snapshot()
+    const warnings = await restartBehind(t, cluster)
+    await cluster.waitForPartition('other', 0, AT_ONCE)
+    await replace(cluster)
+    t.notMatch(warnings(), 'is not in sync for orders-0')
+    t.ok(await cluster.waitForPartition('orders', 0, AT_ONCE))
+  })
+}
+
+t.test('a fault in the fetches of a follower does not hold up start()', async (t) => {
+  const cluster = await start(t, { controllers: 1 })
+  cluster.faults.error('Fetch', 'KAFKA_STORAGE_ERROR', { clientId: 'broker-3-fetcher' })
+  await restartBehind(t, cluster)
+})

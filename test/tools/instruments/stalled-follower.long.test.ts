@@ -28,6 +28,18 @@ t.test('a stalled follower holds the high watermark back until it is released', 
   t.strictSame(valuesOf(await messages('ledger')), ['a', 'b'])
 })
 
+t.test('heal() of a leader resolves when the records that it took with acks=1 are visible', async (t) => {
+  const { node, port } = await ledByFirst(t)
+  const values = ['a']
+  for (const value of ['b', 'c', 'd']) {
+    node(1).isolate()
+    t.equal((await produce(port, 'ledger', [value], 1)).errorCode, ErrorCode.NONE)
+    await node(1).heal()
+    values.push(value)
+    t.strictSame(await consume(port, 'ledger'), values)
+  }
+})
+
 t.test('the clock takes a stalled follower out of the ISR once it has lacked a record for long enough', async (t) => {
   const { node, port, clock, isrIs, waitForPartition } = await ledByFirst(t)
   await node(3).stall()

@@ -23,7 +23,7 @@ export interface FaultyNodes {
   hasQuorum(): boolean
   /** Returns undefined if there are none. */
   describe(): string | undefined
-  /** Heals and starts all of them, and waits for full ISRs. */
+  /** Heals and starts all of them, and waits until the cluster is ready for a reset. */
   repair(): Promise<void>
 }
 

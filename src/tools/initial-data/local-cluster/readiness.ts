@@ -2,13 +2,23 @@
 import { INTERNAL_TOPICS } from '../../../api/internal-topics.ts'
 import type { PartitionImage } from '../../../metadata/image.ts'
 import type { BrokerPart } from '../../../node/broker/broker-part.ts'
+import type { Partition } from '../../../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /** A follower that is throttled, or whose fetches a test fails, may never catch up. */
 export const CAUGHT_UP_WITHIN_MS = 10_000
 
+/** Selects the partitions that a wait is about, by their leader replicas. */
+export type PartitionFilter = (led: Partition) => boolean
+
+export const anyPartition: PartitionFilter = () => true
+
+export const isUnthrottled: PartitionFilter = ({ log: { config } }) =>
+  config['leader.replication.throttled.replicas'].length === 0 &&
+  config['follower.replication.throttled.replicas'].length === 0
+
 /** Names a broker that can join an ISR and has not, or that does not know the present ISRs. */
-export function lateBroker(view: ClusterView): string | undefined {
+export function lateBroker(view: ClusterView, counts = anyPartition): string | undefined {
   if (!view.faultyNodes?.hasQuorum()) return undefined
   if (view.findController() === undefined) return 'there is no active controller'
   const { image, connectedBrokers } = view
@@ -18,11 +28,17 @@ export function lateBroker(view: ClusterView): string | undefined {
   }
   for (const { name, partitions } of image.topics.byName.values()) {
     for (const partition of partitions.values()) {
-      const late = lateFollower(connectedBrokers, name, partition)
+      const late = lateFollower(connectedBrokers, name, partition, counts)
       if (late !== undefined) return late
     }
   }
   return undefined
+}
+
+/** Like `lateBroker`, before a reset or a restore. The ISRs of the topics that it deletes do not matter. */
+export function lateForReplacement(view: ClusterView): string | undefined {
+  const deleted = new Set(view.faultyNodes?.hasQuorum() ? view.topics.map(({ name }) => name) : [])
+  return lateBroker(view, (led) => !deleted.has(led.topic) && isUnthrottled(led))
 }
 
 /** Names one of `brokers` that is catching up with another one in this partition. */
@@ -30,9 +46,10 @@ export function lateFollower(
   brokers: readonly BrokerPart[],
   topic: string,
   { index, leader }: PartitionImage,
+  counts = anyPartition,
 ): string | undefined {
   const led = brokers.find(({ nodeId }) => nodeId === leader)?.replicas.partition(topic, index)
-  if (!led?.isLeader) return undefined
+  if (!led?.isLeader || !counts(led)) return undefined
   const late = brokers.find(({ nodeId, replicas }) => {
     if (led.leaderState!.remote(nodeId) === undefined || replicas.fetchers?.isStalled) return false
     // A follower joins the ISR before it learns of the log start. As the leader it would serve deleted records.
@@ -43,10 +60,10 @@ export function lateFollower(
 }
 
 /**
- * Returns a check that names a partition in which a broker lacks records that the leader has now. A follower that was
- * held up only briefly is still in the ISR, and holds the high watermark back.
+ * Returns a check that names a partition of a broker in which the records that the leader has now are not replicated. A
+ * follower that was held up only briefly is still in the ISR, and holds the high watermark back.
  */
-export function backlogOf(view: ClusterView, nodeId: number): () => string | undefined {
+export function backlogOf(view: ClusterView, nodeId: number): (counts: PartitionFilter) => string | undefined {
   const ends = view.connectedBrokers.flatMap((broker) =>
     Array.from(broker.replicas.partitions(), (led) => ({
       broker,
@@ -55,14 +72,19 @@ export function backlogOf(view: ClusterView, nodeId: number): () => string | und
       term: led.leaderState,
     })),
   )
-  return () => {
+  return (counts) => {
     const brokers = view.connectedBrokers
-    if (!brokers.some((one) => one.nodeId === nodeId && !one.replicas.fetchers?.isStalled)) return undefined
-    const late = ends.find(
-      ({ broker, led, end, term }) =>
-        brokers.includes(broker) && led.leaderState === term && (term?.remote(nodeId)?.logEndOffset ?? end) < end,
-    )?.led
-    return late && `broker ${nodeId} lacks records of ${late.topic}-${late.index}`
+    const fetches = (id: number) => brokers.some((one) => one.nodeId === id && !one.replicas.fetchers?.isStalled)
+    for (const { broker, led, end, term } of ends) {
+      if (term === undefined || led.leaderState !== term || !brokers.includes(broker) || !counts(led)) continue
+      const name = `${led.topic}-${led.index}`
+      if (broker.nodeId === nodeId) {
+        const canAdvance = led.hasEnoughInSync && led.isr.every((id) => id === nodeId || fetches(id))
+        if (canAdvance && led.highWatermark < end) return `the followers of broker ${nodeId} lack records of ${name}`
+      } else if (fetches(nodeId) && (term.remote(nodeId)?.logEndOffset ?? end) < end)
+        return `broker ${nodeId} lacks records of ${name}`
+    }
+    return undefined
   }
 }
 
