@@ -143,3 +143,15 @@ t.test('a fault in the fetches of a follower does not hold up start()', async (t
   cluster.faults.error('Fetch', 'KAFKA_STORAGE_ERROR', { clientId: 'broker-3-fetcher' })
   await restartBehind(t, cluster)
 })
+
+t.test('moveLeader() to the present leader resolves when all brokers know it as the preferred one', async (t) => {
+  const cluster = await start(t, { controllers: 1 })
+  await cluster.node(3).stop()
+  await cluster.node(3).start()
+  cluster.faults.delay('Fetch', 100, { clientId: 'raft-client-3' })
+  for (const partition of [0, 1, 2]) {
+    const { leader } = await cluster.waitForPartition('orders', partition)
+    await cluster.moveLeader('orders', partition, leader)
+    t.equal((await cluster.waitForPartition('orders', partition, { leader, timeoutMs: 0 })).replicas[0], leader)
+  }
+})

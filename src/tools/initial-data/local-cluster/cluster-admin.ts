@@ -68,7 +68,8 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
     expectNone(errorCode, what)
   for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
     if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
-  await applied(view, (image) => partitionIn(image)?.leader === nodeId)
+  // If the node already led, only the order of the replicas has changed.
+  await applied(view, (image) => partitionIn(image)?.leader === nodeId && partitionIn(image)!.replicas[0] === nodeId)
   // The new leader knows its high watermark once its followers have fetched, which a stalled one does not.
   await view.waits.patiently(WITHIN_MS, () =>
     view.stalledBrokers.length > 0 || view.findLeader(topic, index) ? undefined : `${topic}-${index} has no leader`,
