@@ -3,7 +3,7 @@ import type { Clock } from '../../base/time.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../initial-data/local-cluster/groups.ts'
 import { missingCoordinator } from '../initial-data/local-cluster/readiness.ts'
-import { checkNames, checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { checkNames, checkOptionNames, type Subject } from '../initial-data/local-cluster/waits.ts'
 import type { IdleWaitOptions } from './controls.ts'
 import { offsetsOrLag } from './group-waits.ts'
 import { heldBack } from './message-waits.ts'
@@ -25,6 +25,11 @@ interface Quiet {
   leftMs: number
 }
 
+interface Unfinished {
+  readonly cause: string
+  readonly subject?: Subject
+}
+
 /**
  * Waits until the groups have caught up both before and after a time without writes. They are asked one after the
  * other, but since no log has grown in between, their answers hold at one moment.
@@ -42,6 +47,7 @@ export async function waitForIdle(
     throw new RangeError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
   let quiet: Quiet | undefined
   let lastWrite = ''
+  let unfinished: Unfinished | undefined
   const notQuiet = (): string => `there were no ${quietMs} ms without writes${lastWrite}`
   const writeSince = (before: Quiet, ends: Quiet['ends']): string | undefined => {
     const grown = [...ends.keys()].find((name) => ends.get(name) !== before.ends.get(name))
@@ -55,7 +61,8 @@ export async function waitForIdle(
     const before = quiet
     quiet = undefined
     const topics = await finishedTopics(view, groups)
-    if (typeof topics === 'string') return withRefusal(view, topics)
+    unfinished = topics instanceof Set ? undefined : topics
+    if (!(topics instanceof Set)) return withRefusal(view, topics.cause)
     const ends = (groups ? undefined : comingWrite(view, coming, quietMs)) ?? endsOf(view, topics)
     if (typeof ends === 'string') return ends
     const write = before && writeSince(before, ends)
@@ -64,7 +71,7 @@ export async function waitForIdle(
     quiet = { ends, attempts: coming.attempts, lookedMs: clock.monotonicMs(), leftMs: quietMs }
     return notQuiet()
   }
-  await view.waits.untilNo(obstacle, 'the application is not idle', options)
+  await view.waits.untilNo(obstacle, 'the application is not idle', options, undefined, () => unfinished?.subject)
 }
 
 function hasPassed(quiet: Quiet, nowMs: number): boolean {
@@ -81,24 +88,28 @@ function comingWrite(view: ClusterView, coming: ComingWrites, quietMs: number): 
 }
 
 /** Returns the topics whose writes matter, or what a group or a transaction has not finished. */
-async function finishedTopics(view: ClusterView, named: readonly string[] | undefined): Promise<Set<string> | string> {
+async function finishedTopics(
+  view: ClusterView,
+  named: readonly string[] | undefined,
+): Promise<Set<string> | Unfinished> {
   const missing = missingCoordinator(view)
-  if (missing !== undefined) return missing
+  if (missing !== undefined) return { cause: missing }
   const groupIds = named ?? (await groupsWithMembers(view))
-  if (groupIds === undefined) return 'a coordinator is loading its groups'
+  if (groupIds === undefined) return { cause: 'a coordinator is loading its groups' }
   const topics = new Set(named ? [] : view.topics.map(({ name }) => name))
   for (const groupId of groupIds) {
     const group = await findGroup(view, groupId)
     // Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet.
     if (group?.state === 'Stable' && !group.topics.some((name) => view.findTopic(name))) continue
     const offsets = await offsetsOrLag(view, groupId, group)
-    if (typeof offsets === 'string') return `group ${groupId} has not caught up: ${offsets}`
+    if (typeof offsets === 'string')
+      return { cause: `group ${groupId} has not caught up: ${offsets}`, subject: { groupId } }
     for (const name of [...group!.topics, ...offsets.map(({ topic }) => topic)]) topics.add(name)
   }
   const open = view.connectedBrokers
     .flatMap((broker) => transactionsOf(broker, UNFINISHED))
     .find(({ partitions }) => named === undefined || partitions.some(({ topic }) => topics.has(topic)))
-  return open === undefined ? topics : `transaction ${open.transactionalId} is open`
+  return open === undefined ? topics : { cause: `transaction ${open.transactionalId} is open` }
 }
 
 /** Returns the log end of each partition, or why consumers cannot read that far. */

@@ -207,7 +207,9 @@ t.test('waitForIdle follows a loop, outlasts a write after the commit, and names
 
   billing.consumer.pause([{ topic: 'orders' }])
   await broker.produce('orders', ['1'])
-  await t.rejects(broker.waitForIdle(SOON), { message: /group billing .* offset 6 in orders-0, which ends at 7/ })
+  await t.rejects(broker.waitForIdle(SOON), {
+    message: /group billing .* offset 6 in orders-0, which ends at 7\n.*billing committed/s,
+  })
   await t.rejects(broker.waitForIdle({ ...SOON, groups: ['biling'] }), { message: /no consumer has joined it/ })
   await t.rejects(broker.waitForIdle({ quietMs: -1 }), { message: /^quietMs must be/ })
   const control = (...args: string[]) => runCommand(['control', ...args, '--at', broker.controlsUrl!])

@@ -40,6 +40,8 @@ const SLOW = { afterLooks: 50, lookAgainMs: 20 }
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
 export type Subject = { readonly topic: string } | { readonly groupId: string }
+/** A wait for several groups knows only as it goes which of them it is about. */
+type SubjectOf = Subject | (() => Subject | undefined)
 
 type Tell = (text: string, history?: readonly string[]) => void
 
@@ -76,7 +78,7 @@ export class Waits {
     look: () => T | undefined | Promise<T | undefined>,
     progress: Progress,
     options: WaitOptions = {},
-    subject?: Subject,
+    subject?: SubjectOf,
     defaultMs = this.#untilMs,
   ) {
     let hasEnded = false
@@ -103,13 +105,14 @@ export class Waits {
     state: string,
     options: WaitOptions = {},
     defaultMs = this.#untilMs,
+    subject?: SubjectOf,
   ): Promise<void> {
     let cause: string | undefined
     const look = async (): Promise<true | undefined> => {
       cause = await obstacle()
       return cause === undefined || undefined
     }
-    await this.until(look, () => [state, cause], options, undefined, defaultMs)
+    await this.until(look, () => [state, cause], options, subject, defaultMs)
   }
 
   /** Like `untilNo`, for a cluster that a test may keep from settling on purpose: it warns, but does not time out. */
@@ -149,7 +152,7 @@ export class Waits {
     progress: Progress,
     options: WaitOptions,
     defaultMs = Infinity,
-    subject?: Subject,
+    subjectOf?: SubjectOf,
   ): Promise<T> {
     const { timeoutMs = defaultMs } = options
     const describe = (when: string) => {
@@ -158,6 +161,7 @@ export class Waits {
     }
     const tell = (when: string, use: Tell) => {
       const text = describe(when)
+      const subject = typeof subjectOf === 'function' ? subjectOf() : subjectOf
       if (subject === undefined) return use(text)
       this.historyOf(subject).then(
         (history) => use(text, history),
