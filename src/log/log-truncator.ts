@@ -132,7 +132,7 @@ export class LogTruncator {
   /** Sets aside the last segments. The newest goes first, so that a crash leaves no gap in the log. */
   #moveAside(gone: readonly Segment[], aside: SetAsideWriter): void {
     const { segments, dir, logEndOffset: end, queue } = this.#log
-    assert(queue.isEmpty, `${dir} has unwritten records, which would not be set aside`)
+    assert(queue.isEmpty, `${dir} has unwritten records, which would not be quarantined`)
     const isDeleted = (segment: Segment) => (segments.next(segment)?.baseOffset ?? end) <= this.#log.logStartOffset
     const filled = gone.filter((segment) => segment.sizeBytes > 0 && !isDeleted(segment))
     const files = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))

@@ -137,7 +137,7 @@ export class SetAside {
   /** Begins an entry for records of the log in `partitionDir`. Close or discard it. */
   open(partitionDir: string, { start, end, reason }: CutRecords): SetAsideWriter {
     const of = parseDirName(path.basename(partitionDir))
-    assert(of !== undefined && start >= 0 && start <= end, `cannot set aside ${start} to ${end} of ${partitionDir}`)
+    assert(of !== undefined && start >= 0 && start <= end, `cannot quarantine ${start} to ${end} of ${partitionDir}`)
     const { topic, partition } = of
     const logDir = path.dirname(partitionDir)
     const entries = this.load(logDir)
@@ -146,9 +146,9 @@ export class SetAside {
     const onReport = ({ dir, wasFull }: Written): void => {
       const fields = { topic, partition, start, end, reason, dir }
       if (wasFull)
-        this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
-      else if (IS_LOSS[reason]) this.#logger.error('set aside records that may have been committed', fields)
-      else this.#logger.info('set aside records as a precaution', fields)
+        this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot quarantine records: the disk is full', fields)
+      else if (IS_LOSS[reason]) this.#logger.error('quarantined records that may have been committed', fields)
+      else this.#logger.info('quarantined records as a precaution', fields)
     }
     const list = ({ dir, exists, bytes }: Written): void => {
       if (!exists) return
@@ -214,7 +214,7 @@ export class SetAside {
         if (entries.size > 0) yield* remove(logDir, entries)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
-        this.#logger.warn('cannot remove records that were set aside', { dir: logDir, reason: error.message })
+        this.#logger.warn('cannot remove quarantined records', { dir: logDir, reason: error.message })
       }
     }
   }
@@ -258,7 +258,7 @@ export class SetAside {
     }
     if (entry.isLoss || isMetadata(entry)) {
       const cause = 'they exceed odradek.set.aside.retention.bytes or half of the free space'
-      this.#logger.warn(`removed records that were set aside: ${cause}`, { dir, bytesLeft: entry.bytes })
+      this.#logger.warn(`removed quarantined records: ${cause}`, { dir, bytesLeft: entry.bytes })
     }
     return before - entry.bytes
   }
@@ -267,7 +267,7 @@ export class SetAside {
     yield* removeTree(this.#disk, entry.dir)
     entries.delete(entry)
     if (entry.isLoss || (isMetadata(entry) && entry.bytes > 0))
-      this.#logger.warn('removed old records that were set aside', { dir: entry.dir })
+      this.#logger.warn('removed old quarantined records', { dir: entry.dir })
     yield
   }
 }

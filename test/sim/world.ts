@@ -23,8 +23,8 @@ const SLICE_MS = 250
 /** The simulator counts how often the nodes log a line that starts with one of these texts. */
 const COUNTED_LINES = [
   ['copying a compacted log anew', 'copies anew'],
-  ['set aside records that may', 'losses set aside'],
-  ['set aside records as a', 'precautions set aside'],
+  ['quarantined records that may', 'losses set aside'],
+  ['quarantined records as a', 'precautions set aside'],
   ['this broker hands its partitions over', 'step-backs'],
   ['compacted a log', 'compactions'],
   ['a log has a gap that compaction or retention', 'doubtful gaps'],

@@ -80,17 +80,17 @@ export const START_OPTIONS = {
   },
   restore: {
     type: 'string',
-    describe: 'bring the topics of tiered storage back into an empty cluster; takes an id if clusters share the store',
+    describe: 'bring the topics of tiered storage back into an empty cluster; takes an id if clusters share a bucket',
   },
   rehearse: {
     type: 'boolean',
     implies: 'restore',
-    describe: 'let --restore only read the store, whose cluster may be running; new records stay on the disk',
+    describe: 'let --restore only read remote storage, whose cluster may be running; new records stay on the disk',
   },
   'accept-loss': {
     type: 'boolean',
     implies: 'restore',
-    describe: 'let --restore give up the segments that the store has lost',
+    describe: 'let --restore give up the segments that remote storage has lost',
   },
   'schema-registry': {
     type: 'string',

@@ -92,7 +92,7 @@ const recoverOptions = (yargs: Argv) =>
     type: 'string',
     array: true,
     default: [],
-    describe: "also read this copy of another node's __cluster_metadata-0, and what is set aside beside it",
+    describe: "also read this copy of another node's __cluster_metadata-0, and the quarantined files beside it",
   })
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)

@@ -96,11 +96,11 @@ function factsOf(disk: Disk, dir: string): Partial<LogFacts> {
 function* problemsIn({ ranges, missingEnd, lost, outdated, behindTear, endOffset }: Verdict): Generator<Problem> {
   const offsets = ({ start, end }: Offsets) => `the offsets ${start} to ${end - 1}`
   for (const file of outdated)
-    yield { file: path.basename(file), problem: 'the log begins after it; the next start sets it aside' }
+    yield { file: path.basename(file), problem: 'the log begins after it; the next start quarantines it' }
   for (const file of behindTear)
     yield {
       file: path.basename(file),
-      problem: `a torn write ends the log at offset ${endOffset}; the next start sets it aside`,
+      problem: `a torn write ends the log at offset ${endOffset}; the next start quarantines it`,
     }
   for (const range of ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)) {
     const doubt = range.mayBeExpired ? ', unless the retention of another program has removed it' : ''

@@ -73,7 +73,7 @@ async function settle(logs: readonly LogOptions[], { execute, force, print }: Ac
   for (const { log, behindTear, endOffset } of verdicts)
     if (behindTear.length > 0)
       print(
-        `${basename(log.dir)}: a torn write ends the log at offset ${endOffset}; a start sets the later records aside`,
+        `${basename(log.dir)}: a torn write ends the log at offset ${endOffset}; a start quarantines the later records`,
       )
   if (ranges.length === 0)
     return print(`No ${ends.length > 0 ? 'other ' : ''}records are damaged. Logs checked: ${logs.length}.`)

@@ -8,7 +8,7 @@ import type { Undecidable } from './undecidable.ts'
 
 const HOLDS_RECORDS = /(\.log(\.swap|\.salvaged)?|\d\.checkpoint|-\d+)$/
 const ABSTAIN_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-abstain`
-const REPORT = /\baside\b/
+const REPORT = /\bquarantine/
 
 /**
  * Checks, whenever a node has cut, removed or renamed a file, that each committed record is still intact in the log of
