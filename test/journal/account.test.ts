@@ -212,6 +212,19 @@ t.test('a start says why it is where it is', async (t) => {
   )
 })
 
+t.test('a look-up explains only the first start of a reader', async (t) => {
+  const scene = new Scene()
+  scene.consumer('billing').join()
+  const connection = scene.connect()
+  scene.begin(connection, 3)
+  scene.begin(connection, 0, { was: 3 })
+  scene.tell()
+  t.same(
+    scene.events.flatMap((event) => (event.kind === 'began' ? event.reason : [])),
+    ['end', 'seek'],
+  )
+})
+
 t.test('a change of leader is no new start', async (t) => {
   const scene = new Scene()
   const billing = scene.consumer('billing')

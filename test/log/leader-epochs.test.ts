@@ -151,3 +151,22 @@ t.test('reading a damaged checkpoint file returns no epochs, and says what is wr
     t.same(cache.entries, [])
   }
 })
+
+t.test('each change of the epochs is announced, since it can change the answer to a waiting follower', async (t) => {
+  const changes: Record<string, (cache: LeaderEpochs) => void> = {
+    assign: (cache) => cache.assign(5, 20),
+    correct: (cache) => cache.correct(1, 5, 10),
+    truncateEnd: (cache) => cache.truncateEnd(10),
+    truncateStart: (cache) => cache.truncateStart(5),
+    clear: (cache) => cache.clear(),
+  }
+  for (const [name, change] of Object.entries(changes)) {
+    const { cache, list } = epochs([0, 0], [3, 10])
+    let announced: unknown
+    cache.onChange = () => {
+      announced = list()
+    }
+    change(cache)
+    t.same(announced, list(), name)
+  }
+})

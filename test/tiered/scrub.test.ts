@@ -1,4 +1,5 @@
 import t from 'tap'
+import { batches } from '../../protocol/records/batch.ts'
 import { numbered, tiered } from './harness.ts'
 
 t.test('an object that is damaged unnoticed is replaced before the local copies go, and read only once', async (t) => {
@@ -34,6 +35,22 @@ t.test(
     t.same(await ranges('scrub', true), [])
   },
 )
+
+t.test('the index of a salvaged segment names the batch at each of its positions', async (t) => {
+  const topic = await tiered(t, { topic: { 'internal.segment.bytes': '210000' } })
+  await topic.write(numbered(0, 11, 'v'.repeat(40_000)))
+  await topic.offloaded()
+  topic.bucket.objects.get(topic.keys()[1]!)![70]! ^= 1
+  await topic.scrub('scrub', true)
+  t.match((await topic.scrub('accept-loss')).losses, [{ start: 5, end: 6 }])
+  await topic.rounds()
+  const key = topic.keys()[1]!
+  const index = topic.bucket.objects.get(key.replace('.log', '.index'))!
+  const lastOffsets = new Map([...batches(topic.bucket.objects.get(key)!)].map((one) => [one.start, one.lastOffset]))
+  t.ok(index.length > 0)
+  for (let at = 0; at < index.length; at += 8)
+    t.equal(5 + index.readInt32BE(at), lastOffsets.get(index.readInt32BE(at + 4)))
+})
 
 t.test('a scrub has the leader upload again what the store has lost', async (t) => {
   const topic = await tiered(t, { topic: { 'local.retention.bytes': '-2' } })

@@ -76,7 +76,9 @@ t.test('start --controllers adds nodes that serve no clients, whatever the liste
   const refusal = async (...flags: string[]) => (await run(['start', '--port', '0', ...layout, ...flags])).stderr
   t.match(await refusal('--brokers', '3'), 'give --brokers 1 --controllers 1, or use another directory.')
   t.match(await refusal('--node-id', '2'), '--node-id cannot be combined with --controllers')
-  const { stdout } = await run(['storage', 'recover', '--data-dir', join(dir, 'data'), '--execute'])
+  const recover = ['storage', 'recover', '--data-dir', join(dir, 'data')]
+  t.match((await run(recover)).stdout, 'Nothing was changed. Add --execute.')
+  const { stdout } = await run([...recover, '--execute'])
   t.match(stdout, /^Nodes 1, 3000 of cluster .*Topics: 1,.*Let node 3000 lead.*Recovered/s)
   const wait = [process.execPath, PROGRAM, 'control', 'wait-for-partition', 'orders', '0', '--isr', '1']
   const waited = await run(['run', '--port', '0', '--controls', '0', ...layout, '--', ...wait])
