@@ -3,7 +3,7 @@ log=$(mktemp -d)
 trap 'rm -rf "$log"' EXIT
 cores=$(nproc)
 # Most steps wait for a part of their time, so the cores stay busy only with more steps than cores.
-places=${PLACES:-$((cores + 1))}
+places=${PLACES:-$((cores + 2))}
 queued=()
 
 say() { printf '\n=== [%4ds] %s\n' "$SECONDS" "$*"; }
@@ -29,8 +29,8 @@ queue() {
   queued+=("${width:-1} step $(printf '%q ' "$2" 3600 "${@:3}")")
 }
 
-# wide COMMAND...: gives the step that the command queues a place for each core.
-wide() { width=$((cores < places ? cores : places)) "$@"; }
+# wide COMMAND...: gives the step that the command queues all places but one, since it runs a process for each core.
+wide() { width=$((places > cores ? places - 1 : places)) "$@"; }
 
 # Runs the queue. Whenever a step ends, the first steps that fit into the free places start.
 run_queue() {

@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: ${{ fromJSON(github.event_name == 'schedule' && '["seeds"]' || '["quick", "core", "clients", "packages"]') }}
+        group: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "seeds"]' || '["quick", "core", "clients", "packages"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -31,7 +31,7 @@ jobs:
         with:
           node-version: 22
       - uses: actions/setup-go@v6
-        if: matrix.group == 'clients' || matrix.group == 'packages'
+        if: matrix.group == 'clients' || matrix.group == 'packages' || matrix.group == 'slow'
         with:
           go-version-file: compat/go/go.mod
           cache: false

@@ -2,10 +2,10 @@
 # Makes a release of the last commit, installs it into empty projects, and uses it there. Needs git, Node, npm, Go,
 # Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
 #   compat/install/run.sh        the tarball with every package manager; the release branch and main with npm
-#   compat/install/run.sh all    also the release branch with the other package managers, Python, and the slow examples
+#   compat/install/run.sh all    also the release branch with the other package managers, Python, the slow examples, and `update`
 #   compat/install/run.sh manual only the examples and installs of the manual, but all of them
 #   compat/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 24
-#   compat/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven
+#   compat/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven, and a prerelease
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 source "$repository/compat/lib/checks.sh"
@@ -64,6 +64,11 @@ publishes_prerelease() {
     compat/install/publish.sh next
 }
 
+try_later_builds() {
+  update_by_the_manual
+  cd "$clone" && check 'a prerelease is published with the tag next' publishes_prerelease
+}
+
 new_project() {
   mkdir "$home/$1" && cd "$home/$1" && echo '{ "private": true }' >package.json || exit 1
   cp "$repository"/compat/install/use/* .
@@ -116,7 +121,7 @@ if [ "${1:-}" = pages ]; then
 fi
 
 if [ "${1:-}" = update ]; then
-  update_by_the_manual
+  try_later_builds
   totals
   exit
 fi
@@ -191,7 +196,6 @@ for manager in "${!commands[@]}"; do
 done
 
 set_up_by_the_manual
-update_by_the_manual
-cd "$clone" && check 'a prerelease is published with the tag next' publishes_prerelease
+[ "${1:-}" != all ] || try_later_builds
 test_without_the_clone
 totals
