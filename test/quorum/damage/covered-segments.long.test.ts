@@ -83,6 +83,13 @@ t.test('a start only samples the segments that a snapshot covers, and finds the 
   t.equal(whole.log.epochs.entries.length, 5)
 })
 
+t.test('a start reads a covered segment whole if its index names a wrong offset', async (t) => {
+  const path = SEGMENT.replace('.log', '.index')
+  const index = Buffer.from(files.get(path)!)
+  index.writeInt32BE(index.readInt32BE(index.length - 8) + 1, index.length - 8)
+  t.ok(bytesReadAtStart(cluster, diskWith(new Map(files).set(path, index))) >= files.get(SEGMENT)!.length)
+})
+
 t.test('a log that was not rolled at its snapshots is read whole only by the first start', async (t) => {
   const { restore } = t.capture(MetadataLog.prototype, 'maybeRoll', () => false)
   const { cluster, second } = await aged()
