@@ -231,11 +231,12 @@ t.test('a round restores a file that another program has replaced, from the file
   t.ok(w.disk.readFile(fileOf(4)).equals(original))
 })
 
-t.test('a round reports no flaw if another program has replaced an empty segment', async (t) => {
+t.test('a round leaves an empty segment alone that another program has replaced', async (t) => {
   const w = await filled()
   w.log.roll()
   w.environment.files.use(fileOf(12), ({ underlying }) => Object.assign(underlying, { isReplacedAt: () => true }))
-  t.same(await scrub(w), [])
+  const rewrites = t.capture(w.log.repair, 'rewrite', async () => {})
+  t.same([await scrub(w), rewrites().length], [[], 0])
 })
 
 t.test('a round finds that a segment was cut or emptied during a stop', async (t) => {
