@@ -3,6 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
 import { unavailable } from '../../src/tiered/failures.ts'
+import { otherOwners } from '../../src/tiered/owner/claims.ts'
 import { notedClaims } from '../../src/tiered/owner/notes.ts'
 import { Ownership } from '../../src/tiered/owner/ownership.ts'
 import { LocalLayout } from '../../src/tiered/store/local-layout.ts'
@@ -32,6 +33,27 @@ t.test('a cluster that finds the claim of another copy changes nothing in the st
   await topic.rounds()
   t.same(topic.keys(''), [])
 })
+
+for (const [when, ownerOf] of [
+  ['after', (own: string) => own],
+  ['before', () => 'A'.repeat(22)],
+] as const) {
+  t.test(`a take-over holds against a renewal in flight of a copy from ${when} the first tiered topic`, async (t) => {
+    const topic = await tiered(t)
+    await topic.fill()
+    const { objects } = topic.bucket
+    const [key, content] = [...objects].find(([name]) => name.startsWith('odradek/owners/'))!
+    const own = key.split('/')[2]!
+    const claim = (counter: string) =>
+      objects.set(key.replace(/[\w-]{22}\/\d{12}-\w+/, `${ownerOf(own)}/${counter}-${'f'.repeat(32)}`), content)
+    claim('000000005000')
+    await topic.cluster.outcome(topic.tiering.ask({ kind: 'take-over' }))
+    claim('000000005001')
+    await topic.rounds(10)
+    t.has(await topic.tiering.ask(undefined), { problem: undefined })
+    t.same(await otherOwners(topic.bucket.open(undefined as never), own), [])
+  })
+}
 
 t.test('a broker that has stood still checks the claims again before it trusts its last check', async (t) => {
   const topic = await tiered(t)

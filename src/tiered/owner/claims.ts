@@ -32,6 +32,8 @@ const MAX_PARTITIONS = 200_000
 export const MAX_GONE = 500
 /** A running cluster may be late with its claim by this many renewals. */
 export const PATIENCE = 2.5
+/** A take-over skips this many counters, so that it outranks the claims that a running owner writes meanwhile. */
+export const TAKE_OVER_LEAD = 1000
 
 export interface ClaimedTopic {
   readonly name: string
@@ -79,8 +81,8 @@ const keyOf = ({ owner, name, topicsCrc }: Claim): string => `${FOLDER}${owner}/
 
 export const checksumOf = (value: unknown): number => crc32c(Buffer.from(JSON.stringify(value))) >>> 0
 
-export function nameAfter(names: readonly string[], random: Random): string {
-  const counter = names.reduce((most, name) => Math.max(most, Number.parseInt(name, 10) || 0), 0) + 1
+export function nameAfter(names: readonly string[], random: Random, lead = 1): string {
+  const counter = names.reduce((most, name) => Math.max(most, Number.parseInt(name, 10) || 0), 0) + lead
   return `${String(counter).padStart(COUNTER_DIGITS, '0')}-${Buffer.from(randomUuid(random), 'base64url').toString('hex')}`
 }
 

@@ -22,6 +22,7 @@ import {
   otherOwners,
   PATIENCE,
   readClaim,
+  TAKE_OVER_LEAD,
   writeClaim,
   writeTopicList,
 } from './claims.ts'
@@ -91,9 +92,10 @@ export class Ownership {
     if (isRehearsal(this.#ports.cluster.image())) throw unavailable(REHEARSES)
     while (this.#checking !== undefined) await Promise.allSettled([this.#checking])
     await this.#alone(async () => {
-      this.#attempted = undefined
       await this.#displaceSharers(owner)
-      await this.#renew(owner, await listClaims(this.#ports.store.objects, owner), undefined, content)
+      const claims = await listClaims(this.#ports.store.objects, owner)
+      this.#attempted = this.#nextName(claims, TAKE_OVER_LEAD)
+      await this.#renew(owner, claims, undefined, content)
       this.#checked = undefined
     })
   }
@@ -175,7 +177,8 @@ export class Ownership {
     const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
     for (const { claim, content } of await this.#sharers(owner, [])) {
       const topics = content.topics.filter(({ id }) => !ids.has(id))
-      await writeClaim(store.objects, claim.owner, nameAfter([claim.name], random), { ...content, topics })
+      const name = nameAfter([claim.name], random, TAKE_OVER_LEAD)
+      await writeClaim(store.objects, claim.owner, name, { ...content, topics })
     }
   }
 
@@ -227,14 +230,18 @@ export class Ownership {
     return unlessLost(readClaim(this.#ports.store.objects, claim))
   }
 
+  #nextName(claims: readonly Claim[], lead?: number): string {
+    const { cluster, random } = this.#ports
+    return nameAfter([...claims.map(({ name }) => name), ...notedClaims(cluster.image())], random, lead)
+  }
+
   async #renew(owner: string, claims: readonly Claim[], before: ClaimContent | undefined, found?: ClaimedState) {
-    const { store, cluster, random, clock, brokerId, home } = this.#ports
-    const stored = claims.map(({ name }) => name)
-    if (this.#attempted === undefined || this.#attempted <= (stored.at(-1) ?? ''))
-      this.#attempted = nameAfter([...stored, ...notedClaims(cluster.image())], random)
+    const { store, cluster, clock, brokerId, home } = this.#ports
+    if (this.#attempted === undefined || this.#attempted <= (claims.at(-1)?.name ?? ''))
+      this.#attempted = this.#nextName(claims)
     const name = this.#attempted
     assert(
-      stored.every((earlier) => earlier < name),
+      claims.every((earlier) => earlier.name < name),
       'a new claim is the newest',
     )
     assert(!isRehearsal(cluster.image()), 'a rehearsal claims nothing')
