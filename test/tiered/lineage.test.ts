@@ -7,6 +7,7 @@ import { gapsIn, pieceAt, piecesFrom } from '../../src/tiered/metadata/lineage.t
 const END = 12
 const OFFSETS = Array.from({ length: END }, (_, offset) => offset)
 const PARTITION = { topic: 't', topicId: 'id', partition: 0 }
+const DETAILS = { sizeBytes: 1, maxTimestampMs: 0, brokerId: 1, eventTimestampMs: 0, txnIndexEmpty: true }
 const offset = fc.nat(END - 1)
 
 /** Returns where the epochs begin in [from, to), for a log that has `epochs[offset]` at each offset. */
@@ -33,6 +34,7 @@ t.test('the pieces of a log have each of its stored offsets once, and the gaps h
       const leaderEpochs = entriesOf(epochs, start, end)
       catalog.assume({
         ...PARTITION,
+        ...DETAILS,
         segmentId: `${id}`,
         startOffset: start,
         endOffset: end - 1,
