@@ -55,6 +55,22 @@ for (const [when, ownerOf] of [
   })
 }
 
+t.test('of two copies that take over at once, the one that stores its claim last fences the other', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  const { bucket } = topic
+  const [key, content] = [...bucket.objects].find(([name]) => name.startsWith('odradek/owners/'))!
+  const own = key.split('/')[2]!
+  bucket.faults = (operation, name) => {
+    if (operation === 'put' && name.startsWith(`odradek/owners/${own}`))
+      bucket.objects.set(key.replace(own, 'A'.repeat(22)), content)
+    return undefined
+  }
+  await topic.cluster.outcome(topic.tiering.ask({ kind: 'take-over' }))
+  t.ok(bucket.objects.has(key.replace(own, 'A'.repeat(22))))
+  t.same(await otherOwners(bucket.open(undefined as never), own), [])
+})
+
 t.test('a broker that has stood still checks the claims again before it trusts its last check', async (t) => {
   const topic = await tiered(t)
   await topic.fill()

@@ -96,6 +96,8 @@ export class Ownership {
       const claims = await listClaims(this.#ports.store.objects, owner)
       this.#attempted = this.#nextName(claims, TAKE_OVER_LEAD)
       await this.#renew(owner, claims, undefined, content)
+      // A copy may have taken over at the same time. At least one of the two now sees the other's claim.
+      await this.#displaceSharers(owner)
       this.#checked = undefined
     })
   }

@@ -98,10 +98,18 @@ export class DirectoryStore implements ObjectStore {
   async *list(folder: string): AsyncIterable<StoredObject> {
     const dir = join(this.name, folder)
     const look = <T>(work: () => Promise<T>) => this.#step(this.#reads, `list ${dir}`, () => this.#ifExists(work))
-    for (const name of (await look(() => readdir(dir))) ?? []) {
-      const found = name.endsWith(UNFINISHED) ? undefined : await look(() => stat(join(dir, name)))
-      if (found?.isDirectory()) yield* this.list(`${folder}${name}/`)
-      else if (found) yield { key: folder + name, bytes: found.size }
+    const seen = new Set<string>()
+    // A file that vanishes may have a successor. Without a second look, a listing could miss all leases of a running owner.
+    for (let hasVanished = true; hasVanished; ) {
+      hasVanished = false
+      for (const name of (await look(() => readdir(dir))) ?? []) {
+        if (name.endsWith(UNFINISHED) || seen.has(name)) continue
+        seen.add(name)
+        const found = await look(() => stat(join(dir, name)))
+        if (found === undefined) hasVanished = true
+        else if (found.isDirectory()) yield* this.list(`${folder}${name}/`)
+        else yield { key: folder + name, bytes: found.size }
+      }
     }
   }
 

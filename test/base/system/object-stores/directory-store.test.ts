@@ -26,6 +26,22 @@ t.test('an upload that a kill interrupts is no object, and deleting its key remo
   t.same(readdirSync(root), [])
 })
 
+t.test(
+  'a listing has the successor of an object that is replaced meanwhile, as the lease of a cluster is',
+  async (t) => {
+    const store = new DirectoryStore(t.testdir())
+    for (const key of ['f/a', 'f/b1']) await store.put(key, [])
+    const keys = []
+    for await (const { key } of store.list('f/')) {
+      keys.push(key)
+      if (key !== 'f/a') continue
+      await store.put('f/b2', [])
+      await store.delete('f/b1')
+    }
+    t.same(keys, ['f/a', 'f/b2'])
+  },
+)
+
 t.test('a directory that disappears is down, and neither empty nor created again', async (t) => {
   const dataDir = t.testdir()
   const root = join(dataDir, 'mounted')
