@@ -82,7 +82,7 @@ t.test('in a cluster with replication or network faults', async (t) => {
       const text = await cluster
         .waitForNoLag('billing', { topics: ['orders'], timeoutMs: 50 })
         .then(() => 'no lag', String)
-      return !text.includes('has no leader') && text
+      return !/has no (leader|coordinator)/.test(text) && text
     })
     t.match(outcome, /does not know its high watermark|it has committed/)
   })
