@@ -39,7 +39,9 @@ t.test(
     node.heal()
     t.same(await resent, [{ partition: 0, offset: 1 }], 'a write of the controls goes on to the new leader')
     await until(() =>
-      cluster.observed!.timeline!()!.partitions[0]?.samples.some(({ logEnds }) => logEnds.includes(null)),
+      cluster.observed!.timeline!()!.partitions[0]?.samples.some(
+        ({ leader, isr, logEnds }) => logEnds.includes(null) && leader !== null && !isr.includes(1),
+      ),
     )
     await node.start()
     recorder.healed()
