@@ -20,7 +20,7 @@ const SKIPPED = /^ *ok \d+ - (.*?) # SKIP(?! filter)(.*)/
 const SHORT_RUN_FLAGS = ['--no-turbo-inlining', '--single-threaded-gc']
 const SHARED_FLAGS = [...SHORT_RUN_FLAGS, '--min-semi-space-size=16', '--no-flush-bytecode']
 /** V8's flags change what a function allocates, and which compile cache fits. */
-const NEEDS_DEFAULT_FLAGS = /node:v8|compile.cache|\.cache\b/
+export const NEEDS_DEFAULT_FLAGS = /node:v8|'\.cache'/
 
 /**
  * Runs test files in one process. Prints failed tests without their passed assertions, and skipped tests. Returns the

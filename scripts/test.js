@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compile } from './compile.js'
 import { beginCoverage, reportCoverage } from './coverage.js'
-import { isLong, runTestProcess } from './test-process.js'
+import { isLong, NEEDS_DEFAULT_FLAGS, runTestProcess } from './test-process.js'
 
 /** A process is worth its start for this number of files. */
 const MIN_FILES_PER_PROCESS = 12
@@ -16,10 +16,11 @@ const MIN_FILES_PER_PROCESS = 12
 const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
 /** What a test or its helpers must name to depend on PROPERTY_SEED. */
 const NAMES_SEED = /from '(?:fast-check|.*\/property-seed\.ts)'/
-/** A long test gets a process of its own if it or a helper starts programs, ... */
-const STARTS_PROGRAMS = new RegExp(`child_process|${NAMES_BUNDLE.source}`)
-/** ... or if it runs a cluster in real time, measures the heap, or changes its process. */
-const NEEDS_WHOLE_PROCESS = /startCluster|library\/cluster\.ts|node:v8|\bgc\b|process\.(?:on\(|env\.\w+ =)/
+/** A long test gets a process of its own if it collects garbage, or changes its process or the root test of tap. */
+const NEEDS_WHOLE_PROCESS = /\bgc\b|process\.(?:on\(|env\.\w+ =)|^t\.(?:jobs|setTimeout)\b/m
+/** What a test or its helpers must name to wait in real time. */
+const NAMES_REAL_TIME = new RegExp(`from 'kafkajs'|child_process|${NAMES_BUNDLE.source}`)
+const STARTS_CLUSTER = /startCluster|library\/cluster\.ts/
 /** What a test or its helpers must name to run on a simulated clock. */
 const NAMES_SIMULATED_CLOCK = /testing\/(?:manual-time|memory-system)/
 /** A hook of tap's root test runs for all tests of its process. */
@@ -140,15 +141,15 @@ function grouped(files) {
   return [...groups, withHooks, ...alone.map((file) => [file])].filter((group) => group.length > 0)
 }
 
-/** A file that also uses kafkajs, or needs a process of its own, counts as real. */
+/** A file that uses both clocks, or needs a process of its own, counts as real. */
 function clockOf(file) {
-  const isReal = runsAlone(file) || names([file], /from 'kafkajs'/) || !names([file], NAMES_SIMULATED_CLOCK)
-  return isReal ? 'real' : 'simulated'
+  const isReal = runsAlone(file) || STARTS_CLUSTER.test(readFileSync(file, 'utf8')) || names([file], NAMES_REAL_TIME)
+  return isReal || !names([file], NAMES_SIMULATED_CLOCK) ? 'real' : 'simulated'
 }
 
 function runsAlone(file) {
   const text = readFileSync(file, 'utf8')
-  return CHANGES_USER.test(text) || (isLong(file) && (NEEDS_WHOLE_PROCESS.test(text) || names([file], STARTS_PROGRAMS)))
+  return CHANGES_USER.test(text) || (isLong(file) && (NEEDS_WHOLE_PROCESS.test(text) || NEEDS_DEFAULT_FLAGS.test(text)))
 }
 
 function fail(message) {
