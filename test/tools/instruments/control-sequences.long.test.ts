@@ -74,10 +74,9 @@ async function startClients(t: Test, running: { readonly bootstrapServers: strin
   return { producer, received, transactionalProducer, withoutClicks }
 }
 
-t.teardown(calmKafkajs())
-
 for (const seed of seedsFor(SEEDS)) {
   t.test(`each control has its effect when it resolves, beside running clients (seed ${seed})`, async (t) => {
+    t.teardown(calmKafkajs())
     const random = new SeededRandom(seed)
     const pick: Scene['pick'] = (items) => random.pick(items)
     const isCluster = seed % 4 === 0
