@@ -1,8 +1,9 @@
 #!/bin/bash
 # Makes a release of the last commit, installs it into empty projects, and uses it there. Needs git, Node, npm, Go,
 # Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
-#   compat/install/run.sh        the tarball with every package manager; the release branch and main with npm
-#   compat/install/run.sh all    also the release branch with the other package managers, Python, the slow examples, and `update`
+#   compat/install/run.sh        the tarball with every package manager; the release branch with npm
+#   compat/install/run.sh all    also the release branch with the other managers, Python, the slow examples, `main` and `update`
+#   compat/install/run.sh main   only the tarball and main with npm, which builds main as it installs it
 #   compat/install/run.sh manual only the examples and installs of the manual, but all of them
 #   compat/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 24
 #   compat/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven, and a prerelease
@@ -90,6 +91,14 @@ install() {
 
 check_types() { check "$1: TypeScript, ES modules and CommonJS" node "$clone/node_modules/typescript/bin/tsc" -p tsconfig.json; }
 
+# Run it after the install of the tarball, whose CPU time it compares.
+install_main() {
+  install npm-main npm install "git+file://$clone#main"
+  check_types npm-main
+  echo "# CPU seconds: npm run release $(cpu release), install of its tarball $(cpu npm-tarball), install of main $(cpu npm-main)"
+  check 'the tarball takes at most a fifth of the CPU time of main' awk "BEGIN { exit !(5 * $(cpu npm-tarball) <= $(cpu npm-main)) }"
+}
+
 # runtime NAME COMMAND...: starts the library and the command with another runtime.
 runtime() {
   local name=$1
@@ -135,14 +144,17 @@ if [ "${1:-}" = manual ]; then
   exit
 fi
 
-install npm-main npm install "git+file://$clone#main"
-check_types npm-main
+if [ "${1:-}" = main ]; then
+  install npm-tarball npm install "$tarball"
+  install_main
+  totals
+  exit
+fi
+
 install npm-branch npm install "$branch"
 install npm-tarball npm install "$tarball"
 check_types npm-tarball
 check 'npm-tarball: no package has an install script' has_no_scripts
-echo "# CPU seconds: npm run release $(cpu release), install of its tarball $(cpu npm-tarball), install of main $(cpu npm-main)"
-check 'the tarball takes at most a fifth of the CPU time of main' awk "BEGIN { exit !(5 * $(cpu npm-tarball) <= $(cpu npm-main)) }"
 
 check 'pnpm and yarn are installed' install_managers
 declare -A commands=([pnpm]=$managers/node_modules/.bin/pnpm [yarn]=$managers/node_modules/.bin/yarn)
@@ -194,6 +206,7 @@ for manager in "${!commands[@]}"; do
   [ "$manager" = bun ] && spec="git+$url#release" || spec=$branch
   [ "${1:-}" != all ] || install "$manager-branch" "${commands[$manager]}" add "$spec"
 done
+[ "${1:-}" != all ] || install_main
 
 set_up_by_the_manual
 [ "${1:-}" != all ] || try_later_builds

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Compares TLS and SASL of Odradek with Apache Kafka 4.4.0, with the same files for both. Needs kcat, Go, OpenSSL 3, a
 # JDK of 17 or newer, and Maven.
-#   compat/security/run.sh           the stores, then kafkajs, kcat, the Java client and franz-go on SSL and SASL_SSL
+#   compat/security/run.sh           `stores`, then `clients`
+#   compat/security/run.sh clients   kafkajs, kcat, the Java client and franz-go on SSL and SASL_SSL
 #   compat/security/run.sh stores    a matrix of key types, store formats, chains, passwords and client certificates
 #   compat/security/run.sh mixed     a cluster of both, whose nodes are killed and whose certificates change under load
 set -euo pipefail
@@ -11,6 +12,6 @@ source ../lib/jars.sh
 javac -cp 'target/jars/*' -d target/classes ../security/*.java
 cd ../security
 case "${1:-}" in mixed | stores) exec node "$1.js" ;; esac
-node stores.js
+[ "${1:-}" = clients ] || node stores.js
 (cd ../go && go build -o target/login ./login)
 exec node clients.js
