@@ -185,7 +185,7 @@ const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(n
  * Technical terms that look like the id of a test scenario (a letter and a number). The check for broken references
  * skips these terms.
  */
-const NO_REFERENCES = ['V8', 'S3']
+const NO_REFERENCES = ['O0', 'V8', 'S3']
 
 /**
  * Searches a file for references to nonexistent decision records or test scenarios. References look like `ADR 14` or
