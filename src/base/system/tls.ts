@@ -39,6 +39,9 @@ const SIGNATURES_WITH_ED448 = ['ed448', 'ed25519'].concat(
   ),
 )
 
+/** BoringSSL, which Bun uses, has no DHE cipher suites, and refuses the option that enables them. */
+const HAS_DHE = !(process.features as { openssl_is_boringssl?: boolean }).openssl_is_boringssl
+
 const contexts = new WeakMap<TlsContext, tls.SecureContext>()
 
 /**
@@ -60,7 +63,7 @@ export function secureContextOf(context: TlsContext): tls.SecureContext {
       ...(ciphers !== '' && { ciphers }),
       minVersion: versions[0],
       maxVersion: versions[1],
-      dhparam: 'auto',
+      ...(HAS_DHE && { dhparam: 'auto' }),
       honorCipherOrder: true,
       // Sessions are not resumed, so that each connection must present a certificate that is still valid.
       secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
