@@ -1,8 +1,8 @@
-# Reads the groups of checks from the arguments of the script.
-groups=${*:-quick core clients packages}
-for group in $groups; do
-  [[ $group =~ ^(quick|core|clients|packages|slow|seeds)$ ]] ||
-    { echo "There is no group $group. The groups are quick, core, clients, packages, slow and seeds." >&2 && exit 2; }
+# Reads the groups of checks, and the names of single steps, from the arguments of the script.
+all_groups='quick core clients packages slow seeds'
+groups= named=
+for word in ${*:-quick core clients packages}; do
+  if [[ " $all_groups " == *" $word "* ]]; then groups+=" $word"; else named+=" $word"; fi
 done
 
 # has GROUP...: succeeds if one of these groups is to run.
