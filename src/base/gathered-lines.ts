@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from './logger.ts'
+import type { LogEvent, LogFields, Logger } from './logger.ts'
 
 type Level = 'error' | 'warn'
 
@@ -25,17 +25,17 @@ export class GatheredLines {
 
   #wrap(logger: Logger): Logger {
     return {
-      error: (message, fields) => this.#add(logger, 'error', message, fields),
-      warn: (message, fields) => this.#add(logger, 'warn', message, fields),
-      info: (message, fields) => logger.info(message, fields),
-      debug: (message, fields) => logger.debug(message, fields),
-      trace: (message, fields) => logger.trace(message, fields),
+      error: (...line) => this.#add(logger, 'error', ...line),
+      warn: (...line) => this.#add(logger, 'warn', ...line),
+      info: (...line) => logger.info(...line),
+      debug: (...line) => logger.debug(...line),
+      trace: (...line) => logger.trace(...line),
       child: (fields, name) => this.#wrap(logger.child(fields, name)),
     }
   }
 
-  #add(logger: Logger, level: Level, message: string, fields: LogFields | undefined): void {
-    const write = (count: number) => logger[level](message, count === 1 ? fields : { count, ...fields })
+  #add(logger: Logger, level: Level, message: string, fields?: LogFields, event?: LogEvent): void {
+    const write = (count: number) => logger[level](message, count === 1 ? fields : { count, ...fields }, event)
     const known = this.#lines?.get(message)
     if (known !== undefined) known.count++
     else if (this.#lines && this.#levels.includes(level)) this.#lines.set(message, { count: 1, write })

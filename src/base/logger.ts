@@ -3,13 +3,29 @@ import type { LogLevels } from './log-levels.ts'
 export const LOG_LEVELS = ['error', 'warn', 'info', 'debug', 'trace'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
+/**
+ * What a line reports, whatever its wording. It is not printed: the simulator aims its faults and judges a node by it.
+ * `damage` marks each line about damaged or lost records, or that asks for an operator because of them.
+ */
+export type LogEvent =
+  | 'damage'
+  | 'loss-quarantined'
+  | 'precaution-quarantined'
+  | 'doubtful-gap'
+  | 'compaction'
+  | 'copy-anew'
+  | 'truncation-given-up'
+  | 'step-back'
+  | 'isr-proposal'
+  | 'quorum-change'
+
 /** Structured logger. `fields` are machine-readable and flat. */
 export interface Logger {
-  error(message: string, fields?: LogFields): void
-  warn(message: string, fields?: LogFields): void
-  info(message: string, fields?: LogFields): void
-  debug(message: string, fields?: LogFields): void
-  trace(message: string, fields?: LogFields): void
+  error(message: string, fields?: LogFields, event?: LogEvent): void
+  warn(message: string, fields?: LogFields, event?: LogEvent): void
+  info(message: string, fields?: LogFields, event?: LogEvent): void
+  debug(message: string, fields?: LogFields, event?: LogEvent): void
+  trace(message: string, fields?: LogFields, event?: LogEvent): void
   /**
    * Returns a logger that adds `fields` to each line. With a `name`, the new logger has a level of its own; otherwise
    * it shares the name and level of this logger.

@@ -3,6 +3,7 @@ import type { Network } from './network.ts'
 import type { OpenObjectStore } from './object-store.ts'
 import type { Random } from './random.ts'
 import type { Clock, Timers } from './time.ts'
+import type { WorkLimits } from './work-limits.ts'
 
 /**
  * The broker's interfaces to the outside world, such as the disk, the network and the clock. A simulator can supply its
@@ -18,4 +19,5 @@ export interface System {
   openObjectStore?: OpenObjectStore | undefined
   /** The id of the first request on each connection; 0 by default. The simulator begins just before the wrap. */
   firstCorrelationId?: number | undefined
+  limits?: WorkLimits | undefined
 }

@@ -24,6 +24,7 @@ export interface LogEnvironment {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
+  readonly limits?: System['limits']
   readonly files: OpenFiles
   readonly worker: DiskWorker
   readonly tails: TailMemory
@@ -62,7 +63,7 @@ export function createLogEnvironment(
   heapBytes?: () => number,
   volumes = new Volumes(),
 ): LogEnvironment {
-  const { clock, timers, random } = system
+  const { clock, timers, random, limits } = system
   const disk = volumes.guard(system.disk)
   const slabs = new SlabPool()
   return {
@@ -71,10 +72,11 @@ export function createLogEnvironment(
     timers,
     random,
     logger,
+    limits,
     files: new OpenFiles(disk),
     worker: new DiskWorker(clock, timers),
-    tails: new TailMemory(maxTailBytes, () => clock.monotonicMs()),
-    producerMemory: new ProducerMemory(clock, logger, heapBytes),
+    tails: new TailMemory(limits?.tailBytes ?? maxTailBytes, () => clock.monotonicMs()),
+    producerMemory: new ProducerMemory(clock, logger, heapBytes, limits?.undoChanges),
     slabs,
     readAhead: new ReadAhead(slabs, clock, timers),
     setAside: new SetAside(disk, clock, logger, volumes),

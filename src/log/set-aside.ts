@@ -147,8 +147,9 @@ export class SetAside {
       const fields = { topic, partition, start, end, reason, dir }
       if (wasFull)
         this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot quarantine records: the disk is full', fields)
-      else if (IS_LOSS[reason]) this.#logger.error('quarantined records that may have been committed', fields)
-      else this.#logger.info('quarantined records as a precaution', fields)
+      else if (IS_LOSS[reason])
+        this.#logger.error('quarantined records that may have been committed', fields, 'loss-quarantined')
+      else this.#logger.info('quarantined records as a precaution', fields, 'precaution-quarantined')
     }
     const list = ({ dir, exists, bytes }: Written): void => {
       if (!exists) return

@@ -459,7 +459,11 @@ export class MetadataQuorum {
 
   #onLeadership(leadership: Leadership): void {
     const { role, epoch, leaderId } = leadership
-    this.#options.environment.logger.debug('the metadata quorum has changed', { role, epoch, leaderId })
+    this.#options.environment.logger.debug(
+      'the metadata quorum has changed',
+      { role, epoch, leaderId },
+      'quorum-change',
+    )
     const leads = role === 'leader' && epoch === this.#claimedEpoch
     if (!leads) this.#committed.forgetAppended()
     if (!leads) this.#failAppends(new ProtocolError(ErrorCode.NOT_CONTROLLER))

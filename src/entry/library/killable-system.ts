@@ -14,6 +14,8 @@ import type { Timer, Timers } from '../../base/time.ts'
 export class KillableSystem implements System {
   readonly clock: System['clock']
   readonly random: System['random']
+  readonly firstCorrelationId: System['firstCorrelationId']
+  readonly limits: System['limits']
   readonly timers: Timers
   readonly disk: Disk
   readonly network: Network
@@ -25,6 +27,8 @@ export class KillableSystem implements System {
   constructor(system: System) {
     this.clock = system.clock
     this.random = system.random
+    this.firstCorrelationId = system.firstCorrelationId
+    this.limits = system.limits
     this.timers = this.#killableTimers(system.timers)
     this.disk = this.#killableDisk(system.disk)
     this.network = this.#killableNetwork(system.network)

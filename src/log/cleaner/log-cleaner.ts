@@ -210,7 +210,11 @@ export class LogCleaner {
       this.#failed(log, error)
       return false
     }
-    logger.debug('compacted a log', { topic, partition, from: plan.from, to: plan.to, before, after: log.sizeBytes })
+    logger.debug(
+      'compacted a log',
+      { topic, partition, from: plan.from, to: plan.to, before, after: log.sizeBytes },
+      'compaction',
+    )
     await onCompacted()
     return true
   }
@@ -226,10 +230,14 @@ export class LogCleaner {
       log.fail(error)
     } else if (error instanceof ProtocolError) {
       this.#damaged.add(log)
-      logger.warn('cannot compact a log with a damaged record; skipping it until the next start', {
-        dir: log.dir,
-        reason: error.message,
-      })
+      logger.warn(
+        'cannot compact a log with a damaged record; skipping it until the next start',
+        {
+          dir: log.dir,
+          reason: error.message,
+        },
+        'damage',
+      )
     } else {
       throw error
     }

@@ -121,7 +121,7 @@ class EpochOrder {
       const field = Buffer.alloc(4)
       field.writeInt32BE(epoch)
       environment.files.use(path, (file) => file.write(position + BatchField.PARTITION_LEADER_EPOCH, [field]))
-      environment.logger.warn('corrected the damaged leader epoch of a batch', { file: path, offset, epoch })
+      environment.logger.warn('corrected the damaged leader epoch of a batch', { file: path, offset, epoch }, 'damage')
     }
   }
 }

@@ -143,12 +143,16 @@ export class LogDamage {
     const { start, end, file, reason } = range
     const fields = { file, firstOffset: start, lastOffset: end - 1 }
     if (isDoubtful(range)) {
-      this.#logger.info('a log has a gap that compaction or retention may have left; asking the other replicas', fields)
+      this.#logger.info(
+        'a log has a gap that compaction or retention may have left; asking the other replicas',
+        fields,
+        'doubtful-gap',
+      )
       return
     }
     this.found++
     const message = 'records are damaged; readers get CORRUPT_MESSAGE until they are repaired'
-    this.#logger.error(message, { ...fields, reason })
+    this.#logger.error(message, { ...fields, reason }, 'damage')
   }
 
   /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */

@@ -58,7 +58,7 @@ export class LostEnds {
     if (start < end) {
       this.#lost = [...this.lost, { start, end }].slice(-MAX_LOSSES)
       const fields = { dir: this.#home.dir, firstOffset: start, lastOffset: end - 1 }
-      this.#logger.error('committed records are lost: this replica leads without them', fields)
+      this.#logger.error('committed records are lost: this replica leads without them', fields, 'damage')
     }
     this.expect(undefined)
   }

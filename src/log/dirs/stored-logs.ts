@@ -171,7 +171,11 @@ function findMissing(
     ids ??= recordedTopicIds(dir.linesOf('topicId'))
     onGone?.(name, ids.get(name) ?? ZERO_UUID, Math.min(recoveryPoint, highWatermarks.get(name) ?? 0))
     if (!dir.clean) continue
-    environment.logger.warn('the directory of a log is missing', { dir: fileIn(dir.path, name), recoveryPoint })
+    environment.logger.warn(
+      'the directory of a log is missing',
+      { dir: fileIn(dir.path, name), recoveryPoint },
+      'damage',
+    )
     onMissing()
   }
 }

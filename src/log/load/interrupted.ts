@@ -85,7 +85,7 @@ function removeReplaced(files: LogFiles, swaps: readonly string[], logger: Logge
   // Compaction deletes the oldest segment first, so only that segment needs to be checked.
   if (damaged !== undefined && files.has(first, LOG_SUFFIX)) {
     const file = files.pathOf(damaged)
-    logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', { file })
+    logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', { file }, 'damage')
     // Go in reverse order, so that 0.index.swap is removed before 0.log.swap. A crash must not leave 0.index.swap on
     // its own: the next start would rename it to 0.index, overwriting the old segment's index.
     for (const name of swaps.toReversed()) files.remove(name)

@@ -236,7 +236,7 @@ class Loader {
     damage.losses.expect(survey.formerOffsets(endOffset))
     if (endOffset < facts.recoveryPoint) {
       const fields = { dir: this.#options.dir, endOffset, recoveryPoint: facts.recoveryPoint }
-      this.#environment.logger.error('records are missing: the log ends below its recovery point', fields)
+      this.#environment.logger.error('records are missing: the log ends below its recovery point', fields, 'damage')
     }
     this.#producers.isPartial &&= damage.ranges.length > 0
     this.#assertSound()

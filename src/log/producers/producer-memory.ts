@@ -36,6 +36,7 @@ interface States {
  * before a state within the retry window has to go (see ProducerBudget).
  */
 export class ProducerMemory {
+  readonly #maxUndo: number
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #heapBytes: () => number
@@ -46,7 +47,13 @@ export class ProducerMemory {
   #droppedSeconds = Number.NEGATIVE_INFINITY
   #warnedSeconds = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, logger: Logger, heapBytes = () => Number.POSITIVE_INFINITY) {
+  constructor(
+    clock: Clock,
+    logger: Logger,
+    heapBytes = () => Number.POSITIVE_INFINITY,
+    maxUndo = Number.POSITIVE_INFINITY,
+  ) {
+    this.#maxUndo = maxUndo
     this.#clock = clock
     this.#logger = logger
     this.#heapBytes = heapBytes
@@ -97,6 +104,7 @@ export class ProducerMemory {
 
   /** Returns false if there is no room for one more earlier state. */
   reserveUndo(): boolean {
+    if (this.#undoCount >= this.#maxUndo) return false
     if (this.#undoCount >= FEW_STATES && this.#undoCount >= UNDO_SHARE * this.limit) return false
     this.#undoCount++
     return true

@@ -79,7 +79,9 @@ export class LogTruncation {
         ...damage.ranges.flatMap(({ start, end }) => [start, end]),
       ].join()
     const isWanted = () => this.#options.isWanted?.() !== false
-    return (await log.inSlices(this.#run(target), { isWanted, premise })) ?? false
+    if (await log.inSlices(this.#run(target), { isWanted, premise })) return true
+    log.environment.logger.debug('a truncation was given up', { dir: log.dir }, 'truncation-given-up')
+    return false
   }
 
   atOnce(target: TruncationTarget): void {
@@ -138,14 +140,15 @@ export class LogTruncation {
 
   /** Removes the newest segments, until few enough for one cut begin above `offset`. */
   *#cutWholeSegments(offset: number): DiskWork {
-    const { segments } = this.#log
-    for (let index = segments.count - SEGMENTS_PER_CUT; (segments.all[index - 1]?.baseOffset ?? 0) > offset; ) {
+    const { segments, environment } = this.#log
+    const perCut = environment.limits?.segmentsPerCut ?? SEGMENTS_PER_CUT
+    for (let index = segments.count - perCut; (segments.all[index - 1]?.baseOffset ?? 0) > offset; ) {
       const [last, { baseOffset }] = [segments.all[index - 1]!, segments.all[index]!]
       yield* this.#parts.truncator.expectCut(offset)
       yield* this.#parts.examiner.read(last, () => last.locate(baseOffset))
       // A cut would drop damage at its end, which is to be set aside with its file.
       if (last.damage.isEmpty) yield* this.#cutAt(baseOffset)
-      index = Math.min(index - 1, segments.count - SEGMENTS_PER_CUT)
+      index = Math.min(index - 1, segments.count - perCut)
       yield
     }
   }

@@ -21,7 +21,7 @@ const NO_CONFIGS: ReadonlySet<string> = new Set()
 
 export interface BrokerMetadataPublisherOptions {
   readonly nodeId: number
-  readonly system: Pick<System, 'clock' | 'timers'>
+  readonly system: Pick<System, 'clock' | 'timers' | 'limits'>
   /**
    * Creates, updates and deletes this broker's replicas to match the new metadata. `configs` lists the topics and other
    * resources whose dynamic configs have changed.
@@ -69,7 +69,8 @@ export class BrokerMetadataPublisher {
   publish(delta: MetadataDelta, image: MetadataImage): void {
     if (this.#isClosed) return
     const changes = delta.topics.localChanges(this.#options.nodeId)
-    this.#waiting.push({ delta, image, changes, slices: slicesOf(changes), onApplied: [] })
+    const slices = slicesOf(changes, this.#options.system.limits?.partitionsPerStep)
+    this.#waiting.push({ delta, image, changes, slices, onApplied: [] })
     if (!this.#isRunning) this.#run()
   }
 
@@ -147,18 +148,16 @@ function settle(onApplied: readonly (() => void)[]): void {
  * Splits the changes into slices that each contain a limited number of partitions. Deletions come first, since a
  * metadata delta may delete a topic and create another topic of the same name.
  */
-function slicesOf(changes: LocalChanges): LocalChanges[] {
+function slicesOf(changes: LocalChanges, size = SLICE_PARTITIONS): LocalChanges[] {
   const { deletes, leaders, followers } = changes
   const isMixed = deletes.length > 0 && mayCreate(changes)
-  if (!isMixed && deletes.length + leaders.length + followers.length <= SLICE_PARTITIONS) return [changes]
+  if (!isMixed && deletes.length + leaders.length + followers.length <= size) return [changes]
   return [
-    ...chunksOf(deletes).map((slice) => ({ ...NO_CHANGES, deletes: slice })),
-    ...chunksOf(leaders).map((slice) => ({ ...NO_CHANGES, leaders: slice })),
-    ...chunksOf(followers).map((slice) => ({ ...NO_CHANGES, followers: slice })),
+    ...chunksOf(deletes, size).map((slice) => ({ ...NO_CHANGES, deletes: slice })),
+    ...chunksOf(leaders, size).map((slice) => ({ ...NO_CHANGES, leaders: slice })),
+    ...chunksOf(followers, size).map((slice) => ({ ...NO_CHANGES, followers: slice })),
   ]
 }
 
-const chunksOf = <T>(items: readonly T[]): (readonly T[])[] =>
-  Array.from({ length: Math.ceil(items.length / SLICE_PARTITIONS) }, (_, i) =>
-    items.slice(i * SLICE_PARTITIONS, (i + 1) * SLICE_PARTITIONS),
-  )
+const chunksOf = <T>(items: readonly T[], size: number): (readonly T[])[] =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size))

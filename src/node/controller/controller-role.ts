@@ -56,7 +56,7 @@ export class ControllerRole {
     const controller = this.#options.make()
     this.#controller = controller
     this.claims += 1
-    this.#options.logger.debug('is the active controller', { epoch })
+    this.#options.logger.debug('is the active controller', { epoch }, 'quorum-change')
     try {
       await this.#options.activate(controller)
       if (this.#controller === controller) this.#rebalancing = this.#options.startRebalancing(controller)

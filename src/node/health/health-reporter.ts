@@ -90,7 +90,7 @@ export class HealthReporter {
   #stepBack(steppedBack: SteppedBack, isKnown: boolean): void {
     if (!isKnown) {
       this.stepBacks++
-      this.#logger.warn(`this broker hands its partitions over: ${stepBackCause(steppedBack)}`)
+      this.#logger.warn(`this broker hands its partitions over: ${stepBackCause(steppedBack)}`, undefined, 'step-back')
     }
     if (steppedBack.metadataOffset <= this.#handOverOffset) return
     this.#handOverOffset = steppedBack.metadataOffset

@@ -61,14 +61,14 @@ export function maybeRebuildMetadata(
   if (found === undefined || brokers.length + found.image.topics.byId.size === 0) {
     for (const node of nodes) node.logs.retainOnly(() => false)
     const fields = { reason, ...goneTopics(logs, undefined), formerMetadata: quorum.clear().join() || 'none' }
-    logger.warn('no metadata is left, so the broker starts empty', fields)
+    logger.warn('no metadata is left, so the broker starts empty', fields, 'damage')
   } else {
     const plan = quorum.plan({ ...recovery, epochJump: EPOCH_JUMP + stored.epochsAhead(found.image) })
     const hasStore = config['remote.log.storage.system.enable']
     const image = keepingRecords(plan.image, { logs, doubted: only, hasStore, nowMs: system.clock.wallMs() })
     const formerMetadata = quorum.rebuild(recovery, { ...plan, image }).join()
     const fields = { reason, ...goneTopics(logs, plan.image), ...lostOffsets(plan), formerMetadata }
-    logger.warn(`rebuilt the metadata from what is intact${heldText(image)}`, fields)
+    logger.warn(`rebuilt the metadata from what is intact${heldText(image)}`, fields, 'damage')
   }
   for (const { logs, dir } of nodes) logs.environment.setAside.reload(dir)
 }

@@ -201,7 +201,7 @@ export class Scrubber {
     if (isRepaired) {
       this.#repairedFiles++
       logger.warn('the scrubber has repaired a damaged file', { file, reason })
-    } else logger.error('the scrubber cannot repair a file yet', { file, reason })
+    } else logger.error('the scrubber cannot repair a file yet', { file, reason }, 'damage')
     const flaw = { topic, partition, file, reason, isRepaired, roundMs }
     const flaws = [...this.#flaws.filter((known) => known.file !== file), flaw]
     this.#flaws = flaws.sort((one, other) => Number(other.isRepaired) - Number(one.isRepaired)).slice(-MAX_FLAWS)

@@ -84,7 +84,7 @@ export class DamageReport {
 
   add(damage: MetadataDamage, outcome: string): void {
     this.#keep(damage)
-    this.#logger.error('the metadata log is damaged', { ...damage, outcome })
+    this.#logger.error('the metadata log is damaged', { ...damage, outcome }, 'damage')
   }
 
   /** Reports damaged data from the leader, once however often it is fetched. */

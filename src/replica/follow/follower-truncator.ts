@@ -147,7 +147,11 @@ export class FollowerTruncator {
     const { topic, index } = partition
     const fields = { topic, partition: index, from: logEndOffset, to }
     if (isCopiedAnew && keepAs !== 'diverged')
-      this.#context.logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
+      this.#context.logger.info(
+        'copying a compacted log anew: it may have missed tombstones or markers',
+        fields,
+        'copy-anew',
+      )
     else if (to < highWatermark) this.#context.logger.warn('log truncated below the high watermark', fields)
     else this.#context.logger.debug('log truncated', fields)
     this.#context.changed(partition)

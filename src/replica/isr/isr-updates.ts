@@ -95,12 +95,16 @@ export class IsrUpdates {
     const settle = (outcome: IsrDecision | ErrorCode): void => {
       const fields = { topic, partition: index }
       if (outcome === ErrorCode.NEW_LEADER_ELECTED)
-        this.#logger.warn('handed a damaged partition over to another leader', fields)
+        this.#logger.warn('handed a damaged partition over to another leader', fields, 'damage')
       else if (typeof outcome === 'number')
-        this.#logger.warn('cannot hand a damaged partition over; repairing it as its leader', {
-          ...fields,
-          error: errorName(outcome),
-        })
+        this.#logger.warn(
+          'cannot hand a damaged partition over; repairing it as its leader',
+          {
+            ...fields,
+            error: errorName(outcome),
+          },
+          'damage',
+        )
     }
     this.#manager.submit({ topicId, index, leaderEpoch, partitionEpoch, isr, settle })
   }
@@ -131,7 +135,7 @@ export class IsrUpdates {
   #submit(partition: Partition, proposal: IsrProposal): void {
     const { kind, isr, leaderEpoch, partitionEpoch } = proposal
     const { topic, topicId, index } = partition
-    this.#logger.debug('ISR change proposed', { topic, partition: index, kind, isr: isr.join() })
+    this.#logger.debug('ISR change proposed', { topic, partition: index, kind, isr: isr.join() }, 'isr-proposal')
     this.#manager.submit({
       topicId,
       index,

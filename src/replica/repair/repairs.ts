@@ -202,8 +202,8 @@ export class Repairs {
       log.damage.noteRepair({ start, end, from: suppliers })
       const fields = { topic, partition: index, firstOffset: start, lastOffset: end - 1 }
       const { logger } = this.#options
-      if (suppliers.length === 0) logger.warn('repaired damaged records from tiered storage', fields)
-      else logger.warn('repaired damaged records from another replica', { ...fields, from: suppliers.join() })
+      if (suppliers.length === 0) logger.warn('repaired damaged records from tiered storage', fields, 'damage')
+      else logger.warn('repaired damaged records from another replica', { ...fields, from: suppliers.join() }, 'damage')
     }
   }
 
@@ -239,7 +239,11 @@ export class Repairs {
     await acceptLoss(log)
     const offsets = lost.map(({ start, end }) => `${start}-${end - 1}`).join()
     const fields = { topic, partition: index, offsets, damagedBytesIn: join(dirname(log.dir), SET_ASIDE_DIR) }
-    this.#options.logger.warn('gave up records that no replica has intact; consumers pass their offsets', fields)
+    this.#options.logger.warn(
+      'gave up records that no replica has intact; consumers pass their offsets',
+      fields,
+      'damage',
+    )
   }
 
   #noteUnanswered(partition: Partition, answered: readonly number[]): void {
@@ -261,6 +265,6 @@ export class Repairs {
     if (job.pauseMs > 0) log.damage.obstacle = reason
     if (job.problem === reason || (log.damage.ranges.length > 0 && log.damage.ranges.every(isDoubtful))) return
     job.problem = reason
-    this.#options.logger.warn('damaged records are not repaired yet', { topic, partition: index, reason })
+    this.#options.logger.warn('damaged records are not repaired yet', { topic, partition: index, reason }, 'damage')
   }
 }

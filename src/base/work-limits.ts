@@ -1,0 +1,14 @@
+/**
+ * Replaces the sizes of steps and caches. No configuration sets them. The simulator makes them tiny, so that its small
+ * logs take the paths of large ones.
+ */
+export interface WorkLimits {
+  /** The segments that one cut of a truncation removes. */
+  readonly segmentsPerCut?: number | undefined
+  /** The replicas that one step of a metadata change creates, updates or deletes. */
+  readonly partitionsPerStep?: number | undefined
+  /** The memory for the newest batches of all logs. */
+  readonly tailBytes?: number | undefined
+  /** The changes of producer state that all logs keep, so that a truncation need not replay batches. */
+  readonly undoChanges?: number | undefined
+}
