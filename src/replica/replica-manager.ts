@@ -74,6 +74,8 @@ export interface ReplicaManagerOptions {
   logs: LogManager
   /** Returns the effective config of a partition on this broker. */
   topicConfig(image: MetadataImage, topic: string, partition: number): TopicConfig
+  /** Returns the image that requests see, which is ahead while changes wait to be applied. Default: the applied one. */
+  newestImage?: () => MetadataImage
   logger: Logger
   /**
    * Returns how many response bytes are still waiting to be sent to clients (default: 0). As this backlog grows, the
@@ -142,6 +144,7 @@ export class ReplicaManager {
   readonly #repairs: Repairs
   readonly #peers: PeerReader | undefined
   readonly #hosted: HostedPartitions
+  readonly #newestImage: () => MetadataImage
   #image: MetadataImage = EMPTY_IMAGE
   #isLeaving = false
   #steppedBackId: number | undefined
@@ -150,6 +153,7 @@ export class ReplicaManager {
     const { brokerId, config, system } = options
     const { clock, timers } = system
     this.#brokerId = brokerId
+    this.#newestImage = options.newestImage ?? (() => this.#image)
     this.config = config
     this.onAppend = options.onAppend
     this.clearedOffsetOf = options.clearedOffsetOf
@@ -403,17 +407,23 @@ export class ReplicaManager {
       if (known === undefined && topic === '') return ErrorCode.UNKNOWN_TOPIC_ID
       topic = known?.name ?? topic
     }
-    const hosted = this.#hosted.get(topic, name.partition)
+    const hosted = this.partition(topic, name.partition)
     if (hosted !== undefined) return hosted
-    const exists = this.#image.topics.byName.get(topic)?.partitions.has(name.partition) === true
+    const exists = this.#newestImage().topics.byName.get(topic)?.partitions.has(name.partition) === true
     if (!exists) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return this.#hosted.isUnavailable(topic, name.partition)
       ? ErrorCode.KAFKA_STORAGE_ERROR
       : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
 
+  /** Leaves out a replica whose deletion waits to be applied: its name may already be that of a new topic. */
   partition(topic: string, index: number): Partition | undefined {
-    return this.#hosted.get(topic, index)
+    const hosted = this.#hosted.get(topic, index)
+    return hosted === undefined || this.#isDeleted(hosted.topicId) ? undefined : hosted
+  }
+
+  #isDeleted(topicId: string): boolean {
+    return !this.#newestImage().topics.byId.has(topicId)
   }
 
   partitions(): IterableIterator<Partition> {
@@ -434,7 +444,8 @@ export class ReplicaManager {
   currentLeader({ topic, topicId, partition }: PartitionName): CurrentLeader | undefined {
     const { byId, byName } = this.#image.topics
     const known = topicId === ZERO_UUID ? byName.get(topic) : byId.get(topicId)
-    const image = known?.partitions.get(partition)
+    if (known === undefined || this.#isDeleted(known.id)) return undefined
+    const image = known.partitions.get(partition)
     return image && { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
   }
 

@@ -203,8 +203,9 @@ export class Tiering implements RemoteLogs {
     return true
   }
 
-  noteStart(log: Log): Promise<void> {
-    return this.#briefly(this.#replicaOf(this.#context.replicas.partition(log.topic, log.partition)!).noteStart())
+  async noteStart(log: Log): Promise<void> {
+    const partition = this.#context.replicas.partition(log.topic, log.partition)
+    if (partition !== undefined) await this.#briefly(this.#replicaOf(partition).noteStart())
   }
 
   async #clearDeletedTopics(): Promise<void> {

@@ -414,6 +414,7 @@ export class BrokerPart {
       config: values,
       logs,
       topicConfig: withHolds(cacheLast((image, topic) => effective.topicValues(topicConfig, image, topic))),
+      newestImage: () => quorum.loader.image,
       logger: logger.child({}, 'odradek.replica'),
       unsentBytes: () => this.server.unsentBytes,
       directoryReports: () => this.assignments,

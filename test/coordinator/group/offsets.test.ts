@@ -100,10 +100,7 @@ t.test('if a topic is deleted and created again, the new topic has no committed 
   )
   t.match(one!.groups[0]!.topics, [{ topicId: fresh, partitions: [{ committedOffset: -1, errorCode: 0 }] }])
   const all = await g.now(g.fetch(10, { groups: [{ groupId: 'g', topics: null }] }))
-  t.same(
-    all!.groups[0]!.topics.map(({ topicId }) => topicId),
-    [fresh],
-  )
+  t.same(all!.groups[0]!.topics, [])
 })
 
 t.test('v0 of OffsetCommit and OffsetFetch, which used ZooKeeper, is refused', async (t) => {

@@ -24,8 +24,6 @@ export interface FetchCommand {
 
 export interface WantedTopic {
   readonly name: string
-  /** The topic id, or ZERO_UUID if the topic was requested by name. */
-  readonly topicId: string
   readonly partitions: readonly number[]
 }
 
@@ -51,14 +49,14 @@ export function fetchGroupOffsets(shard: GroupShard, command: FetchCommand): Fet
   const code = (requireStable ? shard.group(groupId) : shard.committedGroup(groupId))?.checkFetch?.(command)
   if (code) return code
   if (topics === null) return fetchAll(shard, groupId, requireStable)
-  return topics.map(({ name, topicId, partitions }) => ({
+  return topics.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((partition) => {
       if (requireStable && shard.offsets.pending.has(groupId, name, partition)) return unstable(partition)
       const offset = requireStable
         ? shard.offsets.get(groupId, name, partition)
         : shard.offsets.getCommitted(groupId, name, partition)
-      return offset && sameTopic(offset, topicId) ? fetched(offset) : noOffset(partition)
+      return offset && isCurrent(shard, offset) ? fetched(offset) : noOffset(partition)
     }),
   }))
 }
@@ -66,6 +64,7 @@ export function fetchGroupOffsets(shard: GroupShard, command: FetchCommand): Fet
 function fetchAll(shard: GroupShard, groupId: string, requireStable: boolean): FetchedTopic[] {
   const topics = new Map<string, FetchedOffset[]>()
   for (const offset of requireStable ? shard.offsets.of(groupId) : shard.offsets.committedOf(groupId)) {
+    if (!isCurrent(shard, offset)) continue
     const { topic, partition } = offset
     const isPending = requireStable && shard.offsets.pending.has(groupId, topic, partition)
     const answer = isPending ? unstable(partition) : fetched(offset)
@@ -76,8 +75,9 @@ function fetchAll(shard: GroupShard, groupId: string, requireStable: boolean): F
   return [...topics].map(([name, partitions]) => ({ name, partitions }))
 }
 
-/** Returns whether an offset belongs to the requested topic, not to a deleted one of the same name. */
-function sameTopic(offset: CommittedOffset, topicId: string): boolean {
+/** Returns false for an offset of a deleted topic whose name is used again. Such offsets are removed a little later. */
+function isCurrent({ env }: GroupShard, offset: CommittedOffset): boolean {
+  const topicId = env.topics.topicIdOf(offset.topic) ?? ZERO_UUID
   return topicId === ZERO_UUID || offset.topicId === ZERO_UUID || offset.topicId === topicId
 }
 

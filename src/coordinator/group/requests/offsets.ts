@@ -200,7 +200,7 @@ async function fetchGroup(
 ): Promise<GroupAnswer> {
   const { groupId, topics } = question
   if (apiVersion < FIRST_VERSION) return { errorCode: ErrorCode.UNSUPPORTED_VERSION, topics: [] }
-  const wanted: (WantedTopic & { isKnown: boolean })[] | null =
+  const wanted: (WantedTopic & { isKnown: boolean; topicId: string })[] | null =
     topics?.map(({ name, topicId, partitionIndexes: partitions }) => {
       const named = nameTopic(deps.topics, name, topicId, apiVersion)
       return { isKnown: named !== undefined, ...(named ?? { name: '', topicId }), partitions }
