@@ -5,7 +5,8 @@
  * - Requires CREATE on the cluster or on each topic. The response includes a topic's configuration only if the client
  *   has DESCRIBE_CONFIGS on that topic.
  * - The controller creates each topic separately, and responds when the replicas on its own node are ready, so that
- *   clients of a single broker can produce at once.
+ *   clients of a single broker can produce at once. A forwarded request is answered at the commit: its broker would
+ *   repeat it after a long wait, and get TOPIC_ALREADY_EXISTS.
  *
  * Version notes:
  * - v1 adds validate_only. v4 accepts -1 for the default partition count and replication factor (KIP-464).
@@ -15,11 +16,11 @@
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../protocol/api/19-create-topics.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { topicAccess } from './authorize.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type ListenerKind } from './handler.ts'
 import { chargeForCreating, withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
-export const createTopics = (services: Services) =>
+export const createTopics = (services: Services, listener: ListenerKind) =>
   handlerFor(CreateTopicsRequest, CreateTopicsResponse, {
     versions: [0, 7],
     requiredClusterAccess: 'per resource',
@@ -40,7 +41,7 @@ export const createTopics = (services: Services) =>
         },
       )
       const response = await controller.createTopics({ ...request, topics }, access)
-      await services.settled()
+      if (listener === 'broker') await services.settled()
       return { ...response, topics: [...response.topics, ...failed(throttled, ErrorCode.THROTTLING_QUOTA_EXCEEDED)] }
     },
     refuse: (request, errorCode) => ({ topics: failed(request.topics, errorCode) }),

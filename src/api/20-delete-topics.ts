@@ -5,7 +5,7 @@
  * - Requires DELETE on the cluster or on each topic. Without DESCRIBE the response does not reveal whether a topic
  *   exists.
  * - The controller deletes each topic separately. If the controller's node is also a broker, the response waits until
- *   that broker has removed its replicas of the deleted topics.
+ *   that broker has removed its replicas of the deleted topics. A forwarded request is answered at the commit.
  *
  * Version notes:
  * - From v3 on, the error for disabled topic deletion is TOPIC_DELETION_DISABLED instead of INVALID_REQUEST.
@@ -17,7 +17,7 @@ import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { senderOf } from './audit.ts'
 import { topicAccess } from './authorize.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type ListenerKind } from './handler.ts'
 import { withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
@@ -25,7 +25,7 @@ type Topics = DeleteTopicsRequest['topics']
 
 const IDS_SINCE = 6
 
-export const deleteTopics = (services: Services) =>
+export const deleteTopics = (services: Services, listener: ListenerKind) =>
   handlerFor(DeleteTopicsRequest, DeleteTopicsResponse, {
     versions: [0, 6],
     requiredClusterAccess: 'per resource',
@@ -50,7 +50,7 @@ export const deleteTopics = (services: Services) =>
       for (const { name: topic, topicId, errorCode } of response.responses)
         if (errorCode === ErrorCode.NONE)
           services.logger.info('deleted a topic', { topic, topicId, ...senderOf(context) })
-      await services.settled()
+      if (listener === 'broker') await services.settled()
       return {
         ...response,
         responses: [...response.responses, ...failed(throttled, ErrorCode.THROTTLING_QUOTA_EXCEEDED)],

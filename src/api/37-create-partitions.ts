@@ -5,7 +5,8 @@
  * - Requires ALTER on each topic.
  * - The controller adds partitions to existing topics (KIP-195). Each topic succeeds or fails separately.
  * - If the controller's node is also a broker, the response waits until that broker has created its new replicas.
- *   Clients of a single-node cluster can therefore produce to the new partitions at once.
+ *   Clients of a single-node cluster can therefore produce to the new partitions at once. A forwarded request is
+ *   answered at the commit.
  *
  * Version notes:
  * - From v3 on, the response may have the error THROTTLING_QUOTA_EXCEEDED (KIP-599).
@@ -13,11 +14,11 @@
 import { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protocol/api/37-create-partitions.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { rightTo, split } from './authorize.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type ListenerKind } from './handler.ts'
 import { chargeForCreating, withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
-export const createPartitions = (services: Services) =>
+export const createPartitions = (services: Services, listener: ListenerKind) =>
   handlerFor(CreatePartitionsRequest, CreatePartitionsResponse, {
     versions: [0, 3],
     requiredClusterAccess: 'per resource',
@@ -32,7 +33,7 @@ export const createPartitions = (services: Services) =>
         return topic === undefined ? 0 : chargeForCreating(count - topic.partitions.size)
       })
       const decided = await controller.createPartitions({ ...request, topics })
-      await services.settled()
+      if (listener === 'broker') await services.settled()
       return {
         ...decided,
         results: [

@@ -1,15 +1,16 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { buildBatch } from '../../protocol/records/build.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { INJECTED } from '../sim/dir-fault.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
 
 const KAFKA_STORAGE_ERROR = ErrorCode.KAFKA_STORAGE_ERROR
 
-async function deleteTopic(c: ScenarioCluster, name: string): Promise<number> {
+async function deleteTopic(c: ScenarioCluster, name: string, via = 1): Promise<number> {
   const body = { topicNames: [name], timeoutMs: 30_000 }
-  return (await c.ask(1, API_KEY.DELETE_TOPICS, body, { version: 5 })).responses[0]!.errorCode
+  return (await c.ask(via, API_KEY.DELETE_TOPICS, body, { version: 5 })).responses[0]!.errorCode
 }
 
 const foldersOf = (c: ScenarioCluster, id: number): Set<string> =>
@@ -113,4 +114,78 @@ t.test('when one of two log directories fails, only the partitions in that direc
     kind === 'write' && path.startsWith('/data') ? new DiskError('EIO', `cannot write ${path}`, INJECTED) : undefined
   await c.createTopic('v', { replicas: [[2, 3]] }, 2)
   await c.until(() => c.node(1).state === 'down', 'a node without its metadata directory halts')
+})
+
+/** Keeps a broker from creating replicas, and so from applying later changes. Returns a function that ends this. */
+function holdReplicas(c: ScenarioCluster, id: number): () => void {
+  const { logs } = c.components(id)
+  let release: () => void
+  const value = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  Object.defineProperty(logs, 'renaming', { value, configurable: true })
+  return () => {
+    Reflect.deleteProperty(logs, 'renaming')
+    release()
+  }
+}
+
+t.test(
+  'a broker whose replicas lag behind its Metadata serves nothing of a deleted topic under its name',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    const name = 'orders'
+    const onSecond = { replicas: [[2]] }
+    for (const topic of [name, '__consumer_offsets']) await c.createTopic(topic, onSecond)
+    await c.run(1000)
+    const produce = async (value: string) => {
+      const records = buildBatch({ records: [{ timestamp: 1, key: null, value: Buffer.from(value) }] })
+      const body = { acks: -1, timeoutMs: 1000, topicData: [{ name, partitionData: [{ index: 0, records }] }] }
+      return (await c.ask(2, API_KEY.PRODUCE, body, { version: 9 })).responses[0]!.partitionResponses[0]!.errorCode
+    }
+    const topics = [
+      {
+        name,
+        partitions: [{ partitionIndex: 0, offset: 1, timestamp: -1n, committedOffset: 1, committedMetadata: '' }],
+        partitionIndexes: [0],
+      },
+    ]
+    const committed = async () =>
+      (await c.ask(2, API_KEY.OFFSET_FETCH, { groupId: 'g', topics }, { version: 4 })).topics[0]!.partitions[0]!
+        .committedOffset
+    await c.ask(2, API_KEY.OFFSET_COMMIT, { groupId: 'g', memberId: '', topics }, { version: 5 })
+    t.same([await produce('old'), await committed()], [ErrorCode.NONE, 1])
+
+    const release = holdReplicas(c, 2)
+    await c.createTopic('other', onSecond)
+    await deleteTopic(c, name)
+    await c.createTopic(name, onSecond)
+    await c.until(() => c.components(2).loader.image.topics.byId.has(c.topic(name).id), 'the new topic id')
+    const wanted = [
+      { topic: name, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000, leaderEpoch: 0 }] },
+    ]
+    const fetch = { maxWaitMs: 0, minBytes: 0, topics: wanted, forgottenTopicsData: [] }
+    const answers = [
+      (await c.ask(2, API_KEY.FETCH, fetch, { version: 11 })).responses,
+      (await c.ask(2, API_KEY.OFFSET_FOR_LEADER_EPOCH, { topics: wanted })).topics,
+      (await c.ask(2, API_KEY.LIST_OFFSETS, { replicaId: -1, isolationLevel: 0, topics })).topics,
+      (await c.ask(2, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 100 })).topics,
+      (await c.ask(2, API_KEY.DESCRIBE_PRODUCERS, { topics })).topics,
+    ]
+    for (const [topic] of answers) t.equal(topic!.partitions[0]!.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.same([await produce('refused'), await committed()], [ErrorCode.NOT_LEADER_OR_FOLLOWER, -1])
+
+    release()
+    await c.run(1000)
+    t.same([await produce('new'), await c.read(2, name)], [ErrorCode.NONE, ['new']])
+  },
+)
+
+t.test('a controller answers a forwarded change of topics before its own broker has the replicas', async (t) => {
+  const c = await scenario(t, { controllers: 1 })
+  holdReplicas(c, 1)
+  t.equal(await c.createTopic('new', { replicas: [[1]] }, 2), ErrorCode.NONE)
+  const more = { topics: [{ name: 'new', count: 2, assignments: null }], timeoutMs: 1000, validateOnly: false }
+  t.equal((await c.ask(2, API_KEY.CREATE_PARTITIONS, more)).results[0]!.errorCode, ErrorCode.NONE)
+  t.equal(await deleteTopic(c, 'new', 2), ErrorCode.NONE)
 })
