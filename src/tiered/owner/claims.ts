@@ -185,10 +185,14 @@ function decodeContent(bytes: Buffer): ClaimContent {
 export const deleteClaim = (store: ObjectStore, claim: Claim): Promise<void> => store.delete(keyOf(claim))
 
 /** Returns the clusters other than `own` that have topics in the store. It leaves out those whose claim is damaged. */
-export async function otherOwners(store: ObjectStore, own: string | undefined): Promise<Owner[]> {
+export async function otherOwners(
+  store: ObjectStore,
+  own: string | undefined,
+  isWanted = (_claim: Claim): boolean => true,
+): Promise<Owner[]> {
   const owners: Owner[] = []
   for (const claim of await newestClaims(store)) {
-    if (claim.owner === own) continue
+    if (claim.owner === own || !isWanted(claim)) continue
     const content = await readClaim(store, claim).catch((error: unknown) => {
       if (!isLoss(error)) throw error
       if (error.code === 'missing') throw unavailable(`${keyOf(claim)} in ${store.name} was replaced while it was read`)

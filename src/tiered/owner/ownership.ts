@@ -53,6 +53,8 @@ export class Ownership {
   /** The checksum of the last list of topics that this process has stored. */
   #listed: number | undefined
   #topics: { readonly image: MetadataImage; readonly all: ClaimedTopic[]; readonly crc: number } | undefined
+  /** The checksums of other clusters' topics that have nothing in common with the topics of the checksum `crc`. */
+  #unrelated: { readonly crc: number; readonly theirs: ReadonlySet<number> } | undefined
 
   constructor(ports: TieringPorts, metadata: MetadataTopic) {
     this.#ports = ports
@@ -148,36 +150,48 @@ export class Ownership {
     const claims = (await this.#ownClaims(owner)) ?? (await this.#forgottenClaims(owner))
     if (claims === undefined) return rival
     const newest = claims.at(-1)
-    if (!this.#isDue(owner, newest)) return undefined
+    // Each check looks, because a claim of this cluster may have outranked the one that was to bar it.
+    const sharers = await this.#sharers(owner)
+    if (sharers.length === 0 && !this.#isDue(owner, newest)) return undefined
     const before = newest && (await this.#contentOf(newest))
     const formerHome = before?.homes[brokerId]
     if (formerHome !== undefined && home.isCopyOf(formerHome)) return `${rival}, in ${formerHome}`
-    const sharers = await this.#sharers(owner, before?.topics ?? [])
     if (!sharers.every(({ content }) => this.#isForgotten(content))) return rival
     if (sharers.length > 0) await this.#displaceSharers(owner)
     await this.#renew(owner, claims, before)
     const after = await this.#ownClaims(owner)
     if (after === undefined) return rival
+    // Of two copies that claim a topic at the same time, at least one now sees the other.
+    if (newest?.topicsCrc !== after.at(-1)?.topicsCrc && (await this.#sharers(owner)).length > 0) return rival
     await this.#tidy(after, before?.topics ?? [])
     return undefined
   }
 
   /**
-   * Returns the other owners of those topics that this cluster has not claimed yet. A copy from before the first tiered
-   * topic has another owner's name, but the same topic ids, and so the same folders in the store.
+   * Returns the other owners of this cluster's topics. A copy from before the first tiered topic has another owner's
+   * name, but the same topic ids, and so the same folders in the store.
    */
-  async #sharers(owner: string, claimed: readonly ClaimedTopic[]): Promise<Owner[]> {
-    const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
-    for (const { id } of claimed) ids.delete(id)
-    const others = ids.size === 0 ? [] : await otherOwners(this.#ports.store.objects, owner)
-    return others.filter(({ content }) => content.topics.some(({ id }) => ids.has(id)))
+  async #sharers(owner: string): Promise<Owner[]> {
+    const { all, crc } = this.#currentTopics()
+    if (all.length === 0) return []
+    const known = this.#unrelated?.crc === crc ? this.#unrelated.theirs : undefined
+    const theirs = new Set([checksumOf([])])
+    const others = await otherOwners(this.#ports.store.objects, owner, ({ topicsCrc }) => {
+      if (known?.has(topicsCrc)) theirs.add(topicsCrc)
+      return !theirs.has(topicsCrc)
+    })
+    const ids = new Set(all.map(({ id }) => id))
+    const sharers = others.filter(({ content }) => content.topics.some(({ id }) => ids.has(id)))
+    for (const other of others) if (!sharers.includes(other)) theirs.add(other.claim.topicsCrc)
+    this.#unrelated = { crc, theirs }
+    return sharers
   }
 
   /** Bars the other owners of this cluster's topics, by a claim that they do not know and that lacks those topics. */
   async #displaceSharers(owner: string): Promise<void> {
     const { store, random } = this.#ports
     const ids = new Set(this.#currentTopics().all.map(({ id }) => id))
-    for (const { claim, content } of await this.#sharers(owner, [])) {
+    for (const { claim, content } of await this.#sharers(owner)) {
       const topics = content.topics.filter(({ id }) => !ids.has(id))
       const name = nameAfter([claim.name], random, TAKE_OVER_LEAD)
       await writeClaim(store.objects, claim.owner, name, { ...content, topics })
