@@ -525,7 +525,8 @@ export class Segment {
     this.age.truncated()
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
-    this.txnIndex.truncateTo(offset)
+    if (position === 0) this.txnIndex.clear()
+    else this.txnIndex.truncateTo(offset)
     this.readMarks.clear()
     this.verified.clear()
     this.#bytesSinceIndexEntry = 0

@@ -1,5 +1,5 @@
 import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
-import { type Disk, DiskError } from '../../base/disk.ts'
+import { type Disk, DiskError, isUnreadable } from '../../base/disk.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
 import { countWhile } from './index-file.ts'
 import { type IndexMemory, indexMemory } from './index-memory.ts'
@@ -38,6 +38,8 @@ export class TxnIndex {
   #blocks: TxnIndexBlock[] | undefined
   #persisted = 0
   #unsynced = false
+  /** Set when a change has met damage. Each read then throws it, which has the index rebuilt. */
+  #damage: DiskError | undefined
 
   constructor(disk: Disk, path: string, fresh: boolean, memory = indexMemory) {
     this.#disk = disk
@@ -53,6 +55,7 @@ export class TxnIndex {
 
   /** @throws DiskError if the entry has left the memory, and the file no longer has it */
   at(entry: number): AbortedTxn | undefined {
+    if (this.#damage !== undefined) throw this.#damage
     if (entry >= this.count) return undefined
     return decode(this.#load(Math.floor(entry / BLOCK_ENTRIES)), (entry % BLOCK_ENTRIES) * TXN_ENTRY_BYTES)
   }
@@ -68,6 +71,29 @@ export class TxnIndex {
   }
 
   append(entry: AbortedTxn): void {
+    this.#change(() => this.#append(entry))
+  }
+
+  #change(change: () => void): void {
+    try {
+      if (this.#damage === undefined) change()
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      this.#giveUp(error)
+    }
+  }
+
+  /** The log has all that the index has, so it stays online. One invalid entry tells a start and the scrubber. */
+  #giveUp(damage: DiskError): void {
+    this.clear()
+    this.#damage = damage
+    const block = new TxnIndexBlock(this.#memory, 0)
+    block.resize(TXN_ENTRY_BYTES).fill(0xff)
+    block.lastOffset = Number.POSITIVE_INFINITY
+    this.#blocks = [block]
+  }
+
+  #append(entry: AbortedTxn): void {
     const { count } = this
     const blocks = this.#all()
     const at = (count % BLOCK_ENTRIES) * TXN_ENTRY_BYTES
@@ -107,6 +133,7 @@ export class TxnIndex {
     this.release()
     this.#blocks = []
     this.#persisted = 0
+    this.#damage = undefined
   }
 
   /** Frees the memory of the entries that are in the file. */
@@ -116,6 +143,10 @@ export class TxnIndex {
 
   /** Removes the transactions whose abort markers are at or above `offset`. */
   truncateTo(offset: number): void {
+    this.#change(() => this.#truncateTo(offset))
+  }
+
+  #truncateTo(offset: number): void {
     const kept = this.#countBelow(offset)
     if (kept === this.count) return
     const blocks = this.#all()
@@ -130,6 +161,12 @@ export class TxnIndex {
 
   /** Writes the entries that are not in the index file yet. */
   persist(): void {
+    this.#change(() => this.#persist())
+    // If it was the write that has failed, it fails again here.
+    if (this.#damage !== undefined) this.#persist()
+  }
+
+  #persist(): void {
     const blocks = this.#blocks
     if (blocks === undefined) return
     const { count } = this

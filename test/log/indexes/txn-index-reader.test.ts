@@ -67,3 +67,36 @@ t.test('a rebuild that has failed is repeated by a read after a minute', async (
   }
   t.same([calls.length, await aborted(w)], [2, ABORTED])
 })
+
+function abortAnother(w: LogWorld): void {
+  const producer = { producerId: 2, producerEpoch: 0 }
+  w.append(batch({ ...producer, baseSequence: 0, isTransactional: true }))
+  w.append(buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS }), {
+    origin: 'coordinator',
+  })
+}
+
+const CHANGES = {
+  'an abort': { change: abortAnother, producerIds: [1, 2] },
+  'a cut': { change: (w: LogWorld) => w.log.truncateTo(2), producerIds: [] },
+}
+const REBUILDS = {
+  read: (w: LogWorld) => aborted(w).catch(() => w.time.run(100)),
+  start: (w: LogWorld) => w.reopenClean(),
+  kill: (w: LogWorld) => w.reopenUnclean(),
+}
+
+for (const [what, { change, producerIds }] of Object.entries(CHANGES))
+  t.test(
+    `${what} that meets a damaged transaction index leaves the log online, and the index is rebuilt`,
+    async (t) => {
+      for (const [name, damage] of Object.entries(DAMAGES))
+        for (const [after, rebuild] of Object.entries(REBUILDS)) {
+          const w = await damaged(damage, 'active')
+          change(w)
+          await rebuild(w)
+          const found = w.log.segments.flatMap(({ txnIndex }) => txnIndex.entries()).map(({ producerId }) => producerId)
+          t.same([w.log.failure, found], [undefined, producerIds], `${name}, after a ${after}`)
+        }
+    },
+  )
