@@ -15,6 +15,7 @@ export type LogEvent =
   | 'compaction'
   | 'copy-anew'
   | 'truncation-given-up'
+  | 'move-failed'
   | 'step-back'
   | 'isr-proposal'
   | 'quorum-change'

@@ -1,3 +1,4 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
@@ -160,8 +161,17 @@ export class FutureReplica implements FutureCopy, FetchTarget {
       upTo: Math.min(source.logEndOffset, holeOffset),
       minOneBatch: true,
     }
-    const read = source.read(options)
-    const slice = read instanceof Promise ? await read : read
+    let slice: FetchSlice
+    try {
+      const read = source.read(options)
+      slice = read instanceof Promise ? await read : read
+    } catch (error) {
+      const isOvertaken = from < source.localLogStartOffset || this.partition.truncations !== truncations
+      if (!(error instanceof ProtocolError && isOvertaken)) throw error
+      // The records have left the log during the read. The next step finds where to go on.
+      this.wake()
+      return 0
+    }
     // The batches are dropped if any of these happened during the read: the move was cancelled, the log was truncated,
     // or the leader epoch changed.
     if (this.hasEnded || this.partition.truncations !== truncations || this.leaderEpoch !== state.leaderEpoch)

@@ -251,7 +251,7 @@ export class ReplicaMoves {
     if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
     if (move.hasEnded) return
     const { topic, index } = move.partition
-    this.#options.logger.error('replica move failed', { topic, partition: index, reason: error.message })
+    this.#options.logger.error('replica move failed', { topic, partition: index, reason: error.message }, 'move-failed')
     this.#end(move)
   }
 }
