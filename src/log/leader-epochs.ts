@@ -160,6 +160,11 @@ export class LeaderEpochs {
     this.#file.saveNow(entries.length > 0 || this.#file.exists ? entries : undefined)
   }
 
+  /** Makes the next `save` leave out the epochs above a recovery point that has been lowered. */
+  expectCut(): void {
+    this.#changed = true
+  }
+
   /** Writes the file without a sync, unless it has older content that a power failure could destroy. */
   saveIfFirst(endOffset: number): void {
     const entries = this.#unsavedBelow(endOffset)

@@ -18,7 +18,8 @@ interface CheckpointWriter {
   /** Returns when no file has a higher offset than the log. */
   lowerNow(): void
   writeSoon(): void
-  saveRecoveryPoint(): Promise<void>
+  /** Resolves with false if the file still has a higher offset, as on a full disk. */
+  saveRecoveryPoint(): Promise<boolean>
 }
 
 /** What `LogTruncation` has prepared for a cut. */
@@ -63,14 +64,17 @@ export class LogTruncator {
     this.#lowerRecoveryPoint(cut.endOffset)
     this.#lowerCheckpoints()
     const gone = segments.from(last.baseOffset).slice(1)
-    if (aside !== undefined) this.#moveAside(gone, aside)
+    const isCommitted = cut.endOffset < log.highWatermark
+    const asideDirs = aside === undefined ? [] : this.#moveAside(gone, aside, isCommitted)
     aside?.report()
     this.#remove(gone)
-    if (gone.length > 0) environment.disk.syncDir(log.dir)
+    if (gone.length > 0) last.cutNames(asideDirs)
+    // Segments that a power failure brings back must not follow one that is cut short.
+    if (gone.length > 0 && cut.position < last.sizeBytes) last.syncCut()
     if (cut.position < last.sizeBytes) log.ownSegments?.beforeEnd(log.dir, last, cut.position)
     last.truncate(cut, environment.clock.wallMs(), copy)
     // Lower checkpoints of committed offsets must not reach the disk before the cut.
-    if (cut.endOffset < log.highWatermark) last.syncCut()
+    if (isCommitted) last.syncCut()
     if (producers === undefined) log.producers.rewindTo(cut.endOffset)
     else log.producers.adopt(producers)
     this.#afterTruncation(cut.endOffset)
@@ -90,11 +94,12 @@ export class LogTruncator {
   /** Removes all records, so that the next record is appended at `offset`. */
   startAt(offset: number, aside?: SetAsideWriter, history?: RemoteHistory): void {
     const log = this.#log
+    const isAhead = offset >= log.logEndOffset && history === undefined
     log.layoutVersion++
     this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
-    if (aside !== undefined) this.#moveAside(log.segments.all, aside)
+    const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, !isAhead)
     aside?.report()
     log.queue.clear()
     log.tail.clear()
@@ -109,7 +114,8 @@ export class LogTruncator {
     else installHistory(log, history)
     this.#markFirst(offset)
     this.#roller.addSegment(offset)
-    log.environment.disk.syncDir(log.dir)
+    log.segments.active.cutNames(asideDirs)
+    if (!isAhead) log.segments.active.syncCut()
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
     log.logStartOffset = history?.logStartOffset ?? offset
     this.#afterTruncation(offset)
@@ -123,31 +129,47 @@ export class LogTruncator {
     const { localLogStartOffset: start, logEndOffset: end } = log
     const aside = log.environment.setAside.open(log.dir, { start, end, reason })
     try {
-      if (start < end) this.#moveAside(log.segments.all, aside)
+      if (start < end) this.#moveAside(log.segments.all, aside, true)
     } finally {
       aside.close()
     }
   }
 
-  /** Sets aside the last segments. The newest goes first, so that a crash leaves no gap in the log. */
-  #moveAside(gone: readonly Segment[], aside: SetAsideWriter): void {
-    const { segments, dir, logEndOffset: end, queue } = this.#log
+  /**
+   * Sets aside the last segments. The newest goes first, so that a crash leaves no gap in the log.
+   * @returns the directories that are still to be synced
+   */
+  #moveAside(gone: readonly Segment[], aside: SetAsideWriter, sync: boolean): string[] {
+    const { dir, queue } = this.#log
     assert(queue.isEmpty, `${dir} has unwritten records, which would not be quarantined`)
-    const isDeleted = (segment: Segment) => (segments.next(segment)?.baseOffset ?? end) <= this.#log.logStartOffset
-    const filled = gone.filter((segment) => segment.sizeBytes > 0 && !isDeleted(segment))
+    const filled = gone.filter((segment) => this.hasRecords(segment))
     const files = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
-    if (files.length === 0) return
+    if (files.length === 0) return []
     for (const segment of gone) segment.release()
     // An empty active segment would outlast the moved ones in a crash, behind a gap.
     for (const segment of gone) if (segment.sizeBytes === 0) segment.removeFiles()
-    runAtOnce(aside.add(files))
+    runAtOnce(aside.add(files, sync))
+    return sync || aside.dir === undefined ? [] : [aside.dir]
   }
 
-  /** Lowers the recovery point ahead of a cut, which then need not block for the checkpoint file. */
+  /** Returns false for a segment that is not worth setting aside. */
+  hasRecords(segment: Segment): boolean {
+    const { segments, logStartOffset, logEndOffset } = this.#log
+    return segment.sizeBytes > 0 && (segments.next(segment)?.baseOffset ?? logEndOffset) > logStartOffset
+  }
+
+  /** Lowers the recovery point ahead of a cut, which then need not block for its checkpoint or the leader epochs. */
   *expectCut(end: number): DiskWork {
     const isAbove = this.#flusher.recoveryPoint > end
     this.#lowerRecoveryPoint(end)
-    if (isAbove) yield* call({ now: () => {}, later: () => this.#checkpoints.saveRecoveryPoint() })
+    if (isAbove) yield* call({ now: () => {}, later: () => this.#saveLowered() })
+  }
+
+  /** Recovery finds the epochs above the stored recovery point in the batches, so their file may lose them early. */
+  async #saveLowered(): Promise<void> {
+    if (!(await this.#checkpoints.saveRecoveryPoint()) || this.#log.isClosed) return
+    this.#log.epochs.expectCut()
+    await this.#flusher.flush(0)
   }
 
   #lowerRecoveryPoint(offset: number): void {

@@ -18,6 +18,7 @@ import { Compaction } from './cleaner/compaction.ts'
 import { Examiner } from './damage/examiner.ts'
 import type { LogDamage } from './damage/log-damage.ts'
 import { Repair } from './damage/repair.ts'
+import { FetchedGaps } from './fetched-gaps.ts'
 import { isFutureDir } from './file-names.ts'
 import { Flusher } from './flusher.ts'
 import { TxnIndexReader } from './indexes/txn-index-reader.ts'
@@ -76,8 +77,8 @@ export interface LogOptions extends LoadOptions {
    * DiskError.
    */
   lowerCheckpoints?: (log: Log) => void
-  /** Called ahead of a truncation, to write the checkpoint of recovery points without blocking. It must not reject. */
-  saveRecoveryPoint?: () => Promise<void>
+  /** Called ahead of a truncation, to lower the stored recovery point without blocking. Resolves with whether it did. */
+  saveRecoveryPoint?: (log: Log) => Promise<boolean>
   /** Called when records have reached a segment file. */
   onWrite?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -119,6 +120,7 @@ export class Log {
   readonly #truncator: LogTruncator
   readonly #retention: Retention
   readonly #examiner: Examiner
+  readonly fetchedGaps: FetchedGaps
   readonly aborts: TxnIndexReader
   readonly compaction: Compaction
   readonly repair: Repair
@@ -172,9 +174,10 @@ export class Log {
     const checkpoints = {
       lowerNow: () => options.lowerCheckpoints?.(this),
       writeSoon: () => options.onTruncation?.(this),
-      saveRecoveryPoint: async () => options.saveRecoveryPoint?.(),
+      saveRecoveryPoint: async () => options.saveRecoveryPoint?.(this) ?? true,
     }
     this.#roller = new Roller(this.#state, this.#flusher, checkpoints.lowerNow)
+    this.fetchedGaps = new FetchedGaps(this.#state, this.#flusher)
     this.#examiner = new Examiner(this.#state, this.#roller)
     this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, checkpoints)
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
@@ -445,27 +448,11 @@ export class Log {
       // missed the tombstones (ADR 14).
       if (hasGaps(batches, state.logEndOffset)) {
         if (!isFilling) state.purged(batches.at(-1)!.nextOffset)
-        this.#listFirstGap(batches)
+        this.fetchedGaps.listNow(batches)
       }
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
     })
-  }
-
-  /** Lists the first gap in the active segment. Before the last batch, a start takes an unlisted one for damage. */
-  #listFirstGap(batches: readonly BatchView[]): void {
-    const { gaps, segments, logEndOffset } = this.#state
-    const { baseOffset } = segments.active
-    let from = Math.max(logEndOffset, baseOffset)
-    for (const batch of batches) {
-      if (batch.baseOffset > from) {
-        if (gaps.hasFrom(baseOffset)) return
-        gaps.allow({ from, to: batch.baseOffset })
-        gaps.saveNow()
-        return
-      }
-      from = batch.nextOffset
-    }
   }
 
   /**
@@ -653,7 +640,7 @@ export class Log {
 
   /**
    * Removes every batch that has a record at or above `offset`, and sets them aside if `keepAs` is given. Returns false
-   * if the log has no such record. Unlike `truncate` it blocks, so it is meant for the metadata log.
+   * if the log has no such record. Unlike `truncate` it blocks, so a serving node must not call it.
    */
   truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
     const hasRecords = offset < this.logEndOffset

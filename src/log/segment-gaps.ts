@@ -54,6 +54,10 @@ export class SegmentGaps {
   /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
   explains(gap: SegmentGap, hasInvalidBytes: boolean): boolean {
     if (!hasInvalidBytes && gap.to <= this.trustedTo) this.allow(gap)
+    return this.has(gap)
+  }
+
+  has(gap: SegmentGap): boolean {
     return this.#legal.some((legal) => covers(legal, gap))
   }
 
@@ -69,7 +73,7 @@ export class SegmentGaps {
 
   /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
   allow(gap: SegmentGap): void {
-    if (this.#legal.some((legal) => covers(legal, gap))) return
+    if (this.has(gap)) return
     this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
     this.#isUnsaved = true
   }

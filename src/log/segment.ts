@@ -117,6 +117,8 @@ export class Segment {
    */
   #sharedBytes = 0
   #isCutUnsynced = false
+  /** Set while the removal of segments by a cut is unsynced. It lists the other directories that have changed. */
+  #cutDirs: readonly string[] | undefined
   /**
    * True if a read error has occurred while this file was being sent to a socket. Later fetches read the file into
    * buffers instead of using sendfile, so that the error can be reported.
@@ -551,21 +553,38 @@ export class Segment {
     this.openIndexes()
   }
 
+  /** Notes that a cut has removed other segments, or moved them to `dirs`. `syncCut` must follow. */
+  cutNames(dirs: readonly string[]): void {
+    this.#cutDirs = [...(this.#cutDirs ?? []), ...dirs]
+  }
+
+  get hasUnsyncedCut(): boolean {
+    return this.#isCutUnsynced || this.#cutDirs !== undefined
+  }
+
+  *#unsyncedDirs(): Generator<string, void, undefined> {
+    const dirs = this.#cutDirs
+    for (const dir of dirs ?? []) if (this.#disk.exists(dir)) yield dir
+    yield this.#dir
+    if (this.#cutDirs === dirs) this.#cutDirs = undefined
+  }
+
   /**
    * Syncs the last cut, unless that is done. Otherwise the removed records could reappear after a power failure, and a
    * newer checkpoint of the high watermark could make them look committed.
    */
   syncCut(): void {
+    if (this.#cutDirs) for (const dir of this.#unsyncedDirs()) this.#disk.syncDir(dir)
     if (!this.#isCutUnsynced) return
     this.#files.use(this.path, (file) => file.sync())
     this.#isCutUnsynced = false
   }
 
   async syncCutAsync(): Promise<void> {
-    if (!this.#isCutUnsynced) return
     const { truncations } = this
-    await this.#files.useAsync(this.path, (file) => file.syncAsync())
+    if (this.#isCutUnsynced) await this.#files.useAsync(this.path, (file) => file.syncAsync())
     if (truncations === this.truncations) this.#isCutUnsynced = false
+    if (this.#cutDirs) for (const dir of this.#unsyncedDirs()) await this.#disk.syncDirAsync(dir)
   }
 
   #replaceFile(copyPath: string): void {

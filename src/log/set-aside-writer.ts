@@ -49,8 +49,11 @@ export class SetAsideWriter {
     return this.#written?.wasFull ? undefined : this.#written?.dir
   }
 
-  /** Saves the files in the given order. On a full disk, they may be neither moved nor copied. */
-  *add(files: readonly CutFile[]): DiskWork {
+  /**
+   * Saves the files in the given order. On a full disk, they may be neither moved nor copied.
+   * @param syncsNames false if the caller syncs `dir`
+   */
+  *add(files: readonly CutFile[], syncsNames = true): DiskWork {
     const { disk, sync, freeName } = this.#options
     this.#written ??= { dir: freeName(), exists: false, bytes: 0, wasFull: false }
     const written = this.#written
@@ -62,7 +65,7 @@ export class SetAsideWriter {
         if (sync) for (const parent of [path.dirname(root), root]) yield* syncDir(disk, parent)
       }
       for (const file of files) yield* this.#store(file, written)
-      if (sync) yield* syncDir(disk, written.dir)
+      if (sync && syncsNames) yield* syncDir(disk, written.dir)
     } catch (error) {
       if (!isDiskFull(error)) throw error
       written.wasFull = true

@@ -286,12 +286,18 @@ export class MetadataLog implements LogView {
     }
   }
 
-  truncateTo(offset: Offset): void {
+  /** No append, flush or read may begin until this has ended. */
+  async truncateTo(offset: Offset): Promise<void> {
     assert(offset >= (this.committedEnd?.endOffset ?? 0), `a truncation to ${offset} would remove committed metadata`)
     this.#truncations++
-    this.#disown(offset)
-    this.log.truncateTo(offset, 'unconfirmed')
-    this.#voters.truncateTo(offset)
+    if (offset < this.progress.current.synced.endOffset) {
+      this.progress.note({ synced: this.#endAt(offset) })
+      await this.progress.sync()
+    }
+    const afterCut = () => this.#voters.truncateTo(this.endOffset)
+    // A snapshot that rolls the log or removes segments makes a truncation give up.
+    for (let isDone = false; !isDone; )
+      isDone = await this.log.truncate({ kind: 'cut', to: offset }, { keepAs: 'unconfirmed', afterCut })
   }
 
   /**

@@ -6,6 +6,7 @@ import { type Disk, DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import { readLimited } from '../base/read-limited.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
+import { TaskQueue } from '../base/task-queue.ts'
 import type { ElectionState } from '../raft/types.ts'
 
 const FILE = 'quorum-state'
@@ -21,6 +22,7 @@ export class QuorumStateStore {
   readonly #disk: Disk
   /** Content that is waiting to be written to the quorum-state file. */
   #pending: string | undefined
+  readonly #writes = new TaskQueue(1)
 
   /** Creates the store for the file quorum-state in `dir`, which is the directory of the metadata log. */
   constructor(disk: Disk, dir: string) {
@@ -58,7 +60,7 @@ export class QuorumStateStore {
    * Stores the election state in the quorum-state file. With kraft.version 0, the file also lists the voters, and has
    * no `votedDirectoryId` field.
    * @param wait if true, the file is written and synced now. If false, that is put off until `settle()` is called,
-   *   which is safe only in a single-node quorum.
+   *   and no other node may learn of the state before that has ended.
    */
   write(state: ElectionState, quorum: { kraftVersion: 0 | 1; voterIds: readonly number[] }, wait: boolean): void {
     const { epoch: leaderEpoch, leaderId, votedKey } = state
@@ -81,7 +83,11 @@ export class QuorumStateStore {
   }
 
   /** Completes a deferred write of the quorum-state file, if one is pending. */
-  async settle(): Promise<void> {
+  settle(): Promise<void> {
+    return this.#writes.run(() => this.#writePending())
+  }
+
+  async #writePending(): Promise<void> {
     const text = this.#pending
     if (text === undefined) return
     await replaceFileAsync(

@@ -11,6 +11,7 @@ import type { Timer } from '../base/time.ts'
 import type { LogEnvironment } from '../log/environment.ts'
 import { Raft } from '../raft/raft.ts'
 import type {
+  ElectionState,
   Leadership,
   OutgoingRequest,
   Peer,
@@ -65,6 +66,9 @@ const REJECTIONS: ReadonlyMap<number, string> = new Map([
   ],
 ])
 
+/** Yields each disk operation that has to end before the next action. */
+type Actions = Generator<Promise<void>, void, undefined>
+
 interface Waiting {
   resolve(response: RaftReply['body']): void
   reject(cause: unknown): void
@@ -72,13 +76,17 @@ interface Waiting {
 
 /**
  * Connects the Raft state machine to disk, network and timers. It gives Raft one input at a time, and carries out the
- * resulting actions (`Ready`) in order.
+ * resulting actions (`Ready`) in order. While a vote or a truncation waits for the disk, so do all later actions and
+ * inputs, but not the rest of the node.
  */
 export class RaftDriver {
   readonly #options: DriverOptions
   #raft: Raft | undefined
   readonly #inputs: ((raft: Raft) => void)[] = []
   #isRunning = false
+  #isStarted = false
+  /** The disk operation that the running turn waits for. It does not reject. */
+  #storing: Promise<void> | undefined
   #isHalted = false
   #timer: { readonly atMs: number; readonly timer: Timer } | undefined
   #unsynced: readonly string[]
@@ -105,6 +113,7 @@ export class RaftDriver {
     const { clock, random } = environment
     this.#raft = new Raft({ ...raft, log, clock, random })
     this.#turn(() => {})
+    this.#isStarted = true
   }
 
   get raft(): Raft | undefined {
@@ -178,7 +187,7 @@ export class RaftDriver {
     for (const resolve of this.#shutdowns.splice(0)) resolve()
     for (const abandon of this.#runs) abandon()
     this.#runs.clear()
-    await this.#syncing
+    await Promise.all([this.#syncing, this.#storing])
   }
 
   #turn(input: (raft: Raft) => void): void {
@@ -187,17 +196,32 @@ export class RaftDriver {
     this.#inputs.push(input)
     if (this.#isRunning) return
     this.#isRunning = true
+    this.#advance(this.#handleInputs(raft))
+  }
+
+  *#handleInputs(raft: Raft): Actions {
+    for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
+      next(raft)
+      yield* this.#carryOut(raft)
+      this.#options.onTurn(raft)
+    }
+    this.#afterTurn(raft)
+    this.#isRunning = false
+  }
+
+  #advance(actions: Actions): void {
+    if (this.#isHalted) return
     try {
-      for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
-        next(raft)
-        this.#carryOut(raft)
-        this.#options.onTurn(raft)
-      }
-      this.#afterTurn(raft)
+      const step = actions.next()
+      if (step.done) return
+      this.#storing = step.value.then(
+        () => this.#advance(actions),
+        (cause: unknown) => {
+          if (!this.#isHalted) this.#fail(cause)
+        },
+      )
     } catch (cause) {
       this.#fail(cause)
-    } finally {
-      this.#isRunning = false
     }
   }
 
@@ -213,10 +237,10 @@ export class RaftDriver {
     this.#options.onFailure(cause)
   }
 
-  #carryOut(raft: Raft): void {
+  *#carryOut(raft: Raft): Actions {
     for (;;) {
       const ready = raft.ready()
-      this.#persist(ready)
+      yield* this.#persist(ready)
       this.#maybeWarnOfOtherHistory(ready)
       const isLogChanged = this.#changeLog(ready)
       const isDamaged = ready.append !== undefined && !this.#appendFromLeader(ready.append)
@@ -241,26 +265,36 @@ export class RaftDriver {
     this.#options.environment.logger.warn(message, { node, remedy })
   }
 
-  /** Stores the election state. A vote or a new leader must be on disk before it is announced to other nodes. */
-  #persist({ lostHistory, standing, electionState, leadership }: Ready): void {
-    const { stateStore, log, raft } = this.#options
+  /** Makes the changes that must be on disk before other nodes hear from this one. */
+  *#persist({ lostHistory, standing, electionState, leadership, truncateTo }: Ready): Actions {
+    const { log } = this.#options
     if (lostHistory !== undefined) throw new LostHistoryError(log, lostHistory)
     if (standing) log.progress.setStanding(standing)
-    if (electionState) {
-      const voters = log.voterSet?.voters ?? raft.staticVoters
-      const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // A vote must be on disk before it is announced to other nodes. A sole voter without a controller listener has no
-      // other node to tell, so the sync can wait until the first commit.
-      const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
-      stateStore.write(electionState, quorum, !isAlone)
-      log.progress.note({ election: electionState })
-    }
+    // A controller that no longer leads must not decide during the sync. A new one begins only in `onTurn`.
     if (leadership) this.#options.onLeadership(leadership)
+    const storing = electionState && this.#storeElection(electionState)
+    if (storing) yield storing
+    if (truncateTo === undefined) return
+    // The end of a running flush would note the removed records as synced.
+    if (this.#syncing) yield this.#syncing
+    yield log.truncateTo(truncateTo)
+  }
+
+  #storeElection(election: ElectionState): Promise<void> | undefined {
+    const { stateStore, log, raft } = this.#options
+    const voters = log.voterSet?.voters ?? raft.staticVoters
+    const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
+    // A vote must be on disk before it is announced to other nodes. A sole voter without a controller listener has no
+    // other node to tell, so the sync can wait until the first commit.
+    const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
+    stateStore.write(election, quorum, !isAlone && !this.#isStarted)
+    if (!isAlone && this.#isStarted) return stateStore.settle().then(() => log.progress.note({ election }))
+    log.progress.note({ election })
+    return undefined
   }
 
   #changeLog({ truncateTo, beginEpoch, append, controls }: Ready): boolean {
     const { log } = this.#options
-    if (truncateTo !== undefined) log.truncateTo(truncateTo)
     if (beginEpoch !== undefined) log.beginEpoch(beginEpoch)
     for (const batch of controls) log.appendControls(batch, this.#raft!.leadership.epoch)
     return truncateTo !== undefined || beginEpoch !== undefined || append !== undefined || controls.length > 0
@@ -409,7 +443,7 @@ export class RaftDriver {
     // The flush is deferred, so that all appends in this turn of the event loop are synced by one flush.
     void Promise.resolve().then(() => {
       this.#isSyncWanted = false
-      if (!this.#isHalted) this.#syncing = this.#flush()
+      if (!this.#isHalted && !this.#isRunning) this.#syncing = this.#flush()
     })
   }
 

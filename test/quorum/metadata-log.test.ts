@@ -49,7 +49,7 @@ t.test(
   async (t) => {
     const log = filled().reopen()
     const read = log.read({ offset: 0, maxBytes: 1000 })
-    log.truncateTo(0)
+    await log.truncateTo(0)
     log.appendRecords([{ type: 'TopicRecord', version: 0, value: { name: 'new', topicId: log.log.topicId } }], 2)
     t.same(await read, [])
     t.equal((await log.read({ offset: 0, maxBytes: 1000 })).length, 1)
@@ -157,7 +157,7 @@ t.test('a read that fails during a truncation is no damage', async (t) => {
   const { log } = stored()
   log.log.read = () => Promise.reject(new DiskError('EIO', 'the file is shorter'))
   const read = log.read({ offset: 4, maxBytes: 1000 })
-  log.truncateTo(4)
+  await log.truncateTo(4)
   t.same(await read, [])
 })
 

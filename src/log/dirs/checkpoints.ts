@@ -77,6 +77,13 @@ export class Checkpoints {
     })
   }
 
+  /** Writes the recovery points, and returns whether that of `log` is then no higher on disk than in memory. */
+  async lowerRecoveryPoint(log: Log): Promise<boolean> {
+    await this.writeIfRoom('recoveryPoint')
+    const dir = this.#options.dirs().find((one) => one.path === log.parentDir)
+    return dir !== undefined && dir.highestStored('recoveryPoint', log) <= log.recoveryPoint
+  }
+
   /**
    * After a log is truncated, the checkpoint files may still hold the log's old, higher offsets. This method lowers
    * those offsets synchronously, and must be called before the log rolls a new segment. Otherwise, after a crash, a

@@ -327,7 +327,7 @@ export class LogManager {
         void this.checkpoints.write('logStart')
       },
       lowerCheckpoints: (log: Log) => this.checkpoints.ensureNotAbove(log),
-      saveRecoveryPoint: () => this.checkpoints.writeIfRoom('recoveryPoint'),
+      saveRecoveryPoint: (log: Log) => this.checkpoints.lowerRecoveryPoint(log),
     }
   }
 

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { isDiskFull, unlessFailed } from '../../base/disk.ts'
+import { DiskError, isDiskFull, unlessFailed } from '../../base/disk.ts'
 import { copyRange } from '../copy-range.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
 import type { Examiner } from '../damage/examiner.ts'
@@ -91,6 +91,8 @@ export class LogTruncation {
   *#run(target: TruncationTarget): DiskWork<true> {
     try {
       this.#log.writeQueued()
+      // An earlier truncation may have been given up after its cut.
+      yield* this.#syncCut()
       yield* target.kind === 'cut' ? this.#truncateTo(target.to) : this.#startAt(target.at, target.history)
       return true
     } finally {
@@ -113,7 +115,12 @@ export class LogTruncation {
     }
     this.#begin(offset)
     yield* this.#cutWholeSegments(offset)
-    yield* this.#cutAt(offset)
+    // The removal of segments must be synced before an earlier one is cut short. A cut of its own need not block for that.
+    const last = log.segments.holding(offset)!
+    const next = log.segments.next(last)
+    if (next !== undefined && last.baseOffset < offset && offset >= log.highWatermark)
+      yield* this.#cutBetween(last, next, offset)
+    if (offset < log.logEndOffset) yield* this.#cutAt(offset)
   }
 
   *#startAt(offset: number, history?: RemoteHistory): DiskWork {
@@ -121,7 +128,9 @@ export class LogTruncation {
     this.#begin(localLogStartOffset)
     yield* this.#parts.truncator.expectCut(Math.min(offset, logStartOffset, segments.first.baseOffset))
     yield* this.#cutWholeSegments(segments.first.baseOffset)
+    yield* this.#prepareAside(segments.all)
     this.#commit(() => this.#parts.truncator.startAt(offset, this.#aside, history))
+    yield* this.#syncCut()
   }
 
   #begin(start: number): void {
@@ -129,6 +138,12 @@ export class LogTruncation {
     const { keepAs: reason } = this.#options
     this.#log.layoutVersion++
     if (reason !== undefined && start < end) this.#aside = environment.setAside.open(dir, { start, end, reason })
+  }
+
+  /** Creates and syncs the directory into which the cut will move these segments. */
+  *#prepareAside(gone: readonly Segment[]): DiskWork {
+    if (this.#aside && gone.some((segment) => this.#parts.truncator.hasRecords(segment)))
+      yield* this.#aside.add([], false)
   }
 
   #commit(cut: () => void): void {
@@ -143,14 +158,17 @@ export class LogTruncation {
     const { segments, environment } = this.#log
     const perCut = environment.limits?.segmentsPerCut ?? SEGMENTS_PER_CUT
     for (let index = segments.count - perCut; (segments.all[index - 1]?.baseOffset ?? 0) > offset; ) {
-      const [last, { baseOffset }] = [segments.all[index - 1]!, segments.all[index]!]
-      yield* this.#parts.truncator.expectCut(offset)
-      yield* this.#parts.examiner.read(last, () => last.locate(baseOffset))
-      // A cut would drop damage at its end, which is to be set aside with its file.
-      if (last.damage.isEmpty) yield* this.#cutAt(baseOffset)
+      yield* this.#cutBetween(segments.all[index - 1]!, segments.all[index]!, offset)
       index = Math.min(index - 1, segments.count - perCut)
       yield
     }
+  }
+
+  *#cutBetween(last: Segment, { baseOffset }: Segment, finalOffset: number): DiskWork {
+    yield* this.#parts.truncator.expectCut(finalOffset)
+    yield* this.#parts.examiner.read(last, () => last.locate(baseOffset))
+    // A cut would drop damage at its end, which is to be set aside with its file.
+    if (last.damage.isEmpty) yield* this.#cutAt(baseOffset)
   }
 
   *#cutAt(offset: number): DiskWork {
@@ -169,17 +187,23 @@ export class LogTruncation {
           yield
         }
       }
+      yield* this.#prepareAside(log.segments.from(baseOffset).slice(1))
       yield* truncator.expectCut(cut.endOffset)
       // The sync of the cut may have to block, and must not find the records of the last minute unwritten.
-      if (cut.position < sizeBytes && !segment.isSynced) yield* this.#sync(() => segment.flush(false))
+      if (cut.position < sizeBytes && !segment.isSynced) yield* this.#sync(segment, () => segment.flush(false))
       const isSent = cut.position < sizeBytes && segment.hasSentFrom(cut.position)
       const copy = isSent ? yield* this.#copyStart(segment, cut.position) : undefined
       this.#commit(() => truncator.cut(segment, cut, { producers, copy, aside: this.#aside }))
     } finally {
       replayed.release()
     }
-    yield* this.#sync(() => segment.syncCutAsync())
-    segment.syncCut()
+    yield* this.#syncCut()
+  }
+
+  *#syncCut(): DiskWork {
+    const { active } = this.#log.segments
+    if (active.hasUnsyncedCut) yield* this.#sync(active, () => active.syncCutAsync())
+    active.syncCut()
   }
 
   /** Finds the place of the cut. Unless the log's producer state can be rewound, replays `producers` up to there. */
@@ -203,8 +227,12 @@ export class LogTruncation {
   }
 
   /** Does nothing in a blocking truncation. A failed sync counts even if the truncation is given up meanwhile. */
-  #sync(sync: () => Promise<void>): DiskWork {
-    const later = () => sync().catch((error: unknown) => Promise.reject(this.#log.fail(error)))
+  #sync(segment: Segment, sync: () => Promise<void>): DiskWork {
+    const later = () =>
+      sync().catch((error: unknown) => {
+        const isGone = segment.isRemoved && error instanceof DiskError && error.code === 'ENOENT'
+        if (!isGone) throw this.#log.fail(error)
+      })
     return call({ isSync: true, now: () => {}, later })
   }
 

@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { writerOf } from '../../log/space/volume.ts'
+import { isCompacted } from '../../log/topic-config.ts'
 import { validateForFollower } from '../../log/validator.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
@@ -37,6 +38,13 @@ export class FollowerAppender {
         this.#schedule.hold(state, this.#appendWithGaps(state, fetched))
         return true
       }
+      const listing =
+        isCompacted(partition.log.config) && partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
+      if (listing) {
+        // This happens about once for each segment, so the records are fetched again instead of kept.
+        this.#schedule.hold(state, listing)
+        return false
+      }
       if (!state.append(records)) {
         this.#schedule.backOff(state)
         return false
@@ -60,10 +68,13 @@ export class FollowerAppender {
     const { partition, fetchOffset } = state
     this.#schedule.backOff(state)
     const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
-    if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
+    const isOutdated = () => !this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset
+    if (isOutdated()) return
     if (refusal !== undefined) this.#schedule.refuse(state, refusal)
     if (records === undefined) return
     try {
+      await partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
+      if (isOutdated()) return
       this.#context.traffic.received(partition, records.length)
       if (!state.append(records)) return
       this.#schedule.backOff(state, 0)

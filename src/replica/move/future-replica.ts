@@ -182,10 +182,16 @@ export class FutureReplica implements FutureCopy, FetchTarget {
 
   async #append(state: FetchState<FutureReplica>, { records }: FetchSlice): Promise<void> {
     try {
-      for (const part of records) state.append(part)
+      let listing: Promise<void> | undefined
+      for (const part of records) {
+        listing ??= this.log.fetchedGaps.listAhead(part, state.leaderEpoch)
+        if (listing === undefined) state.append(part)
+      }
       const syncing = this.log.write()
       this.#followOffsets()
-      await syncing
+      await (listing ? Promise.all([syncing, listing]) : syncing)
+      // The parts that had to wait are read again.
+      if (listing) this.wake()
     } finally {
       giveBack(records)
     }
