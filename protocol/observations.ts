@@ -450,6 +450,16 @@ export interface DiskEvidence {
   /** The time of a small write and its sync, if the disk is slow or stuck. */
   readonly slowMs?: number
   readonly isStuck: boolean
+  readonly pacing?: PacingEvidence | undefined
+}
+
+/** A volume has held writers for `heldMs` of the last `forMs`. */
+export interface PacingEvidence {
+  readonly forMs: number
+  readonly heldMs: number
+  readonly bytesPerSecond: number
+  /** The largest first. */
+  readonly writers: readonly string[]
 }
 
 export interface HealthEvidence {

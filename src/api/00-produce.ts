@@ -60,6 +60,7 @@ export const produce = (services: Services) =>
         timeoutMs,
         origin,
         client,
+        connection,
         apiVersion,
         transactionalId,
         entries,

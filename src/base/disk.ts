@@ -74,6 +74,11 @@ export interface DiskFile {
   isCached?(position: number, length: number): boolean
   /** Drops the first `length` bytes from the page cache if possible, so that their next read comes from the disk. */
   evict?(length: number): Promise<void>
+  /**
+   * Writes these bytes from the page cache to the disk, which does not make them durable yet. Returns undefined if only
+   * a sync of the whole file can do that. A later sync does not report an error of this call again.
+   */
+  writeBack?(position: number, length: number): Promise<void> | undefined
   /** Returns whether `path` leads to another file than this one. */
   isReplacedAt?(path: string): boolean
   /** Returns true only if it is certain that writes to this file no longer reach the file at `path`. */

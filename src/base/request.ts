@@ -50,6 +50,8 @@ export interface ClientConnection {
   readonly isEndedByClient?: boolean
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
   mute?(durationMs: number): void
+  /** Reads no further Produce request, nor anything behind one, until `hold` resolves. */
+  holdProduce?(hold: Promise<void>): void
   /**
    * Returns whether records of this size should be sent directly from their file instead of being read into memory. See
    * `Socket.acceptsRange`.

@@ -7,6 +7,8 @@ export interface WorkLimits {
   readonly segmentsPerCut?: number | undefined
   /** The replicas that one step of a metadata change creates, updates or deletes. */
   readonly partitionsPerStep?: number | undefined
+  /** Takes the place of 1 MiB in the sizes of the write-back and of pacing, and allows no burst. A multiple of 8. */
+  readonly pacingUnitBytes?: number | undefined
   /** The memory for the newest batches of all logs. */
   readonly tailBytes?: number | undefined
   /** The changes of producer state that all logs keep, so that a truncation need not replay batches. */

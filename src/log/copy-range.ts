@@ -3,6 +3,8 @@ import { SalvagingFile } from './damage/bad-blocks.ts'
 import { call, type DiskWork } from './disk-work.ts'
 
 const COPY_BYTES = 1024 * 1024
+/** A copy is synced as it goes, so that it neither outruns the disk nor fills its queue at the end. */
+const SYNC_BYTES = 4 * COPY_BYTES
 
 export interface ByteRange {
   readonly from: number
@@ -22,6 +24,8 @@ export function* copyRange(disk: Disk, file: string, target: string, { from, to,
     try {
       const buffer = Buffer.allocUnsafeSlow(Math.min(to - from, COPY_BYTES))
       for (let at = from; at < to; at += buffer.length) {
+        if (at > from && (at - from) % SYNC_BYTES === 0)
+          yield* call({ isSync: true, now: () => {}, later: () => copy.syncAsync() })
         const into = buffer.subarray(0, to - at)
         const length = yield* call({
           readBytes: into.length,

@@ -195,6 +195,10 @@ export const logConfig = configTable({
     update: 'cluster-wide',
     doc: 'Number of logs in each log directory that are loaded side by side at a start.',
   }),
+  'odradek.disk.pacing.enable': boolean({
+    default: true,
+    doc: 'Whether the node writes records to the disk as it goes, and holds the largest writers while a volume is behind.',
+  }),
   'odradek.disk.reserve.bytes': long({
     default: null,
     min: 0,

@@ -16,6 +16,7 @@ import type { RemoteRange, RemoteRangeFile } from './remote/remote-range-file.ts
 import type { SegmentGaps } from './segment-gaps.ts'
 import type { Segments } from './segments.ts'
 import type { LogHome } from './side-file.ts'
+import type { WriteBack } from './space/write-back.ts'
 import { Tail } from './tail.ts'
 import type { TopicConfig } from './topic-config.ts'
 import { TopicIdFile } from './topic-id-file.ts'
@@ -26,6 +27,7 @@ export interface LogStateOptions {
   environment: LogEnvironment
   config: TopicConfig
   highWatermark: number | undefined
+  writeBack: WriteBack | undefined
   onWrite: () => void
   /** Called once, when a disk operation of this log fails. */
   onFailure: (error: DiskError) => void
@@ -55,6 +57,8 @@ export class LogState {
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
   readonly queue = new WriteQueue()
+  /** Undefined for the metadata log, whose syncs must not wait for those of partitions. */
+  readonly writeBack: WriteBack | undefined
   readonly home: LogHome
   config: TopicConfig
   isTiered = false
@@ -85,8 +89,9 @@ export class LogState {
     before: (segment, position, batches) => {
       if (!segment.areWritesListed) this.ownSegments?.beforeWrite(this.dir, segment, position, batches)
     },
-    after: (lastOffset) => {
+    after: (segment, lastOffset) => {
       this.writtenEndOffset = lastOffset + 1
+      this.writeBack?.add(segment, this)
       this.#onWrite()
     },
   }
@@ -94,6 +99,7 @@ export class LogState {
   constructor(options: LogStateOptions, loaded: LoadedLog) {
     const { environment, config, highWatermark = loaded.logStartOffset, onFailure } = options
     this.environment = environment
+    this.writeBack = options.writeBack
     this.home = loaded.home
     this.config = config
     this.segments = loaded.segments
@@ -203,6 +209,13 @@ export class LogState {
   /** Writes all queued bytes to the segment files. Throws a DiskError if a write fails. */
   writeQueued(): void {
     this.queue.write(this.#writeWatcher)
+  }
+
+  /** Waits if the volume holds a compaction or a repair that has just written `bytes`. */
+  pace(name: string, bytes: number): Promise<void> | undefined {
+    const { layoutVersion } = this
+    const isWanted = () => !this.isClosed && this.layoutVersion === layoutVersion
+    return bytes > 0 ? this.writeBack?.pacer.charge({ key: this, name, isWanted }, bytes) : undefined
   }
 
   // The following methods handle disk failures, and close the log.

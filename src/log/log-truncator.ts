@@ -94,12 +94,14 @@ export class LogTruncator {
   /** Removes all records, so that the next record is appended at `offset`. */
   startAt(offset: number, aside?: SetAsideWriter, history?: RemoteHistory): void {
     const log = this.#log
-    const isAhead = offset >= log.logEndOffset && history === undefined
+    // After a power failure, the old segments may be back beside newer checkpoints. Those must not be below any record.
+    const mustSync =
+      history !== undefined || (offset < log.logEndOffset && log.segments.first.baseOffset < log.logEndOffset)
     log.layoutVersion++
     this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
-    const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, !isAhead)
+    const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)
     aside?.report()
     log.queue.clear()
     log.tail.clear()
@@ -115,7 +117,7 @@ export class LogTruncator {
     this.#markFirst(offset)
     this.#roller.addSegment(offset)
     log.segments.active.cutNames(asideDirs)
-    if (!isAhead) log.segments.active.syncCut()
+    if (mustSync) log.segments.active.syncCut()
     log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
     log.logStartOffset = history?.logStartOffset ?? offset
     this.#afterTruncation(offset)

@@ -162,7 +162,8 @@ export class Log {
       options.onFailure?.(this, error)
     }
     const onWrite = () => options.onWrite?.(this)
-    this.#state = new LogState({ environment, config, highWatermark, onWrite, onFailure }, loaded)
+    const writeBack = options.isMetadataLog ? undefined : this.volume?.writeBack
+    this.#state = new LogState({ environment, config, highWatermark, writeBack, onWrite, onFailure }, loaded)
     // The active segment is never compacted, but after a truncation the cleaner's checkpoint can point into it. So cap
     // the checkpointed offset at the start of that segment.
     if (options.compactedTo !== undefined)

@@ -1,6 +1,6 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { FileRange } from '../base/chunks.ts'
-import { type Disk, type DiskFile, isDiskFull } from '../base/disk.ts'
+import { type Disk, DiskError, type DiskFile, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import { SegmentAge } from './damage/segment-age.ts'
 import { SegmentDamage } from './damage/segment-damage.ts'
@@ -78,6 +78,12 @@ export class Segment {
   writtenBytes = 0
   /** Bytes known to be synced to disk. */
   flushedBytes = 0
+  /** Set once the write-back of the volume takes care of this segment. */
+  writeBack: { beforeSync(segment: Segment): Promise<void> | undefined } | undefined
+  /** The bytes for which a write-back or a sync has begun. */
+  #sentBytes = 0
+  /** Settles after all steps of the write-back so far, and rejects if one has failed. */
+  #writtenBack: Promise<void> | undefined
   createdMs: number
   /**
    * A random duration of up to segment.jitter.ms. This duration is subtracted from segment.ms, so that segments do not
@@ -168,6 +174,7 @@ export class Segment {
     this.sizeBytes = this.#disk.stat(this.path)?.size ?? 0
     this.writtenBytes = this.sizeBytes
     this.flushedBytes = this.sizeBytes
+    this.#sentBytes = this.sizeBytes
     if (this.sizeBytes === 0) this.#clearIndexes()
     else this.age.inherit()
   }
@@ -321,7 +328,28 @@ export class Segment {
   write(position: number, buffers: readonly Uint8Array[], bytes: number): void {
     this.#files.use(this.path, (file) => file.write(position, buffers))
     this.writtenBytes = position + bytes
+    this.#sentBytes = Math.min(this.#sentBytes, position)
     this.verified.add(position, position + bytes)
+  }
+
+  get dirtyBytes(): number {
+    return Math.max(0, this.writtenBytes - this.#sentBytes)
+  }
+
+  /** Writes the oldest dirty bytes to the disk, or all of them if the file system cannot write a part. */
+  writeBackStep(maxBytes: number): Promise<void> {
+    const step = this.#files.useAsync(this.path, (file) => {
+      const length = Math.min(maxBytes, this.dirtyBytes)
+      const part = file.underlying.writeBack?.(this.#sentBytes, length)
+      this.#sentBytes = part === undefined ? this.writtenBytes : this.#sentBytes + length
+      return part ?? file.syncAsync()
+    })
+    const ended = step.catch((error: unknown) => {
+      // The unfinished copy of a compaction does not follow a rename of its directory.
+      if (!(error instanceof DiskError && error.code === 'ENOENT')) throw error
+    })
+    this.#writtenBack = Promise.all([this.#writtenBack, ended]).then(() => {})
+    return this.#writtenBack
   }
 
   /**
@@ -352,11 +380,16 @@ export class Segment {
    *   that, the indexes need no sync, because recovery rebuilds them after an unclean shutdown.
    */
   async flush(withIndexes: boolean): Promise<void> {
+    const writing = this.writeBack?.beforeSync(this)
+    if (writing !== undefined) await writing
     const bytes = this.writtenBytes
     const { truncations } = this
+    this.#sentBytes = bytes
     const files = withIndexes ? [this.offsetIndex.sync(), this.timeIndex.sync(), this.txnIndex.sync()] : []
     if (bytes > this.flushedBytes) files.push(this.#files.useAsync(this.path, (file) => file.syncAsync()))
     await Promise.all(files)
+    // The operating system reports a failed write only once, and may have told the write-back.
+    if (this.#writtenBack !== undefined) await this.#writtenBack
     if (truncations === this.truncations) this.flushedBytes = Math.max(this.flushedBytes, bytes)
   }
 

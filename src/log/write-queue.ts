@@ -15,7 +15,7 @@ interface Queued {
 export interface WriteWatcher {
   /** `batches` are the first bytes of the write. */
   before(segment: Segment, position: number, batches: Buffer): void
-  after(lastOffset: number): void
+  after(segment: Segment, lastOffset: number): void
 }
 
 /**
@@ -59,7 +59,7 @@ export class WriteQueue {
       }
       watcher.before(segment, position, buffers[0]!)
       segment.write(position, buffers, bytes)
-      watcher.after(queued[to - 1]!.lastOffset)
+      watcher.after(segment, queued[to - 1]!.lastOffset)
       from = to
     }
     this.clear()

@@ -152,6 +152,8 @@ export class Connection implements ClientConnection {
   #endTimer: Timer | undefined
   /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
   #muteTimer: Timer | undefined
+  /** One for each volume that holds this producer. */
+  #produceHolds: readonly Promise<void>[] = []
 
   constructor(options: ConnectionOptions) {
     const { socket } = options
@@ -232,8 +234,17 @@ export class Connection implements ClientConnection {
     })
   }
 
+  holdProduce(hold: Promise<void>): void {
+    if (this.#produceHolds.includes(hold)) return
+    this.#produceHolds = [...this.#produceHolds, hold]
+    void hold.then(() => {
+      this.#produceHolds = this.#produceHolds.filter((other) => other !== hold)
+      this.advance()
+    })
+  }
+
   get isHeldUp(): boolean {
-    return this.isMuted || this.#inFlight.length > 0
+    return this.isMuted || this.#produceHolds.length > 0 || this.#inFlight.length > 0
   }
 
   get arrivedBytes(): number {
@@ -385,6 +396,7 @@ export class Connection implements ClientConnection {
 
   /** Reads the next request frame. An invalid frame closes the connection after the earlier responses are sent. */
   #read(): Step {
+    if (this.#produceHolds.length > 0 && this.#frames.peekApiKey() === API_KEY.PRODUCE) return 'blocked'
     const { authenticator, maxRequestBytes } = this.#options
     try {
       const saslBytes = authenticator?.maxFrameBytes

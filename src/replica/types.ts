@@ -2,6 +2,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import type { Spender } from '../base/budgets/spenders.ts'
 import type { AcceptsRange, FileRange } from '../base/chunks.ts'
+import type { ClientConnection } from '../base/request.ts'
 import type { AppendInfo } from '../log/append.ts'
 import type { Verification } from '../log/verifications.ts'
 import type { Partition } from './partition.ts'
@@ -55,6 +56,8 @@ export interface AppendRequest {
   /** Called if the append has to wait for followers. It no longer needs the records of its entries by then. */
   onWaiting?: (() => void) | undefined
   onAppend?: AppendListener | undefined
+  /** The writer that a volume may hold. Coordinators have none. */
+  connection?: Pick<ClientConnection, 'holdProduce' | 'isOpen'> | undefined
 }
 
 export interface ProduceEntry extends PartitionName {

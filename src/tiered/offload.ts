@@ -55,6 +55,7 @@ export class Offload {
         copies.push(copy)
         end = copy.endOffset + 1
       }
+      if (isUnchanged()) await log.tiering.expectOffload(Math.min(end, wantedEnd))
     } finally {
       const areListed = copies.every((copy) => metadata.known(log).stateOf(copy) === SEGMENT_STATE.COPY_FINISHED)
       if (isUnchanged() && areListed) bytes = log.tiering.offloadBelow(Math.min(end, wantedEnd))

@@ -61,6 +61,8 @@ export interface ClusterSpec {
    * records on purpose sets this to false.
    */
   readonly isChecked?: boolean
+  /** Called before the nodes start. */
+  readonly prepare?: (world: World) => void
 }
 
 /** Runs complete nodes on simulated machines (test/sim) under the control of a test. */
@@ -119,6 +121,7 @@ export class ScenarioCluster {
   }
 
   async start(): Promise<void> {
+    this.#spec.prepare?.(this.world)
     for (const node of this.world.nodes) node.boot()
     await this.allInSync()
     const topics = this.#spec.topics ?? { t: { replicas: [[1, 2, 3]] } }

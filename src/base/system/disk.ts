@@ -7,8 +7,10 @@ import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './des
 import { takeLock } from './lock.ts'
 import { freeingLater, removeDirectory, removeFile } from './removal.ts'
 import { retryWhileShared } from './sharing.ts'
+import { needsSpareThread, onPool, onSpareThread } from './spare-thread.ts'
 import { isTemporary } from './temporary-directory.ts'
 import { loopTurn } from './time.ts'
+import { canWriteRanges, writeRange } from './write-range.ts'
 
 const ENTRIES_PER_READ = 512
 
@@ -130,9 +132,7 @@ class SystemDisk implements Disk {
     if (process.platform === 'win32' || isTemporary(dir)) return
     const fd = attempt('sync directory', dir, () => fs.openSync(dir, 'r'))
     try {
-      await new Promise<void>((resolve, reject) => {
-        fs.fsync(fd, (error) => (error ? reject(diskError('sync directory', dir, error)) : resolve()))
-      })
+      await onPool(dir, () => syncOnThread('fsync', fd, dir))
     } finally {
       fs.closeSync(fd)
     }
@@ -184,6 +184,7 @@ export class SystemFile implements DiskFile {
    */
   #running = 0
   readonly #cachedPages: CachedPages
+  #writesRanges: boolean | undefined
 
   constructor(file: string, fd: number) {
     this.path = file
@@ -265,6 +266,18 @@ export class SystemFile implements DiskFile {
     }
   }
 
+  writeBack(position: number, length: number): Promise<void> | undefined {
+    this.#writesRanges ??= canWriteRanges(this.path)
+    if (!this.#writesRanges) return undefined
+    return this.whileOpen(async (fd) => {
+      try {
+        this.#writesRanges = await writeRange(fd, position, length)
+      } catch (error) {
+        throw diskError('sync', this.path, error)
+      }
+    })
+  }
+
   evict(length: number): Promise<void> {
     return this.whileOpen((fd) => evictPages(fd, length))
   }
@@ -277,7 +290,7 @@ export class SystemFile implements DiskFile {
     if (this.#closed) throw new DiskError('EBADF', `${this.path} is closed: EBADF`)
     this.#running++
     try {
-      return await operation(this.#fd)
+      return await onPool(this.path, () => operation(this.#fd))
     } finally {
       if (--this.#running === 0 && this.#closed) this.#closeDescriptor()
     }
@@ -285,10 +298,20 @@ export class SystemFile implements DiskFile {
 
   readAsync(position: number, into: Uint8Array): Promise<number> {
     return this.whileOpen(async () => {
-      const read = await this.#fill(position, into)
+      const read = await (needsSpareThread(this.path)
+        ? this.#fillOnSpareThread(position, into)
+        : this.#fill(position, into))
       this.#cachedPages.noteRead(position, read)
       return read
     })
+  }
+
+  async #fillOnSpareThread(position: number, into: Uint8Array): Promise<number> {
+    const result = await onSpareThread({ kind: 'read', fd: this.#fd, position, length: into.length })
+    if (result === undefined) return this.#fill(position, into)
+    if (result.bytes === undefined) throw diskError('read', this.path, result)
+    into.set(result.bytes)
+    return result.bytes.length
   }
 
   #fill(position: number, into: Uint8Array): Promise<number> {
@@ -313,12 +336,7 @@ export class SystemFile implements DiskFile {
 
   syncAsync(): Promise<void> {
     if (isTemporary(this.path)) return loopTurn()
-    return this.whileOpen(
-      (fd) =>
-        new Promise((resolve, reject) => {
-          fs.fdatasync(fd, (error) => (error ? reject(diskError('sync', this.path, error)) : resolve()))
-        }),
-    )
+    return this.whileOpen((fd) => syncOnThread('fdatasync', fd, this.path))
   }
 
   close(): void {
@@ -330,6 +348,12 @@ export class SystemFile implements DiskFile {
   #closeDescriptor(): void {
     attempt('close', this.path, () => fs.closeSync(this.#fd))
   }
+}
+
+async function syncOnThread(kind: 'fsync' | 'fdatasync', fd: number, file: string): Promise<void> {
+  const spare = needsSpareThread(file) ? await onSpareThread({ kind, fd }) : undefined
+  const error = spare === undefined ? await new Promise((resolve) => fs[kind](fd, resolve)) : spare.code && spare
+  if (error) throw diskError(kind === 'fsync' ? 'sync directory' : 'sync', file, error)
 }
 
 function attempt<T>(what: string, file: string, action: () => T): T {

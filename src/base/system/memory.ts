@@ -5,9 +5,14 @@ const FULL_MEMORY_BYTES = 2 * 1024 * 1024 * 1024
 
 let scale: number | undefined
 
+/** Returns the memory of the container, or else of the machine. */
+export function memoryBytes(): number {
+  // Without a container, Node returns 0, undefined or a huge number, depending on its version.
+  return Math.min(process.constrainedMemory?.() || Infinity, totalmem() || Infinity)
+}
+
 /** Shrinks a limit for memory outside the heap if the container, or else the machine, has little memory. */
 export function fitToMemory(limitBytes: number): number {
-  // Without a container, Node returns 0, undefined or a huge number, depending on its version.
-  scale ??= Math.min(1, Math.min(process.constrainedMemory?.() || Infinity, totalmem() || Infinity) / FULL_MEMORY_BYTES)
+  scale ??= Math.min(1, memoryBytes() / FULL_MEMORY_BYTES)
   return Math.floor(limitBytes * scale)
 }

@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { maxSegmentFiles } from './descriptors.ts'
 import { retryWhileShared } from './sharing.ts'
+import { onPool } from './spare-thread.ts'
 
 /**
  * Files of at least this size are freed in the background, because freeing their blocks and cached pages is slow: it
@@ -100,7 +101,7 @@ function openIfLarge(file: string): number | undefined {
 function closeNext(): void {
   const [fd] = waiting
   if (fd === undefined) return
-  fs.close(fd, () => {
+  void onPool('', () => new Promise((resolve) => fs.close(fd, resolve))).then(() => {
     waiting.shift()
     closeNext()
   })

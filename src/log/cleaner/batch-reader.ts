@@ -106,15 +106,19 @@ export class BatchReader {
     for (let at = position; at < end; ) {
       const length = Math.min(READ_BYTES * this.#adjustUrgency(), MAX_READ_BYTES)
       const window = await segment.readLending(readWindow(at, end, length), this.#log.environment.slabs)
+      let writtenBytes = 0
       try {
         this.ensureUnchanged()
         const bytes = await this.#visitAll(visitBatches(window, at, checks, visit))
         if (bytes === undefined) return false
         at += bytes
-        this.#owedMs += (1000 * (bytes + write())) / this.#pace.maxBytesPerSecond
+        writtenBytes = write()
+        this.#owedMs += (1000 * (bytes + writtenBytes)) / this.#pace.maxBytesPerSecond
       } finally {
         release(window)
       }
+      await this.#log.pace('compaction', writtenBytes)
+      this.ensureUnchanged()
       // Normally (urgency 1), pause here to leave time for client requests. When compaction has fallen behind, pause
       // only to stay within the I/O rate limit.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()

@@ -267,6 +267,7 @@ export class Compaction {
       if (copied.length > 0) from = BatchView.at(copied.at(-1)!).nextOffset
       const bytes = target.sizeBytes - position
       if (bytes > 0) target.write(position, copied, bytes)
+      this.#log.writeBack?.add(target, this.#log)
       copied.length = 0
       return bytes
     }

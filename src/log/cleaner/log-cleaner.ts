@@ -7,7 +7,7 @@ import { Slices } from '../../base/slices.ts'
 import { fitToMemory } from '../../base/system/memory.ts'
 import { listed } from '../../base/words.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
-import type { DiskWork, DiskWorker } from '../disk-work.ts'
+import { call, type DiskWork, type DiskWorker } from '../disk-work.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -275,6 +275,7 @@ async function applyRetention(log: Log, worker: DiskWorker): Promise<number> {
   let bytes = 0
   function* remove(): DiskWork {
     for (;;) {
+      if (log.isTiered) yield* call({ now: () => {}, later: () => log.tiering.expectRemoval(SEGMENTS_AT_A_TIME) })
       const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
       if (removed === 0) return
       bytes += removed

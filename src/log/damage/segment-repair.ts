@@ -151,7 +151,10 @@ export class SegmentRepair {
         this.#unreplaced.add(stretch)
       if (stretch)
         for (const filler of piece.batches.filter(isFiller)) await this.#inSlices(forgetLostBatches(this.#log, filler))
+      const { sizeBytes } = target
       this.#write(piece)
+      await this.#log.pace('a repair', target.sizeBytes - sizeBytes)
+      this.#ensureUnchanged()
       offset = piece.next
     }
     return true
@@ -184,6 +187,7 @@ export class SegmentRepair {
     for (const batch of batches) this.#log.truncated?.beforeRepair(batch)
     target.write(target.sizeBytes, buffers, bytes)
     target.sizeBytes += bytes
+    this.#log.writeBack?.add(target, this.#log)
     this.#batchCount += batches.length
     this.#endOffset = batches.at(-1)?.nextOffset ?? this.#endOffset
     this.#endsInDamage = isMissing === true

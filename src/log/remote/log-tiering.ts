@@ -9,7 +9,7 @@ import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
 import { replayProducers, scratchProducers } from '../replay.ts'
 import type { Retention } from '../retention.ts'
 import type { RemoteLogs } from './remote-logs.ts'
-import type { RemoteHistory } from './remote-part.ts'
+import { type RemoteHistory, saveRangeAhead } from './remote-part.ts'
 
 /** Connects one log to tiered storage (KIP-405). The first seven methods ask `RemoteLogs`, which describes them. */
 export class LogTiering {
@@ -59,6 +59,20 @@ export class LogTiering {
   planOffload(maxSegments: number): number {
     const wanted = this.#log.guard(() => this.#retention.localStart(maxSegments))
     return Math.min(wanted, this.#owner.recoveryPoint)
+  }
+
+  /** Call it before `offloadBelow`, which then need not block for its syncs. */
+  async expectOffload(offset: number): Promise<void> {
+    const { segments, logStartOffset: from } = this.#log
+    const to = segments.holding(offset)?.baseOffset ?? 0
+    if (to > Math.max(from, segments.first.baseOffset)) await saveRangeAhead(this.#log, { from, to })
+  }
+
+  /** Does the same before retention removes up to `maxSegments` below the log start offset. */
+  async expectRemoval(maxSegments: number): Promise<void> {
+    const { segments, logStartOffset } = this.#log
+    const next = segments.all.slice(1, maxSegments + 1).findLast(({ baseOffset }) => baseOffset <= logStartOffset)
+    if (next !== undefined) await saveRangeAhead(this.#log, { from: next.baseOffset, to: next.baseOffset })
   }
 
   /** Removes the segments that end at or below `offset`, whose records stay in the log. Returns their size. */

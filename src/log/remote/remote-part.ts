@@ -1,7 +1,7 @@
 // Keeps on disk what a log must know of the records that only the store has (ADR 28).
 
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { isDiskFull } from '../../base/disk.ts'
+import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { LogState } from '../log-state.ts'
 import type { RemoteRange } from './remote-range-file.ts'
 
@@ -22,6 +22,23 @@ export function saveRemoteRange(log: LogState, range: RemoteRange): void {
   } catch (error) {
     // Only the removal of segments makes room. With the older range, a restart reports them as a hole.
     if (!isDiskFull(error) || (log.remoteRange === undefined && range.from < range.to)) throw error
+  }
+}
+
+/**
+ * Makes the syncs of `prepareOffload` or `saveRemoteRange` ahead, so that the removal of segments does not block. If
+ * that removal never comes, the log is as after a crash just before it.
+ */
+export async function saveRangeAhead(log: LogState, range: RemoteRange): Promise<void> {
+  const { layoutVersion, remoteRangeFile } = log
+  try {
+    if (range.from < range.to) await log.producers.snapshots.sync(range.to)
+    if (log.isClosed || log.layoutVersion !== layoutVersion || !log.isTiered) return
+    await remoteRangeFile.save(range)
+    if (remoteRangeFile.has(range)) log.remoteRange = range
+  } catch (error) {
+    // The removal copes with a full disk, and with files that have moved meanwhile.
+    if (!isDiskFull(error) && !(error instanceof DiskError && error.code === 'ENOENT')) throw log.fail(error)
   }
 }
 
@@ -51,6 +68,12 @@ export function applyTiering(log: LogState): void {
 
 /** Makes durable what recovery could not derive without the segments below `offset`. */
 export function prepareOffload(log: LogState, logStartOffset: number, offset: number): void {
+  const range = { from: logStartOffset, to: offset }
+  if (!log.remoteRangeFile.has(range)) syncSnapshot(log, offset)
+  saveRemoteRange(log, range)
+}
+
+function syncSnapshot(log: LogState, offset: number): void {
   const { snapshots } = log.producers
   const { disk } = log.environment
   if (disk.exists(snapshots.path(offset))) {
@@ -61,7 +84,6 @@ export function prepareOffload(log: LogState, logStartOffset: number, offset: nu
       file.close()
     }
   }
-  saveRemoteRange(log, { from: logStartOffset, to: offset })
 }
 
 /** Writes the history into a log that has no segment at the moment. */
@@ -72,5 +94,6 @@ export function installHistory(log: LogState, history: RemoteHistory): void {
   log.epochs.truncateStart(logStartOffset)
   log.epochs.saveNow(offset)
   if (producerSnapshot !== undefined) log.producers.snapshots.write(offset, producerSnapshot)
-  prepareOffload(log, logStartOffset, offset)
+  syncSnapshot(log, offset)
+  saveRemoteRange(log, { from: logStartOffset, to: offset })
 }

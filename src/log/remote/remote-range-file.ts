@@ -13,9 +13,12 @@ export const UNKNOWN_RANGE: RemoteRange = { from: 0, to: Number.POSITIVE_INFINIT
  * so the range stands twice for the releases that know no checksum.
  */
 export class RemoteRangeFile {
+  readonly #home: LogHome
   readonly #file: SideFile<GapList>
+  #isSaving = false
 
   constructor(home: LogHome) {
+    this.#home = home
     this.#file = new SideFile(home, SIDE_FILES.remoteRange)
   }
 
@@ -27,6 +30,25 @@ export class RemoteRangeFile {
   }
 
   write(range: RemoteRange | undefined): void {
-    this.#file.saveNow(range && { gaps: [range, range], isVerified: true })
+    this.#file.saveNow(range && listOf(range))
+    // A running `save` may have put the same range in place.
+    if (this.#isSaving) this.#home.disk.syncDir(this.#home.dir)
+  }
+
+  has(range: RemoteRange): boolean {
+    return this.#file.has(listOf(range))
+  }
+
+  /** Tries to store a range without blocking. `write` overtakes it. */
+  async save(range: RemoteRange): Promise<void> {
+    if (this.#isSaving) return
+    this.#isSaving = true
+    try {
+      if (await this.#file.save(listOf(range))) await this.#home.disk.syncDirAsync(this.#home.dir)
+    } finally {
+      this.#isSaving = false
+    }
   }
 }
+
+const listOf = (range: RemoteRange): GapList => ({ gaps: [range, range], isVerified: true })

@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import type { LogConfig } from '../log-config.ts'
 import { ReserveFile } from './reserve-file.ts'
+import type { WriteBack } from './write-back.ts'
 
 const MIB = 1024 * 1024
 const SMALL_RESERVE_BYTES = 3 * MIB
@@ -41,6 +42,7 @@ export interface VolumeOptions {
   readonly logger: Logger
   /** False in development, for a test broker and for temporary data, which get the smallest reserve and no reserve file. */
   readonly isKept: boolean
+  readonly writeBack?: WriteBack | undefined
 }
 
 /** Returns 5% of a volume, within limits that suit very small and very large ones. */
@@ -50,6 +52,8 @@ export const defaultReserveBytes = (totalBytes: number, isKept: boolean): number
 /** The free space of one data directory, and the decision which writes may use it (ADR 27). */
 export class Volume {
   readonly dir: string
+  /** Undefined for temporary data, and if pacing is turned off. */
+  readonly writeBack: WriteBack | undefined
   /** True while producers are refused. */
   isFull = false
   /** As last measured. */
@@ -71,6 +75,7 @@ export class Volume {
 
   constructor(dir: string, options: VolumeOptions) {
     this.dir = dir
+    this.writeBack = options.writeBack
     this.#options = options
     this.#file = new ReserveFile(options.system.disk, dir)
   }

@@ -1,5 +1,6 @@
 import type { DiskEvidence } from '../../../protocol/observations.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { setUrgent } from '../../base/system/spare-thread.ts'
 import type { Volume } from '../../log/space/volume.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { DiskProbe } from './disk-probe.ts'
@@ -32,9 +33,20 @@ export class DiskWatch {
   }
 
   get evidence(): DiskEvidence[] {
-    return this.probes.map(({ volume: { dir, isFull, usableBytes, reserveBytes }, isSlow, isStuck, lowMs }) => {
-      return { dir, isFull, usableBytes, reserveBytes, isStuck, ...(isSlow && { slowMs: lowMs }) }
-    })
+    return this.probes.map(
+      ({ volume: { dir, isFull, usableBytes, reserveBytes, writeBack }, isSlow, isStuck, lowMs }) => {
+        const pacing = writeBack?.pacer.evidence
+        return {
+          dir,
+          isFull,
+          usableBytes,
+          reserveBytes,
+          isStuck,
+          ...(isSlow && { slowMs: lowMs }),
+          ...(pacing && { pacing }),
+        }
+      },
+    )
   }
 
   /** @param checked called after each check of the free space */
@@ -43,6 +55,10 @@ export class DiskWatch {
     for (const { volume } of this.#probes) volume.dropUnwantedFile()
     const checkSpace = async () => {
       for (const { volume } of this.probes) this.#check(volume)
+      for (const { volume } of this.#probes) volume.writeBack?.pacer.releaseUnwanted()
+      // A node alone has no election or session to lose, and saves the memory of the thread.
+      const hasPeers = quorum.voters.length > 1 || quorum.loader.image.cluster.brokers.size > 1
+      setUrgent(quorum.log.dir, hasPeers && !setup.temporary)
       checked()
       await logs.freeSpace()
       return false
@@ -62,5 +78,6 @@ export class DiskWatch {
 
   close(): void {
     this.#tasks.stop()
+    setUrgent(this.#resources.quorum.log.dir, false)
   }
 }

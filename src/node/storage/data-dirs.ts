@@ -8,11 +8,13 @@ import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system/lock.ts'
+import { memoryBytes } from '../../base/system/memory.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
 import { LogDir, META_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
 import { LogDirError } from '../../log/dirs/log-dirs.ts'
 import { Volume } from '../../log/space/volume.ts'
 import { Volumes } from '../../log/space/volumes.ts'
+import { WriteBack } from '../../log/space/write-back.ts'
 import { ProgressStore } from '../../quorum/damage/progress-store.ts'
 import { hasMetadata } from '../../quorum/damage/start-repair.ts'
 import { surveyLog } from '../../quorum/damage/survey.ts'
@@ -157,7 +159,14 @@ export function volumesOf(system: System, setup: NodeSetup, logger: Logger): Vol
   const options = { system, config: setup.config.values, logger: logger.child({}, 'odradek.log') }
   const wantsFile = options.config['odradek.disk.reserve.file.enable'] && setup.hooks === undefined && !setup.temporary
   const isKept = (dir: string) => wantsFile && !isTemporary(dir)
-  return new Volumes(allDirsOf(setup).map((dir) => new Volume(dir, { ...options, isKept: isKept(dir) })))
+  const dirs = allDirsOf(setup)
+  const isPaced = options.config['odradek.disk.pacing.enable'] && !setup.temporary
+  // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
+  const burstBytes = memoryBytes() / 20 / setup.dataDirs.length / (setup.nodesInProcess ?? 1)
+  const writeBackOf = (dir: string) => (isPaced && !isTemporary(dir) ? new WriteBack(system, burstBytes) : undefined)
+  return new Volumes(
+    dirs.map((dir) => new Volume(dir, { ...options, isKept: isKept(dir), writeBack: writeBackOf(dir) })),
+  )
 }
 
 /**

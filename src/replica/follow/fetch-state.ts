@@ -94,17 +94,22 @@ export class FetchState<Target extends FetchTarget = Partition> {
   }
 
   /**
-   * Moves the start of an empty log back to the base offset of the first fetched batch. After DeleteRecords, the
-   * leader's log may start in the middle of a batch, but the leader still sends the whole batch.
+   * Returns the base offset of the first fetched batch if an empty log must move its start back there. After
+   * DeleteRecords, the leader's log may start in the middle of a batch, but the leader still sends the whole batch.
    */
-  #makeRoomFor(records: Buffer): void {
+  earlierStart(records: Buffer): Offset | undefined {
     const { log } = this.partition
-    if (log.logStartOffset !== log.logEndOffset) return
-    const size = wholeBatchSize(records, 0)
-    if (size === 0) return
-    const first = new BatchView(records, 0, size)
-    if (first.baseOffset >= log.logEndOffset || first.lastOffset < log.logEndOffset) return
-    this.partition.restartAt(first.baseOffset)
+    const isEmpty = log.logStartOffset === this.fetchOffset && log.logEndOffset === this.fetchOffset
+    const size = isEmpty ? wholeBatchSize(records, 0) : 0
+    if (size === 0) return undefined
+    const { baseOffset, lastOffset } = new BatchView(records, 0, size)
+    return baseOffset < log.logEndOffset && log.logEndOffset <= lastOffset ? baseOffset : undefined
+  }
+
+  #makeRoomFor(records: Buffer): void {
+    const start = this.earlierStart(records)
+    if (start === undefined) return
+    this.partition.restartAt(start)
     // The append may still refuse the batch.
     this.#moveToLogEnd()
   }

@@ -6,6 +6,7 @@ import { validateForFollower } from '../../log/validator.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
 import type { FetcherContext } from './fetcher-context.ts'
+import { FollowerPacing } from './follower-pacing.ts'
 import { checkGaps, hasUnexplainedGap } from './gap-check.ts'
 import { WriteBarrier } from './write-barrier.ts'
 
@@ -16,14 +17,17 @@ const RETRIABLE_DAMAGE: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE
 export class FollowerAppender {
   readonly #context: FetcherContext
   readonly #schedule: FetchSchedule
+  readonly #pacing: FollowerPacing
 
   constructor(context: FetcherContext, schedule: FetchSchedule) {
     this.#context = context
     this.#schedule = schedule
+    this.#pacing = new FollowerPacing(schedule)
   }
 
   /** Appends the fetched records of a partition. Returns false if they could not be appended. */
-  append({ state, answer: { records, highWatermark } }: Answered, barrier: WriteBarrier): boolean {
+  append({ state, answer }: Answered, barrier: WriteBarrier): boolean {
+    const { records, highWatermark } = answer
     if (records === null || records.length === 0) return true
     const { partition } = state
     if (partition.log.volume?.admits(writerOf(partition.topic), records.length) === false) {
@@ -37,6 +41,10 @@ export class FollowerAppender {
         const fetched = validateForFollower(Buffer.from(records), 0, state.leaderEpoch)
         this.#schedule.hold(state, this.#appendWithGaps(state, fetched))
         return true
+      }
+      if (state.earlierStart(records) !== undefined) {
+        this.#schedule.hold(state, this.#appendBelowStart({ state, answer }, Buffer.from(records)))
+        return false
       }
       const listing =
         isCompacted(partition.log.config) && partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
@@ -54,6 +62,7 @@ export class FollowerAppender {
       return false
     }
     barrier.add(partition)
+    this.#pacing.charge(state, records.length)
     this.#schedule.moveToEnd(state)
     this.#context.traffic.received(partition, records.length)
     return true
@@ -64,23 +73,38 @@ export class FollowerAppender {
     else this.#schedule.fail(state.partition, error)
   }
 
+  async #appendBelowStart(answered: Answered, records: Buffer): Promise<void> {
+    const { fetchOffset } = answered.state
+    await this.#appendLater(answered.state, records)
+    if (answered.state.fetchOffset > fetchOffset) this.applyLeaderOffsets(answered)
+  }
+
   async #appendWithGaps(state: FetchState, fetched: readonly BatchView[]): Promise<void> {
-    const { partition, fetchOffset } = state
+    const { fetchOffset } = state
     this.#schedule.backOff(state)
     const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
-    const isOutdated = () => !this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset
-    if (isOutdated()) return
+    if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
     if (refusal !== undefined) this.#schedule.refuse(state, refusal)
-    if (records === undefined) return
+    if (records !== undefined) await this.#appendLater(state, records)
+  }
+
+  /** Appends after the syncs for which the append would block. The partition must be held meanwhile. */
+  async #appendLater(state: FetchState, records: Buffer): Promise<void> {
+    const { partition } = state
+    const isWanted = () => this.#schedule.isCurrent(state)
+    this.#schedule.backOff(state)
     try {
-      await partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
-      if (isOutdated()) return
+      const at = state.earlierStart(records)
+      if (at !== undefined && !(await state.truncate({ kind: 'restart', at }, { isWanted }))) return
+      if (isWanted()) await partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
+      if (!isWanted()) return
       this.#context.traffic.received(partition, records.length)
       if (!state.append(records)) return
+      this.#pacing.charge(state, records.length)
       this.#schedule.backOff(state, 0)
       await this.write(state)
     } catch (error) {
-      this.#appendFailed(state, error)
+      if (!(error instanceof ProtocolError) || isWanted()) this.#appendFailed(state, error)
     }
   }
 

@@ -186,6 +186,11 @@ export class ReplicaMoves {
     if (move.isCaughtUp && !this.#isAgreed(move) && !move.isAssigned) await this.#requestAssignment(move)
     else if (move.isCaughtUp && this.#isAgreed(move)) await this.#replaceUnlessBusy(move)
     else if (bytes === 0) await move.whenChanged()
+    else
+      await move.log.volume?.writeBack?.pacer.charge(
+        { key: move, name: 'a move between log directories', isWanted: () => !move.hasEnded },
+        bytes,
+      )
   }
 
   #pause(ms: number): Promise<void> {

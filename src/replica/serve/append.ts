@@ -5,6 +5,7 @@ import { runSteps } from '../../../protocol/steps.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
 import { type CheckedRecords, RecordValidationError } from '../../log/record-checks.ts'
+import { writerOf } from '../../log/space/volume.ts'
 import type { CheckRunner } from '../../log/validator.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -101,7 +102,9 @@ export class ProduceOperation implements WriteWaiter {
   #unwritten = 0
   readonly #work = new RequestWork()
   #listedErrors = 0
-  #resolve: ((results: ProduceResult[]) => void) | undefined
+  /** What the response waits for, besides the followers. */
+  #hold: Promise<void> | undefined
+  #resolve: ((results: ProduceResult[] | Promise<ProduceResult[]>) => void) | undefined
 
   constructor(manager: ReplicaManager, request: AppendRequest) {
     this.#manager = manager
@@ -237,7 +240,22 @@ export class ProduceOperation implements WriteWaiter {
       partition.whenWritten(this)
       this.#manager.writer.add(partition)
     }
+    this.#pace(partition, info.sizeBytes)
     return result
+  }
+
+  /** Holds the connection's next Produce request if the volume is behind. That one waits unread, and takes no memory. */
+  #pace(partition: Partition, bytes: number): void {
+    const { connection, client } = this.#request
+    const pacer = partition.log.volume?.writeBack?.pacer
+    if (!pacer?.isBehind || connection === undefined || writerOf(partition.topic) === 'internal') return
+    const name = `client ${client?.clientId} at ${client?.host}`
+    const isWanted = () => partition.isLeader && connection.isOpen !== false
+    const hold = pacer.charge({ key: connection, name, isWanted }, bytes)
+    if (hold === undefined) return
+    connection.holdProduce?.(hold)
+    // Only a late response slows a client that connects anew for each request, or has no socket.
+    if (pacer.isOverrun) this.#hold = hold
   }
 
   #fail(entry: ProduceEntry, code: ErrorCode, partition?: Partition, error?: unknown): ProduceResult {
@@ -280,11 +298,11 @@ export class ProduceOperation implements WriteWaiter {
     const wait = new PartitionWait(
       waiting,
       (appended) => this.#isReplicated(appended),
-      () => this.#resolve!(this.#results),
+      () => this.#resolve!(this.#hold?.then(() => this.#results) ?? this.#results),
     )
     wait.start(this.#manager.produces, timeoutMs)
     // Freed memory starts other requests, which must not append in the middle of this write.
-    if (wait.isWaiting) void Promise.resolve().then(this.#request.onWaiting)
+    if (wait.isWaiting || this.#hold) void Promise.resolve().then(this.#request.onWaiting)
   }
 
   /**

@@ -11,6 +11,7 @@ export const FINDING_KINDS = [
   'disk-offline',
   'disk-full',
   'disk-slow',
+  'disk-behind',
   'disk-nearly-full',
   'log-damaged',
   'metadata-damaged',

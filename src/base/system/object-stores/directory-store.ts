@@ -8,6 +8,7 @@ import {
   type StoredObject,
   type StoreFailure,
 } from '../../object-store.ts'
+import { onPool } from '../spare-thread.ts'
 import { systemTimers } from '../time.ts'
 import { Slots } from './slots.ts'
 
@@ -205,7 +206,7 @@ export class DirectoryStore implements ObjectStore {
 async function withFile<T>(path: string, flags: string, use: (file: FileHandle) => Promise<T>): Promise<T> {
   const file = await open(path, flags)
   try {
-    return await use(file)
+    return await onPool(path, () => use(file))
   } finally {
     await file.close()
   }

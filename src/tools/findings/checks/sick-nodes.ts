@@ -1,11 +1,18 @@
 import { type DamageEvidence, type DiskEvidence, stepBackCause } from '../../../../protocol/observations.ts'
 import type { Finding } from '../finding.ts'
-import { mebibytes, withCommas } from '../words.ts'
+import { duration, mebibytes, withCommas } from '../words.ts'
+
+/** A volume is reported when it holds writers for this share of the time, for this long. */
+const LASTING = { share: 0.5, forMs: 30_000 }
 
 /** Finds full and slow disks, and the broker that has stepped back. */
 export const sickNodes = (nodes: readonly DamageEvidence[]): Finding[] => [
   ...nodes.flatMap(({ nodeId, health }) =>
-    (health?.disks ?? []).flatMap((disk) => [...fullDisk(nodeId, disk), ...slowDisk(nodeId, disk)]),
+    (health?.disks ?? []).flatMap((disk) => [
+      ...fullDisk(nodeId, disk),
+      ...slowDisk(nodeId, disk),
+      ...diskBehind(nodeId, disk),
+    ]),
   ),
   ...steppedBack(nodes),
 ]
@@ -39,6 +46,26 @@ function slowDisk(nodeId: number, { dir, slowMs, isStuck }: DiskEvidence): Findi
         isStuck ? `A sync in ${dir} has waited for ${time}.` : `A small write and its sync in ${dir} take ${time}.`,
       ],
       advice: 'Check the device, its limit of operations per second, and what else uses it.',
+      nodeId,
+    },
+  ]
+}
+
+function diskBehind(nodeId: number, { dir, pacing }: DiskEvidence): Finding[] {
+  if (pacing === undefined || pacing.forMs < LASTING.forMs || pacing.heldMs < LASTING.share * pacing.forMs) return []
+  const { forMs, heldMs, bytesPerSecond, writers } = pacing
+  return [
+    {
+      kind: 'disk-behind',
+      severity: 'warning',
+      summary: `The disk of node ${nodeId} is slower than its writers, so the largest of them wait.`,
+      evidence: [
+        `The volume of ${dir} writes ${mebibytes(bytesPerSecond)} a second.`,
+        `For ${duration(forMs)} it has held writers ${Math.round((100 * heldMs) / forMs)}% of the time.`,
+        ...writers.map((writer) => `It holds ${writer}.`),
+      ],
+      advice:
+        'A backfill or a new replica needs no action. For a lasting load, compress the records, or add brokers or faster volumes.',
       nodeId,
     },
   ]

@@ -1,0 +1,189 @@
+import { DiskError } from '../../base/disk.ts'
+import type { System } from '../../base/ports.ts'
+import type { Timer } from '../../base/time.ts'
+import type { Segment } from '../segment.ts'
+import { Pacer } from './pacer.ts'
+
+const MIB = 1024 * 1024
+
+/** In MiB, or in `WorkLimits.pacingUnitBytes`. */
+const SIZES = {
+  /** This much of each segment is left to the operating system, so that quiet partitions cause no calls. */
+  quiet: 1 / 4,
+  /** The write-back begins at this backlog, or after START_MS. */
+  start: 2,
+  minWindow: 1,
+  /** The speed that is assumed of a disk until it is measured. */
+  firstPerMs: 0.03,
+}
+const START_MS = 1000
+/** The disk's queue gets this much work at a time. Every other sync waits behind it, up to three times. */
+const WINDOW_MS = 40
+const MAX_CALLS = 32
+/** The speed of the disk is averaged over about this much of its work. */
+const AVERAGE_MS = 500
+/** The disk's time is counted in timers of this length, so that a busy event loop does not pass for a slow disk. */
+const TICK_MS = 10
+
+/** The log of a segment. */
+interface Owner {
+  readonly isClosed: boolean
+  fail(error: unknown): unknown
+}
+
+interface Queued {
+  readonly log: Owner
+  /** Its part of the backlog. */
+  bytes: number
+}
+
+/** A sync that waits until the write-back has reached `end`. */
+interface Wanted {
+  readonly segment: Segment
+  readonly end: number
+  readonly log: Owner
+  resolve(): void
+  reject(error: DiskError): void
+}
+
+/** Writes the dirty pages of one volume's segments to the disk, in steps that keep its queue short (ADR 2). */
+export class WriteBack {
+  readonly pacer: Pacer
+  readonly unitBytes: number
+  readonly #system: Pick<System, 'clock' | 'timers'>
+  /** In the order of their turns. */
+  readonly #queued = new Map<Segment, Queued>()
+  #wanted: Wanted[] = []
+  #queuedBytes = 0
+  #runningBytes = 0
+  #calls = 0
+  #startTimer: Timer | undefined
+  #tickTimer: Timer | undefined
+  #tickedAtMs = 0
+  /** The disk's time since the last call has ended. */
+  #busyMs = 0
+  #average: { readonly bytes: number; readonly ms: number }
+
+  /** @param maxBurstBytes what the page cache takes for this volume before the kernel intervenes */
+  constructor(system: Pick<System, 'clock' | 'timers' | 'limits'>, maxBurstBytes: number) {
+    this.#system = system
+    this.unitBytes = system.limits?.pacingUnitBytes ?? MIB
+    this.#average = { bytes: AVERAGE_MS * SIZES.firstPerMs * this.unitBytes, ms: AVERAGE_MS }
+    this.pacer = new Pacer(this, system.clock, system.limits?.pacingUnitBytes ?? maxBurstBytes)
+  }
+
+  /** The bytes that are not on the disk yet, without the quiet part of each segment. */
+  get backlogBytes(): number {
+    return this.#queuedBytes + this.#runningBytes
+  }
+
+  get bytesPerMs(): number {
+    return this.#average.bytes / this.#average.ms
+  }
+
+  get #windowBytes(): number {
+    return Math.max(SIZES.minWindow * this.unitBytes, WINDOW_MS * this.bytesPerMs)
+  }
+
+  /** Call it after each write to a segment. */
+  add(segment: Segment, log: Owner): void {
+    if (segment.dirtyBytes <= SIZES.quiet * this.unitBytes) return
+    segment.writeBack = this
+    this.#count(segment, log)
+    if (this.#calls > 0 || this.#queuedBytes >= SIZES.start * this.unitBytes) this.#fillWindow()
+    else this.#startTimer ??= this.#system.timers.after(START_MS, () => this.#fillWindow())
+  }
+
+  /**
+   * Writes a segment before all others, if its sync would otherwise fill the disk's queue. Rejects with ENOENT if the
+   * segment is gone meanwhile, since another one may have its path by then.
+   */
+  beforeSync(segment: Segment): Promise<void> | undefined {
+    const log = this.#queued.get(segment)?.log
+    if (log === undefined || segment.dirtyBytes <= this.#windowBytes) return undefined
+    return new Promise((resolve, reject) => {
+      this.#wanted.push({ segment, end: segment.writtenBytes, log, resolve, reject })
+      this.#fillWindow()
+    })
+  }
+
+  #count(segment: Segment, log: Owner): void {
+    const bytes = segment.isRemoved || log.isClosed ? 0 : Math.max(0, segment.dirtyBytes - SIZES.quiet * this.unitBytes)
+    const queued = this.#queued.get(segment)
+    this.#queuedBytes += bytes - (queued?.bytes ?? 0)
+    if (bytes === 0) this.#queued.delete(segment)
+    else if (queued === undefined) this.#queued.set(segment, { log, bytes })
+    else queued.bytes = bytes
+  }
+
+  #fillWindow(): void {
+    this.#startTimer?.cancel()
+    this.#startTimer = undefined
+    // With two calls in the window, the disk has work while the event loop takes the end of one.
+    const stepBytes = Math.ceil(this.#windowBytes / 2)
+    while (this.#runningBytes < 1.5 * stepBytes && this.#calls < MAX_CALLS) {
+      const segment = this.#next()
+      if (segment === undefined) break
+      const { log } = this.#queued.get(segment)!
+      // It may have been synced, cut or removed since it was counted.
+      this.#count(segment, log)
+      if (this.#queued.has(segment)) this.#write(segment, log, stepBytes)
+    }
+    if (this.#calls === 0) this.pacer.wroteBack(0)
+  }
+
+  #next(): Segment | undefined {
+    this.#wanted = this.#wanted.filter(({ segment, end, log, resolve, reject }) => {
+      const isReached = !this.#queued.has(segment) || segment.writtenBytes - segment.dirtyBytes >= end
+      if (segment.isRemoved || log.isClosed) reject(new DiskError('ENOENT', `${segment.path} was removed or closed`))
+      else if (isReached) resolve()
+      return !isReached
+    })
+    // A producer that waits for a short sync must not wait for the roll of another partition.
+    if (this.#wanted.length > 1) this.#wanted.push(this.#wanted.shift()!)
+    return this.#wanted[0]?.segment ?? this.#queued.keys().next().value
+  }
+
+  #write(segment: Segment, log: Owner, maxBytes: number): void {
+    const { dirtyBytes } = segment
+    const writing = segment.writeBackStep(maxBytes)
+    const bytes = dirtyBytes - segment.dirtyBytes
+    this.#queuedBytes -= this.#queued.get(segment)!.bytes
+    this.#queued.delete(segment)
+    if (bytes > 0) this.#count(segment, log)
+    this.#runningBytes += bytes
+    if (this.#calls++ === 0) this.#startTicks()
+    const { timers } = this.#system
+    const ended = (error?: unknown): void =>
+      timers.soon(() => {
+        if (error !== undefined && !(log.fail(error) instanceof DiskError)) throw error
+        this.#ended(bytes)
+      })
+    writing.then(() => ended(), ended)
+  }
+
+  #ended(bytes: number): void {
+    this.#tick()
+    const weight = Math.exp(-this.#busyMs / AVERAGE_MS)
+    this.#average = { bytes: weight * this.#average.bytes + bytes, ms: weight * this.#average.ms + this.#busyMs }
+    this.#busyMs = 0
+    this.#runningBytes -= bytes
+    if (--this.#calls === 0) this.#tickTimer?.cancel()
+    this.#fillWindow()
+    this.pacer.wroteBack(bytes)
+  }
+
+  #startTicks(): void {
+    this.#tickedAtMs = this.#system.clock.monotonicMs()
+    this.#tickTimer = this.#system.timers.after(TICK_MS, () => {
+      this.#tick()
+      this.#startTicks()
+    })
+  }
+
+  #tick(): void {
+    const nowMs = this.#system.clock.monotonicMs()
+    this.#busyMs += Math.min(nowMs - this.#tickedAtMs, 1.5 * TICK_MS)
+    this.#tickedAtMs = nowMs
+  }
+}
