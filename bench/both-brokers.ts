@@ -4,7 +4,7 @@ import { programsOf } from '../test/soak/apache-kafka.ts'
 import { freePorts, type NodeProgram, Nodes, type NodesOptions, ODRADEK } from '../test/soak/nodes.ts'
 
 /** The JVM flags of Apache Kafka's start script. */
-const JVM_FLAGS = [
+export const JVM_FLAGS = [
   '-Xmx1G',
   '-Xms1G',
   '-server',
@@ -34,7 +34,7 @@ export interface BothOptions {
   readonly other?: string | undefined
 }
 
-const buildAt = (binary: string): NodeProgram => ({
+export const buildAt = (binary: string): NodeProgram => ({
   ...ODRADEK,
   start: (file) => new Program({ command: [process.execPath, binary], args: ['start', '--config', file] }),
 })

@@ -5,6 +5,7 @@ import { compare } from './compare/compare.ts'
 import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
+import { disks } from './disks/disks.ts'
 import { dump } from './dump.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
@@ -36,6 +37,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- cost [CASE ...] [--heap MB]
                     sends expensive input to a broker with a small heap (default: 256);
                     exits with 1 if the broker ends or stalls
+       npm run bench -- disks [CASE ...] [--against COMMIT]
+                    measures three nodes on volumes that are slower than their writers, beside Apache Kafka; needs root;
+                    cases: backfill, java, acks-1, new-replica, controller-kill, synced
        npm run bench -- waits [PART OF A NAME ...]
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
@@ -55,7 +59,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
-  --seconds N          latency, console, idle, compare: seconds per round (default: 5; idle: 60; compare: 3)
+  --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 70)
   --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
   --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
   --trial              compare: skip the warm-up and write no table, to try the rows
@@ -95,6 +99,7 @@ const VERBS = {
   scrub,
   idle,
   dump,
+  disks,
   transactions,
   'tls-crowd': tlsCrowd,
   cost,
@@ -105,8 +110,8 @@ const VERBS = {
   compare,
   waits,
 }
-const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits']
-const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60 }
+const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks']
+const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 70 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({

@@ -1,0 +1,80 @@
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { Program, ROOT } from '../../test/node/broker-process.ts'
+import { apacheKafkaJars, SHORT_LIVED_JVM } from '../../test/soak/apache-kafka.ts'
+import { expect } from '../../test/soak/content.ts'
+import { round } from '../numbers.ts'
+import type { Stage } from './stage.ts'
+
+export const BACKFILL = 'backfill'
+const RECORD_BYTES = 1000
+const LINES_AT_ONCE = 64
+
+const kcat = (bootstrap: string, setting: string): string[] => [
+  'kcat',
+  '-P',
+  '-E',
+  '-b',
+  bootstrap,
+  '-t',
+  BACKFILL,
+  '-K',
+  ':',
+  '-X',
+  setting,
+]
+
+/** Each sends the lines `KEY:VALUE` of its input, and exits with 0 if all were acknowledged. */
+const PRODUCERS = {
+  librdkafka: (bootstrap: string) => kcat(bootstrap, 'acks=all'),
+  'librdkafka with acks=1': (bootstrap: string) => kcat(bootstrap, 'acks=1'),
+  Java: (bootstrap: string) => [
+    'java',
+    ...SHORT_LIVED_JVM,
+    '-cp',
+    join(apacheKafkaJars(), '*'),
+    join(ROOT, 'bench/disks/Lines.java'),
+    bootstrap,
+    BACKFILL,
+  ],
+}
+export type Producer = keyof typeof PRODUCERS
+
+/** Produces numbered records as fast as the cluster takes them. */
+export async function backfill(
+  stage: Stage,
+  producer: Producer,
+): Promise<{ mbPerSecond: number | null; records: number }> {
+  const program = new Program({ command: PRODUCERS[producer](stage.nodes.bootstrap.join()) })
+  let records = 0
+  let startMs = performance.now()
+  const line = () => `${records}:${`${records++}`.padEnd(RECORD_BYTES)}\n`
+  function* lines(): Generator<string> {
+    while (performance.now() < startMs + 1000 * stage.seconds) {
+      // The pipe takes this much before the program has started.
+      if (records * RECORD_BYTES < 1e6) startMs = performance.now()
+      yield Array.from({ length: LINES_AT_ONCE }, line).join('')
+    }
+  }
+  await pipeline(lines, program.child.stdin!)
+  const { code } = await program.exited
+  expect(code === 0, () => `${producer} has failed: ${program.stderr.slice(-2000)}`)
+  return { mbPerSecond: round((1000 * storedMb(stage)) / (performance.now() - startMs), 1), records }
+}
+
+/** Returns the size of the topic on the first node that runs. */
+export function storedMb({ nodes }: Stage): number {
+  const dir = nodes.all.find(({ isRunning }) => isRunning)!.property('log.dirs')
+  const names = readdirSync(dir, { recursive: true, encoding: 'utf8' })
+  const segments = names.filter((name) => name.startsWith(BACKFILL) && name.endsWith('.log'))
+  return segments.reduce((sum, name) => sum + statSync(join(dir, name)).size, 0) / 1e6
+}
+
+/** Throws unless the topic has each of the records. */
+export async function readBack({ client }: Stage, records: number): Promise<void> {
+  const found = new Uint8Array(records)
+  for (const { index } of await client.partitions([BACKFILL]))
+    for (const { value } of await client.readAll(BACKFILL, index)) found[Number.parseInt(value, 10)] = 1
+  expect(!found.includes(0), () => `the acknowledged record ${found.indexOf(0)} of ${records} is missing`)
+}

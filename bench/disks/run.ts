@@ -1,0 +1,36 @@
+// Runs one case of `bench disks` on the volumes of volumes.sh, and prints its figures as JSON.
+import { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { programsOf } from '../../test/soak/apache-kafka.ts'
+import { ClusterClient } from '../../test/soak/cluster-client.ts'
+import { COMBINED, Nodes, ODRADEK } from '../../test/soak/nodes.ts'
+import { buildAt, JVM_FLAGS } from '../both-brokers.ts'
+import { CASES } from './cases.ts'
+
+export interface Run {
+  readonly name: string
+  readonly seconds: number
+  readonly isApache?: boolean
+  /** The bin/odradek.js of another build. */
+  readonly binary?: string
+}
+
+/** Like the volumes' speed, this is about a sixth of what is usual in a cloud. */
+const SEGMENT_BYTES = 160_000_000
+
+const { name, seconds, isApache, binary }: Run = JSON.parse(process.argv[2]!)
+let volumes = 0
+const nodes = await Nodes.start({
+  random: new SeededRandom(1),
+  roles: COMBINED,
+  config: { 'log.segment.bytes': `${SEGMENT_BYTES}`, 'min.insync.replicas': '2' },
+  configOf: () => ({ 'log.dirs': `${process.env.SLOW_VOLUMES}/${++volumes}/data` }),
+  program: isApache ? programsOf([1, 2, 3], JVM_FLAGS) : () => (binary === undefined ? ODRADEK : buildAt(binary)),
+})
+const client = new ClusterClient(nodes)
+try {
+  process.stdout.write(`${JSON.stringify(await CASES[name]!.measure({ nodes, client, seconds }))}\n`)
+} finally {
+  await client.close()
+  await Promise.all(nodes.all.filter(({ isRunning }) => isRunning).map((node) => node.kill()))
+  nodes.remove()
+}
