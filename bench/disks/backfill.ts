@@ -8,8 +8,9 @@ import { round } from '../numbers.ts'
 import type { Stage } from './stage.ts'
 
 export const BACKFILL = 'backfill'
-const RECORD_BYTES = 1000
-const LINES_AT_ONCE = 64
+/** With smaller records, the clients on a machine with two cores do not outrun the disks. */
+const RECORD_BYTES = 8000
+const LINES_AT_ONCE = 8
 
 const kcat = (bootstrap: string, setting: string): string[] => [
   'kcat',

@@ -9,7 +9,7 @@ const STEADY_MS = 250
 /** In `unitBytes`: the least steady backlog, and how far a writer may be ahead of its share. */
 const SIZES = { minSteady: 4, grace: 1 / 8 }
 /** The share of the disk's work that goes into bringing the backlog of a burst down to the steady one. */
-const DRAIN_SHARE = 1 / 4
+const DRAIN_SHARE = 1 / 2
 /** The least that each of the two classes gets of the disk's work. Their sum is below 1, which bounds the backlog. */
 const SHARES = { inSync: 3 / 4, others: 1 / 8 }
 /** The `excess` from which followers in the ISR are held too. */
@@ -53,6 +53,8 @@ interface Episode {
  * its writer, and the disk's progress pays all debts in equal parts. A writer below its equal share never waits.
  */
 export class Pacer {
+  /** The backlog above which writers are held. */
+  limitBytes = 0
   readonly #volume: Backlog
   readonly #clock: Clock
   readonly #maxBurstBytes: number
@@ -70,22 +72,31 @@ export class Pacer {
     this.#volume = volume
     this.#clock = clock
     this.#maxBurstBytes = maxBurstBytes
+    this.#updateLimit(0)
+  }
+
+  get #steadyBytes(): number {
+    const { bytesPerMs, unitBytes } = this.#volume
+    return Math.max(Math.min(STEADY_MS * bytesPerMs, this.#maxBurstBytes / OVERRUN), SIZES.minSteady * unitBytes)
+  }
+
+  #updateLimit(writtenBytes: number): void {
+    const { backlogBytes, bytesPerMs } = this.#volume
+    this.#busyBytes = backlogBytes === 0 ? 0 : this.#busyBytes + writtenBytes
+    const burstBytes = Math.min(BURST_MS * bytesPerMs, this.#maxBurstBytes) - DRAIN_SHARE * this.#busyBytes
+    // The limit falls gradually also if the disk proves slower than it seemed, as when its burst credits run out.
+    const grantedBytes = Math.min(this.limitBytes - DRAIN_SHARE * writtenBytes, backlogBytes)
+    this.limitBytes = Math.max(burstBytes, grantedBytes, this.#steadyBytes)
   }
 
   /** How far the backlog is above its limit, in steady backlogs. */
   get #excess(): number {
-    const { backlogBytes, bytesPerMs, unitBytes } = this.#volume
-    const steadyBytes = Math.max(
-      Math.min(STEADY_MS * bytesPerMs, this.#maxBurstBytes / OVERRUN),
-      SIZES.minSteady * unitBytes,
-    )
-    const burstBytes = Math.min(BURST_MS * bytesPerMs, this.#maxBurstBytes) - DRAIN_SHARE * this.#busyBytes
-    return (backlogBytes - Math.max(burstBytes, steadyBytes)) / steadyBytes
+    return (this.#volume.backlogBytes - this.limitBytes) / this.#steadyBytes
   }
 
   /** While this is false, `charge` does nothing. */
   get isBehind(): boolean {
-    return this.#excess > 0
+    return this.#volume.backlogBytes > this.limitBytes
   }
 
   /** True if the holds so far have not kept the backlog near its limit. */
@@ -114,7 +125,7 @@ export class Pacer {
   }
 
   wroteBack(bytes: number): void {
-    this.#busyBytes = this.#volume.backlogBytes === 0 ? 0 : this.#busyBytes + bytes
+    this.#updateLimit(bytes)
     const excess = this.#excess
     // The share falls as the backlog grows, which leaves room for the writes that are not held. It begins above 1, so
     // that a lasting load stays above the limit: below it all debts are dropped, which favours large requests.

@@ -10,13 +10,12 @@ const MIB = 1024 * 1024
 const SIZES = {
   /** This much of each segment is left to the operating system, so that quiet partitions cause no calls. */
   quiet: 1 / 4,
-  /** The write-back begins at this backlog, or after START_MS. */
-  start: 2,
   minWindow: 1,
   /** The speed that is assumed of a disk until it is measured. */
   firstPerMs: 0.03,
 }
-const START_MS = 1000
+/** So that a burst keeps its speed, this much of the disk's work stays in the page cache, for at most `delayMs`. */
+const DEFERRED = { workMs: 2000, delayMs: 5000 }
 /** The disk's queue gets this much work at a time. Every other sync waits behind it, up to three times. */
 const WINDOW_MS = 40
 const MAX_CALLS = 32
@@ -57,7 +56,13 @@ export class WriteBack {
   #queuedBytes = 0
   #runningBytes = 0
   #calls = 0
-  #startTimer: Timer | undefined
+  readonly #maxBurstBytes: number
+  #delayTimer: Timer | undefined
+  /** True from the end of the delay until the backlog is gone. */
+  #isDue = false
+  #deferredBytes = 0
+  /** Such a sync fills the disk's queue with all that was deferred. */
+  #syncsWholeFiles = false
   #tickTimer: Timer | undefined
   #tickedAtMs = 0
   /** The disk's time since the last call has ended. */
@@ -68,8 +73,9 @@ export class WriteBack {
   constructor(system: Pick<System, 'clock' | 'timers' | 'limits'>, maxBurstBytes: number) {
     this.#system = system
     this.unitBytes = system.limits?.pacingUnitBytes ?? MIB
-    this.#average = { bytes: AVERAGE_MS * SIZES.firstPerMs * this.unitBytes, ms: AVERAGE_MS }
-    this.pacer = new Pacer(this, system.clock, system.limits?.pacingUnitBytes ?? maxBurstBytes)
+    this.#average = { bytes: TICK_MS * SIZES.firstPerMs * this.unitBytes, ms: TICK_MS }
+    this.#maxBurstBytes = system.limits?.pacingUnitBytes ?? maxBurstBytes
+    this.pacer = new Pacer(this, system.clock, this.#maxBurstBytes)
   }
 
   /** The bytes that are not on the disk yet, without the quiet part of each segment. */
@@ -85,13 +91,23 @@ export class WriteBack {
     return Math.max(SIZES.minWindow * this.unitBytes, WINDOW_MS * this.bytesPerMs)
   }
 
+  #updateDeferral(): void {
+    const workMs = this.#syncsWholeFiles ? WINDOW_MS : DEFERRED.workMs
+    this.#deferredBytes = this.#isDue
+      ? 0
+      : Math.min(workMs * this.bytesPerMs, this.#maxBurstBytes / 2, this.pacer.limitBytes / 2)
+  }
+
   /** Call it after each write to a segment. */
   add(segment: Segment, log: Owner): void {
-    if (segment.dirtyBytes <= SIZES.quiet * this.unitBytes) return
+    if (segment.dirtyBytes <= SIZES.quiet * this.unitBytes && !this.#queued.has(segment)) return
     segment.writeBack = this
     this.#count(segment, log)
-    if (this.#calls > 0 || this.#queuedBytes >= SIZES.start * this.unitBytes) this.#fillWindow()
-    else this.#startTimer ??= this.#system.timers.after(START_MS, () => this.#fillWindow())
+    this.#delayTimer ??= this.#system.timers.after(DEFERRED.delayMs, () => {
+      this.#isDue = true
+      this.#fillWindow()
+    })
+    if (this.#queuedBytes >= this.#deferredBytes) this.#fillWindow()
   }
 
   /**
@@ -117,8 +133,7 @@ export class WriteBack {
   }
 
   #fillWindow(): void {
-    this.#startTimer?.cancel()
-    this.#startTimer = undefined
+    this.#updateDeferral()
     // With two calls in the window, the disk has work while the event loop takes the end of one.
     const stepBytes = Math.ceil(this.#windowBytes / 2)
     while (this.#runningBytes < 1.5 * stepBytes && this.#calls < MAX_CALLS) {
@@ -129,7 +144,12 @@ export class WriteBack {
       this.#count(segment, log)
       if (this.#queued.has(segment)) this.#write(segment, log, stepBytes)
     }
-    if (this.#calls === 0) this.pacer.wroteBack(0)
+    if (this.#calls > 0) return
+    this.pacer.wroteBack(0)
+    if (this.#queued.size > 0) return
+    this.#delayTimer?.cancel()
+    this.#delayTimer = undefined
+    this.#isDue = false
   }
 
   #next(): Segment | undefined {
@@ -141,7 +161,10 @@ export class WriteBack {
     })
     // A producer that waits for a short sync must not wait for the roll of another partition.
     if (this.#wanted.length > 1) this.#wanted.push(this.#wanted.shift()!)
-    return this.#wanted[0]?.segment ?? this.#queued.keys().next().value
+    return (
+      this.#wanted[0]?.segment ??
+      (this.#queuedBytes < this.#deferredBytes ? undefined : this.#queued.keys().next().value)
+    )
   }
 
   #write(segment: Segment, log: Owner, maxBytes: number): void {
@@ -151,6 +174,7 @@ export class WriteBack {
     this.#queuedBytes -= this.#queued.get(segment)!.bytes
     this.#queued.delete(segment)
     if (bytes > 0) this.#count(segment, log)
+    this.#syncsWholeFiles ||= bytes > maxBytes
     this.#runningBytes += bytes
     if (this.#calls++ === 0) this.#startTicks()
     const { timers } = this.#system
@@ -169,8 +193,8 @@ export class WriteBack {
     this.#busyMs = 0
     this.#runningBytes -= bytes
     if (--this.#calls === 0) this.#tickTimer?.cancel()
-    this.#fillWindow()
     this.pacer.wroteBack(bytes)
+    this.#fillWindow()
   }
 
   #startTicks(): void {

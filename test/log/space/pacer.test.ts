@@ -28,6 +28,15 @@ t.test('a lasting load gets a small backlog, and an idle moment allows the next 
   t.notOk(pacer.isBehind)
 })
 
+t.test('a disk that becomes slower does not count as overrun by the backlog that it has allowed', async (t) => {
+  const { pacer, volume } = stage(300)
+  pacer.wroteBack(MIB)
+  volume.bytesPerMs /= 10
+  pacer.wroteBack(MIB)
+  volume.backlogBytes += MIB
+  t.same([pacer.isBehind, pacer.isOverrun], [true, false])
+})
+
 t.test('followers in the ISR are held later than producers', async (t) => {
   const isHeld = (backlogMib: number) => stage(backlogMib).pacer.charge(writer('f', true), MIB) !== undefined
   t.same([isHeld(450), isHeld(550)], [false, true])

@@ -79,7 +79,7 @@ t.test('small writers are held if together they outrun the disk', async (t) => {
 t.test('quiet partitions cause no call', async (t) => {
   const { time, slow, write, open } = stage()
   for (let count = 0; count < 50; count++) write(open(), 1 / 8)
-  await time.run(5000)
+  await time.run(10_000)
   t.equal(slow.calls, 0)
 })
 
@@ -103,7 +103,7 @@ t.test('a failed write-back fails the log, and a sync beside it confirms nothing
   t.ok(failed.length === 1 && failed[0] === alone)
   slow.error = new DiskError('EIO', 'bad disk')
   write(flushed, 3 / 8)
-  await time.run(1001)
+  await time.run(5001)
   const refused = t.rejects(flushed.flush(), { code: 'EIO' })
   await time.run(1000)
   await refused
