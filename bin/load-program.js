@@ -21,6 +21,9 @@ function loadProgram() {
   }
   // An error here means that stderr was closed, for example by a pipe. It must not crash the broker.
   process.stderr.on('error', () => {})
+  // Look-ups get half of libuv's threads, and cannot be cancelled: with the default of 4, two dead names hold up all others.
+  // libuv reads the variable at the first use of its pool, and on Windows does not see this change.
+  if (startsBroker() && process.platform !== 'win32') process.env.UV_THREADPOOL_SIZE ??= '8'
   const bundles = openBundles({ cachePrefix: join(FOLDER, 'program'), isBroker: startsBroker() })
   // Bytecode cannot be stored once the program has changed a flag of V8, which it announces with this event.
   if (hasBytecode) process.once('odradek:v8-flags', storeLater(bundles.storeCaches))

@@ -462,7 +462,27 @@ export interface PacingEvidence {
   readonly writers: readonly string[]
 }
 
+/** The name of another node whose last look-up was slow, or has failed. */
+export interface NameEvidence {
+  readonly host: string
+  /** 'slow', or an error code such as EAI_AGAIN. */
+  readonly problem: string
+}
+
+/** Of a listener's certificate and its issuers, the one that expires first. */
+export interface CertificateEvidence {
+  readonly listener: string
+  /** Such as "the certificate of CN=broker-1". */
+  readonly name: string
+  readonly validFromMs: number
+  readonly validToMs: number
+  /** By the node's clock; negative after the expiry. */
+  readonly leftMs: number
+}
+
 export interface HealthEvidence {
+  readonly names?: readonly NameEvidence[]
+  readonly certificates?: readonly CertificateEvidence[] | undefined
   readonly disks: readonly DiskEvidence[]
   /** The broker that has stepped back, which may be another one. */
   readonly steppedBack?: { readonly brokerId: number; readonly reason: string; readonly dir: string } | undefined

@@ -89,7 +89,7 @@ w.tagged(${spec.tag}, t)
   #array(element: Type, flexible: boolean): string {
     return this.function('array', element, () => {
       const write = this.#type('w', 'a[i]', element, flexible, false)
-      return `(w, a) {\nconst n = lengthOf(a)\nif (n === 0 && a instanceof EncodedArray) return a.writeTo(w, ${flexible})\n${this.#length('w', 'n', flexible)}\nfor (let i = 0; i < n; i++) ${write}\n}`
+      return `(w, a) {\nconst n = lengthOf(a)\nif (a instanceof EncodedArray) return a.writeTo(w, ${flexible})\n${this.#length('w', 'n', flexible)}\nfor (let i = 0; i < n; i++) ${write}\n}`
     })
   }
 

@@ -65,6 +65,7 @@ export const fetch = (services: Services) =>
           isolationLevel: request.isolationLevel,
           apiVersion: context.apiVersion,
           rackId: request.rackId,
+          consumer: isBroker || context.incoming === undefined ? undefined : context.connection,
           acceptsRange: isRepair ? undefined : rangesFor(services, context),
         },
         context.connection,

@@ -31,7 +31,7 @@ export const listOffsets = (services: Services) =>
 
     async handle(request, context) {
       const { replicaId, isolationLevel, timeoutMs } = request
-      const { apiVersion } = context
+      const { apiVersion, connection } = context
       const asked = request.topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex, timestamp, currentLeaderEpoch, maxNumOffsets }) => ({
           topic: name,
@@ -44,7 +44,7 @@ export const listOffsets = (services: Services) =>
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
       const [partitions, refused] = split(asked, mayDescribe, ({ topic }) => topic)
       const listed = await services.replicas.listOffsets(
-        { replicaId, isolationLevel, apiVersion, timeoutMs },
+        { replicaId, isolationLevel, apiVersion, timeoutMs, connection },
         partitions,
       )
       const results = [...listed, ...refused.map(forbidden)]

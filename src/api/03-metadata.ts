@@ -14,30 +14,27 @@
  *   authorized operations of the cluster.
  * - v10 adds topic ids (KIP-516); v12 requests topics by id; v13 adds a top-level error (KIP-1102), always NONE here.
  */
+
 import { MetadataRequest, MetadataResponse } from '../../protocol/api/03-metadata.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { AllTopics } from './all-topics.ts'
 import { authorizedOnCluster, authorizedOperations, type Right, rightTo } from './authorize.ts'
 import { createMissingTopics, errorOfMissing } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { brokerEndpoint, liveBrokers, offlineReplicas } from './topics.ts'
+import { describe, type ResponseTopic } from './topic-metadata.ts'
+import { liveBrokers } from './topics.ts'
 
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
-type ResponseTopic = (typeof MetadataResponse.Input)['topics'][number]
 
-/**
- * The first API version that returns LISTENER_NOT_FOUND if the leader is alive but lacks the request's listener.
- * Earlier versions return LEADER_NOT_AVAILABLE.
- */
-const LISTENER_NOT_FOUND_SINCE = 6
 /** The first API version that can request topics by id. v10 and v11 have the field, but reject requests that set it. */
 const TOPICS_BY_ID_SINCE = 12
 
-export const metadata = (services: Services) =>
-  handlerFor(MetadataRequest, MetadataResponse, {
+export const metadata = (services: Services) => {
+  const allTopics = new AllTopics((topic, context) => describe(services, topic, context))
+  return handlerFor(MetadataRequest, MetadataResponse, {
     versions: [0, 13],
     requiredClusterAccess: 'per resource',
 
@@ -55,9 +52,7 @@ export const metadata = (services: Services) =>
       const outcomes = await createMissingTopics(services, names, maySee, context)
       // Nothing is awaited from here on, so that the topics and the brokers come from the same version of the metadata.
       const topics = all
-        ? [...services.image().topics.byName.values()]
-            .filter(({ name }) => maySee(name))
-            .map((topic) => describe(services, topic, context))
+        ? allTopics.list(services.image(), maySee, context)
         : named.map(({ name, topicId }) => {
             if (name === null || topicId !== ZERO_UUID) return describeById(services, topicId, maySee, context)
             return maySee(name)
@@ -85,6 +80,7 @@ export const metadata = (services: Services) =>
       errorCode,
     }),
   })
+}
 
 /** Drops repeated topics. */
 function unique(topics: readonly RequestTopic[]): RequestTopic[] {
@@ -123,38 +119,4 @@ const forbidden = (name: string | null, topicId: string): ResponseTopic =>
 
 function failed(name: string | null, topicId: string, errorCode: ErrorCode): ResponseTopic {
   return { errorCode, name, topicId, isInternal: name !== null && isInternalTopic(name), partitions: [] }
-}
-
-function describe(services: Services, topic: TopicImage, context: RequestContext): ResponseTopic {
-  return {
-    errorCode: ErrorCode.NONE,
-    name: topic.name,
-    topicId: topic.id,
-    isInternal: isInternalTopic(topic.name),
-    partitions: [...topic.partitions.values()].map((partition) => describePartition(services, partition, context)),
-  }
-}
-
-/** Reports the leader as -1, with an error code, if the leader is down or lacks the client's listener. */
-function describePartition(
-  services: Services,
-  partition: PartitionImage,
-  { apiVersion, connection }: RequestContext,
-): ResponseTopic['partitions'][number] {
-  const { brokers } = services.image().cluster
-  const alive = (id: number) => brokers.get(id)?.fenced === false
-  const reachable = brokerEndpoint(services.image(), partition.leader, connection) !== undefined
-  const unreachable =
-    alive(partition.leader) && apiVersion >= LISTENER_NOT_FOUND_SINCE
-      ? ErrorCode.LISTENER_NOT_FOUND
-      : ErrorCode.LEADER_NOT_AVAILABLE
-  return {
-    errorCode: reachable ? ErrorCode.NONE : unreachable,
-    partitionIndex: partition.index,
-    leaderId: reachable ? partition.leader : -1,
-    leaderEpoch: partition.leaderEpoch,
-    replicaNodes: [...partition.replicas],
-    isrNodes: [...partition.isr],
-    offlineReplicas: offlineReplicas(services.image(), partition),
-  }
 }

@@ -15,7 +15,7 @@ import { compilePattern } from '../base/patterns/pattern.ts'
 import { Slices } from '../base/slices.ts'
 import type { TransactionStateName } from '../coordinator/transaction/ports.ts'
 import { rightTo } from './authorize.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
 const STATES: Readonly<Record<TransactionStateName, true>> = {
@@ -43,7 +43,7 @@ export const listTransactions = (services: Services) =>
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID')
       const visible = listed.filter(({ transactionalId }) => mayDescribe(transactionalId))
       const { transactionalIdPattern: pattern } = request
-      const found = pattern ? await matching(services, pattern, visible) : visible
+      const found = pattern ? await matching(services, context, pattern, visible) : visible
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
@@ -63,13 +63,18 @@ export const listTransactions = (services: Services) =>
     }),
   })
 
-async function matching<T extends { transactionalId: string }>(services: Services, pattern: string, all: readonly T[]) {
+async function matching<T extends { transactionalId: string }>(
+  services: Services,
+  { connection }: RequestContext,
+  pattern: string,
+  all: readonly T[],
+) {
   const matches = compilePattern(pattern)
   const slices = new Slices(services)
   const found: T[] = []
   for (const one of all) {
     if (matches(one.transactionalId)) found.push(one)
-    if (slices.isOver) await slices.pause(0)
+    if (slices.isOver) await slices.giveWay(connection, ListTransactionsRequest.key)
   }
   return found
 }

@@ -70,3 +70,7 @@ export function isOfFollower(
   const { replicaId, replicaState } = request as FetchRequest
   return Math.max(replicaId, replicaState.replicaId) >= 0 && mayOnCluster(services, context, 'CLUSTER_ACTION')
 }
+
+/** Returns whether a decoded request comes from another node. */
+export const isOfNode = (services: Rights, decoded: DecodedRequest, kind: ListenerKind): boolean =>
+  isOfCluster(services, decoded.handler, decoded.context, kind) || isOfFollower(services, decoded)

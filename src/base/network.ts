@@ -18,6 +18,8 @@ export interface ListenOptions {
   /** Called if a connection could not be accepted (EMFILE and others); the listener continues. */
   onError?: (error: NetworkError) => void
   tls?: TlsServer | undefined
+  /** Returns whether another node may connect here. The listener may then use the descriptors reserved for nodes. */
+  mayUseReserve?: () => boolean
 }
 
 export interface ConnectOptions {
@@ -27,7 +29,16 @@ export interface ConnectOptions {
    * is ETLS.
    */
   tls?: TlsClient | undefined
+  /**
+   * If this is set, the last address of a host name does not serve in place of a slow or failed look-up. The look-up may
+   * then take this long, besides `timeoutMs`.
+   */
+  currentAddressMs?: number | undefined
+  onLookup?: LookupListener | undefined
 }
+
+/** Learns of a look-up while it is slow, and when it has ended. `problem` is undefined after a quick answer. */
+export type LookupListener = (host: string, problem: string | undefined) => void
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
@@ -100,6 +111,8 @@ export interface Socket {
    * this process at `localhost`, for example because the peer is in another container.
    */
   readonly hostForPeer?: string | undefined
+  /** True if clients have used up their file descriptors, and this socket has one of those reserved for nodes. */
+  readonly usesReserve?: boolean | undefined
   handle(handlers: SocketHandlers): void
   /**
    * Registers a callback for the result of the TLS handshake. Only the sockets of a TLS listener have this method. The

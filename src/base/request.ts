@@ -48,6 +48,10 @@ export interface ClientConnection {
   readonly isOpen?: boolean
   /** True once the connection has closed, unless the broker has closed it. */
   readonly isEndedByClient?: boolean
+  /** True once a request has shown that the connection comes from another node, which may be one of Apache Kafka. */
+  isOfNode?: boolean
+  /** Continues the work for a request of this API: at once, or when the connection's turn has come (ADR 35). */
+  resume?(apiKey: number, task: () => void): void
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
   mute?(durationMs: number): void
   /** Reads no further Produce request, nor anything behind one, until `hold` resolves. */

@@ -1,3 +1,4 @@
+import type { ClientConnection } from './request.ts'
 import type { Clock, Timers } from './time.ts'
 import { endOfTurn, pause } from './time.ts'
 
@@ -65,6 +66,13 @@ export class Slices {
 
   #soon(): Promise<void> {
     return endOfTurn(this.#timers)
+  }
+
+  /** Pauses the work for a request. Many long requests would each take a slice of every turn, so they queue like new ones. */
+  async giveWay(connection: Pick<ClientConnection, 'resume'> | undefined, apiKey: number): Promise<void> {
+    await pause(this.#timers, 0)
+    if (connection?.resume) await new Promise<void>((resolve) => connection.resume!(apiKey, resolve))
+    this.begin()
   }
 
   /** Sleeps for at least `pauseMs`, so that the event loop can do other work. Then begins a new time slice. */

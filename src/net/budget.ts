@@ -178,8 +178,3 @@ export interface RequestBudgets {
   readonly clients: RequestBudget
   readonly nodes: RequestBudget
 }
-
-/** Counts the unsent response bytes of all connections of a server. */
-export class UnsentBytes {
-  total = 0
-}

@@ -6,10 +6,12 @@ import type { HostPort, Socket } from '../base/network.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
 import { giveBack, type SlabPool } from '../base/slabs.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
-import type { RequestBudget, RequestBudgets, UnsentBytes } from './budget.ts'
+import type { RequestBudget, RequestBudgets } from './budget.ts'
+import type { ClientTurns } from './client-turns.ts'
 import { FrameError, FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
 import { Outbox } from './outbox.ts'
 import { ReceivedRequest } from './received-request.ts'
+import type { UnsentResponses } from './unsent-responses.ts'
 
 /** Maximum number of pipelined requests that a connection runs at the same time. */
 export const MAX_REQUESTS_IN_FLIGHT = 64
@@ -51,7 +53,8 @@ export interface ConnectionOptions {
   budgets: RequestBudgets
   /** Returns whether a request of this API on this connection may come from another node. */
   mayBeOfNode?: ((apiKey: number, connection: ClientConnection) => boolean) | undefined
-  unsent: UnsentBytes
+  unsent: UnsentResponses
+  turns: ClientTurns
   /** The pool of buffers into which large requests are read. */
   slabs?: SlabPool | undefined
   dispatch: Dispatch
@@ -119,6 +122,7 @@ export class Connection implements ClientConnection {
   softwareName?: string
   softwareVersion?: string
   isEndedByClient = false
+  isOfNode = false
   /** Monotonic time of the last received or sent bytes. */
   lastActiveMs: number
   readonly #options: ConnectionOptions
@@ -127,6 +131,9 @@ export class Connection implements ClientConnection {
   readonly #outbox: Outbox
   /** The number of unsent response bytes that this connection has added to the server-wide total. */
   #countedUnsent = 0
+  #countedHeld = 0
+  /** Whether `#next` is in the queue of clients, or has just come out of it. */
+  #turn: 'awaited' | 'granted' | undefined
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: ReceivedRequest | Token | undefined
   /** The budget of the frame that is arriving, once it has been chosen. */
@@ -165,7 +172,7 @@ export class Connection implements ClientConnection {
     this.principal = options.principal
     this.lastActiveMs = options.clock.monotonicMs()
     this.#frames = new FrameReader(options.authenticator?.maxFrameBytes ?? options.maxRequestBytes, options.slabs)
-    this.#outbox = new Outbox(socket)
+    this.#outbox = new Outbox(socket, () => this.#countUnsent())
   }
 
   /** Starts reading. */
@@ -178,7 +185,7 @@ export class Connection implements ClientConnection {
         this.advance()
       },
       onClose: (error) => {
-        this.#isCloseDeferred = error === undefined && this.isOpen && !this.#isDestroyed && this.#hasProducerBacklog
+        this.#isCloseDeferred = error === undefined && this.isOpen && !this.#isDestroyed && this.#hasBacklog
         if (!this.#isCloseDeferred) this.#closed()
       },
     })
@@ -244,11 +251,43 @@ export class Connection implements ClientConnection {
   }
 
   get isHeldUp(): boolean {
-    return this.isMuted || this.#produceHolds.length > 0 || this.#inFlight.length > 0
+    return this.isMuted || this.#produceHolds.length > 0 || this.#inFlight.length > 0 || this.#turn !== undefined
   }
 
   get arrivedBytes(): number {
     return this.#frames.bufferedBytes
+  }
+
+  get sentBytes(): number {
+    return this.#outbox.addedBytes - this.#outbox.bytes
+  }
+
+  abandon(reason: string): void {
+    this.#options.onProblem(this, reason)
+    this.destroy()
+  }
+
+  resume(apiKey: number, task: () => void): void {
+    if (this.#goesFirst(apiKey)) task()
+    else this.#options.turns.resume(apiKey, task)
+  }
+
+  #goesFirst(apiKey: number): boolean {
+    return this.isOfNode && this.#options.mayBeOfNode?.(apiKey, this) === true
+  }
+
+  /** Returns whether the next request may start in this turn of the event loop. If not, it joins the queue of clients. */
+  #takeTurn(apiKey: number): boolean {
+    const { turns } = this.#options
+    if (this.#turn === 'awaited') return false
+    const mayStart = this.#turn === 'granted' || this.#goesFirst(apiKey) || turns.admits()
+    this.#turn = mayStart ? undefined : 'awaited'
+    if (!mayStart)
+      turns.wait(apiKey, () => {
+        this.#turn = 'granted'
+        this.advance()
+      })
+    return mayStart
   }
 
   evict(reason: string): void {
@@ -310,15 +349,21 @@ export class Connection implements ClientConnection {
       this.#advancing = false
     }
     this.#flushOrGather()
-    this.#countUnsent(this.#state === 'closed' ? 0 : this.#outbox.bytes)
+    this.#countUnsent()
     this.#isBlocked = step === 'blocked'
     this.#readOrPause()
-    if (this.#isCloseDeferred && !this.#hasProducerBacklog) this.#completeDeferredClose()
+    if (this.#isCloseDeferred && !this.#hasBacklog) this.#completeDeferredClose()
   }
 
-  #countUnsent(bytes: number): void {
-    this.#options.unsent.total += bytes - this.#countedUnsent
+  #countUnsent(): void {
+    const { unsent } = this.#options
+    const isGone = this.#state === 'closed' || this.#isDestroyed
+    const bytes = isGone ? 0 : this.#outbox.bytes
+    unsent.total += bytes - this.#countedUnsent
     this.#countedUnsent = bytes
+    const heldBytes = isGone || this.isOfNode ? 0 : this.#outbox.heldBytes
+    if (heldBytes !== this.#countedHeld) unsent.hold(this, heldBytes)
+    this.#countedHeld = heldBytes
   }
 
   /** Queues the finished responses for writing to the socket, in the order of their requests. */
@@ -369,7 +414,7 @@ export class Connection implements ClientConnection {
     if (!('header' in request)) return this.#startToken(request)
     const { apiKey } = request.header
     const pipelined = this.#options.pipelined(apiKey)
-    if (this.#inFlight.length > 0 && !pipelined) return 'blocked'
+    if ((this.#inFlight.length > 0 && !pipelined) || !this.#takeTurn(apiKey)) return 'blocked'
     this.#next = undefined
     this.#startedThisTurn++
     request.isReusable = this.#options.reusesRequestBuffer(apiKey)
@@ -386,7 +431,7 @@ export class Connection implements ClientConnection {
 
   #startToken(request: Token): Step {
     const { frame } = request
-    if (this.#inFlight.length > 0) return 'blocked'
+    if (this.#inFlight.length > 0 || !this.#takeTurn(API_KEY.SASL_AUTHENTICATE)) return 'blocked'
     this.#next = undefined
     this.#startedThisTurn++
     const slot = { frameBytes: frame.length, pipelined: false, request, reply: undefined }
@@ -541,9 +586,10 @@ export class Connection implements ClientConnection {
 
   /**
    * Whether received requests of a producer wait to start. With acks=0, a producer may close its socket as soon as it
-   * has sent them, and they must still run.
+   * has sent them, and they must still run. So must any request that only waits for its turn.
    */
-  get #hasProducerBacklog(): boolean {
+  get #hasBacklog(): boolean {
+    if (this.#turn !== undefined) return true
     if (!this.#isBlocked || this.#frames.bufferedBytes === 0) return false
     return this.#hasProduced || this.#frames.peekApiKey() === API_KEY.PRODUCE
   }
@@ -562,7 +608,7 @@ export class Connection implements ClientConnection {
     if (refusal !== undefined) this.#options.onProblem(this, refusal)
     this.#forget()
     this.#outbox.clear()
-    this.#countUnsent(0)
+    this.#countUnsent()
     this.#options.onClosed(this)
     for (const task of this.#closeTasks.splice(0)) task()
   }

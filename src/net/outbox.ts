@@ -19,9 +19,16 @@ export class Outbox {
   readonly #writesWithFiles = new Set<Chunk[]>()
   /** Bytes not passed to the socket yet. */
   pendingBytes = 0
+  /** The bytes of all frames so far. */
+  addedBytes = 0
+  /** The memory of large writes that the operating system has not taken whole. */
+  heldBytes = 0
+  readonly #onTaken: (() => void) | undefined
 
-  constructor(socket: Socket) {
+  /** `onTaken` is called when `heldBytes` has fallen. */
+  constructor(socket: Socket, onTaken?: () => void) {
     this.#socket = socket
+    this.#onTaken = onTaken
   }
 
   /** The number of unsent bytes, both in this outbox and in the socket's buffer. */
@@ -33,6 +40,7 @@ export class Outbox {
   add(chunks: readonly Chunk[]): void {
     const bytes = bytesOf(chunks)
     this.pendingBytes += SIZE_BYTES + bytes
+    this.addedBytes += SIZE_BYTES + bytes
     if (bytes <= SMALL_FRAME_BYTES && areInMemory(chunks)) {
       const frame = Buffer.allocUnsafe(SIZE_BYTES + bytes)
       copyAll(chunks, frame, frame.writeInt32BE(bytes, 0))
@@ -55,23 +63,26 @@ export class Outbox {
     this.#chunks = []
     this.pendingBytes = 0
     if (!areInMemory(chunks)) {
-      this.#writeWithFiles(chunks)
+      this.#writesWithFiles.add(chunks)
+      this.#write(chunks, bytes - bytesOf(chunks.filter(isFileRange)))
     } else if (chunks.length > 1 && bytes <= SMALL_FLUSH_BYTES) {
       const all = Buffer.allocUnsafe(bytes)
       copyAll(chunks, all, 0)
       giveBack(chunks)
       this.#socket.write([all])
     } else {
-      this.#socket.write(chunks, () => giveBack(chunks))
+      this.#write(chunks, bytes > SMALL_FLUSH_BYTES ? bytes : 0)
     }
     return true
   }
 
-  #writeWithFiles(chunks: Chunk[]): void {
-    this.#writesWithFiles.add(chunks)
+  #write(chunks: Chunk[], heldBytes: number): void {
+    this.heldBytes += heldBytes
     this.#socket.write(chunks, () => {
       this.#writesWithFiles.delete(chunks)
       giveBack(chunks)
+      this.heldBytes -= heldBytes
+      if (heldBytes > 0) this.#onTaken?.()
     })
   }
 

@@ -5,6 +5,19 @@ import { formatHostPort } from './listener.ts'
 import { type Peer, PeerError } from './peer.ts'
 import { keyOf, type NodeAddress } from './peer-check.ts'
 
+/** A firewall may have forgotten a connection that has been idle for this long, so it is tried before a request. */
+const IDLE_MS = 5000
+/** If the idle connection has not answered after this time, a new one competes with it. */
+const PING_MS = 250
+
+interface Pooled {
+  readonly ready: Promise<Peer>
+  /** The idle connection that is tried until `ready` settles. */
+  readonly tried: Peer | undefined
+  /** The result of `ready`. */
+  peer?: Peer
+}
+
 /**
  * A pool of connections to other nodes, with one connection per node. Each connection is opened when a request first
  * needs it.
@@ -12,7 +25,7 @@ import { keyOf, type NodeAddress } from './peer-check.ts'
 export class PeerPool {
   readonly #connector: NodeConnector
   readonly #options: ConnectOptions
-  readonly #connections = new Map<string, Promise<Peer>>()
+  readonly #connections = new Map<string, Pooled>()
   #isClosed = false
 
   /** If `options` has no timeout, each connection uses the timeout of the request that opens it. */
@@ -53,10 +66,11 @@ export class PeerPool {
   /** Closes the connections to all addresses that are not in `addresses`. */
   retainOnly(addresses: readonly NodeAddress[]): void {
     const retained = new Set(addresses.map(keyOf))
-    for (const [name, connection] of this.#connections) {
+    for (const [name, { ready, tried }] of this.#connections) {
       if (retained.has(name)) continue
       this.#connections.delete(name)
-      closeOnceOpen(connection)
+      tried?.close()
+      closeOnceOpen(ready)
     }
   }
 
@@ -72,19 +86,45 @@ export class PeerPool {
         new PeerError('ECLOSED', `not connecting to ${formatHostPort(address)}: this node is stopping`),
       )
     const known = this.#connections.get(name)
-    if (known) return known
-    const connecting = this.#connector.connect(address, {
-      connectTimeoutMs: timeoutMs,
-      requestTimeoutMs: timeoutMs,
-      ...this.#options,
-    })
-    this.#connections.set(name, connecting)
-    const forget = () => {
-      if (this.#connections.get(name) === connecting) this.#connections.delete(name)
-    }
-    connecting.then((peer) => peer.onClose(forget), forget)
-    return connecting
+    const idle = known?.peer && known.peer.idleMs >= IDLE_MS ? known.peer : undefined
+    if (known && !idle) return known.ready
+    const open = () =>
+      this.#connector.connect(address, { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs, ...this.#options })
+    const isPooled = (): boolean => this.#connections.get(name) === pooled
+    const reopen = () =>
+      isPooled() ? open() : Promise.reject(new PeerError('ECLOSED', `${formatHostPort(address)} is no longer needed`))
+    const pooled: Pooled = { ready: idle ? firstWorking(idle, reopen, timeoutMs) : open(), tried: idle }
+    this.#connections.set(name, pooled)
+    pooled.ready.then(
+      (peer) => {
+        pooled.peer = peer
+        if (peer !== idle || peer.closed) peer.onClose(() => this.#forget(name, peer))
+      },
+      () => isPooled() && this.#connections.delete(name),
+    )
+    return pooled.ready
   }
+
+  #forget(name: string, closed: Peer): void {
+    if (this.#connections.get(name)?.peer === closed) this.#connections.delete(name)
+  }
+}
+
+/**
+ * Returns the idle connection or a new one, whichever answers first, and closes the other. A request on a forgotten
+ * connection would wait for its whole timeout, and could not be repeated safely.
+ */
+async function firstWorking(idle: Peer, open: () => Promise<Peer>, timeoutMs: number): Promise<Peer> {
+  let doubt = () => {}
+  const fresh = new Promise<void>((resolve) => {
+    doubt = resolve
+  }).then(open)
+  const pinged = idle.ping(timeoutMs, PING_MS, doubt).then(() => idle)
+  pinged.catch(doubt)
+  const working = await Promise.any([pinged, fresh]).catch(() => undefined)
+  if (working === idle) closeOnceOpen(fresh)
+  else idle.close()
+  return working ?? fresh
 }
 
 /** Returns whether `error` shows that the peer lacks the API, or the version that the request needs. */

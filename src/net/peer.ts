@@ -1,11 +1,12 @@
 import { ApiVersionsRequest, type ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
-import { type Api, type ApiKey, type ApiOf, apiByKey } from '../../protocol/api/index.ts'
+import { API_KEY, type Api, type ApiKey, type ApiOf, apiByKey } from '../../protocol/api/index.ts'
 import { DecodeError, ErrorCode, errorName } from '../../protocol/errors.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../protocol/header.ts'
 import { nextInt32 } from '../../protocol/records/integers.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
-import { type HostPort, NetworkError, type Socket, type TlsClient } from '../base/network.ts'
+import { LookupError } from '../base/name-resolver.ts'
+import { type HostPort, type LookupListener, NetworkError, type Socket, type TlsClient } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { NODE_SOFTWARE_NAME } from '../base/request.ts'
 import { release, type SlabPool } from '../base/slabs.ts'
@@ -45,7 +46,7 @@ export interface PeerCheck {
 }
 
 export interface PeerOptions {
-  system: Pick<System, 'network' | 'timers' | 'firstCorrelationId'>
+  system: Pick<System, 'network' | 'timers' | 'clock' | 'firstCorrelationId'>
   address: HostPort
   clientId: string
   /**
@@ -60,6 +61,7 @@ export interface PeerOptions {
   tls?: TlsClient | undefined
   /** Called when TLS or authentication has failed; the connection fails as well. */
   onRefused?(reason: string, code: 'ETLS' | 'EAUTH'): void
+  onLookup?: LookupListener
   /**
    * A pool of buffers for large responses. If a pool is given, the bytes in a response are valid only until the next
    * `send`, unless the caller retains them with `hold` (base/slabs.ts).
@@ -118,6 +120,7 @@ export class Peer {
   readonly #waiting: { send: () => void; reject: (error: unknown) => void }[] = []
   readonly #closeHooks: (() => void)[] = []
   #nextCorrelationId: number
+  #answeredMs = 0
   #flushScheduled = false
   #closed: PeerError | undefined
   /** Whether a SASL exchange is in progress. Other requests are held back until it ends. */
@@ -129,10 +132,10 @@ export class Peer {
    * @throws PeerError if one of these steps fails. The error message is meant for the user.
    */
   static async connect(options: PeerOptions): Promise<Peer> {
-    const { system, address, connectTimeoutMs = 10_000 } = options
+    const { system, address, tls, onLookup, connectTimeoutMs = 10_000 } = options
     let socket: Socket
     try {
-      socket = await system.network.connect(address, { timeoutMs: connectTimeoutMs, tls: options.tls })
+      socket = await system.network.connect(address, { timeoutMs: connectTimeoutMs, tls, onLookup })
     } catch (error) {
       throw reported(options, error instanceof NetworkError ? unreachable(address, error) : error)
     }
@@ -180,6 +183,20 @@ export class Peer {
   /** The number of requests that are still waiting for a response. */
   get inFlight(): number {
     return this.#pending.length
+  }
+
+  /** The time since the last response; 0 while a request is in flight. */
+  get idleMs(): number {
+    return this.inFlight > 0 ? 0 : this.#options.system.clock.monotonicMs() - this.#answeredMs
+  }
+
+  /**
+   * Resolves when the peer has answered ApiVersions, which changes nothing there.
+   * @param onLate called if that takes more than `lateMs`
+   */
+  async ping(timeoutMs: number, lateMs: number, onLate: () => void): Promise<void> {
+    const late = this.#options.system.timers.after(lateMs, onLate)
+    await this.#greet(this.versionFor(API_KEY.API_VERSIONS), timeoutMs).finally(() => late.cancel())
   }
 
   /**
@@ -254,25 +271,10 @@ export class Peer {
    * server's v0 error response says which version to use, and the request is sent again.
    */
   async #negotiate(): Promise<void> {
-    const { name: clientSoftwareName, version: clientSoftwareVersion } = this.#options.software ?? {
-      name: NODE_SOFTWARE_NAME,
-      version: '0',
-    }
-    const { check } = this.#options
-    const api = apiByKey(ApiVersionsRequest.key) as Api
-    const request = async (version: number): Promise<ApiVersionsResponse> => {
-      const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...check?.expected } : {}
-      const frame = await this.#exchange(api, version, body, undefined)
-      const unsupported = frame.length >= 6 && frame.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
-      const response = this.#decode(api, unsupported ? 0 : version, frame) as ApiVersionsResponse
-      const wrong = check?.greeted(response, version)
-      if (wrong !== undefined) throw wrong
-      return response
-    }
-    let response = await request(ApiVersionsRequest.newest)
+    let response = await this.#greet(ApiVersionsRequest.newest)
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       const theirs = response.apiKeys.find(({ apiKey }) => apiKey === ApiVersionsRequest.key)?.maxVersion ?? 0
-      response = await request(Math.min(theirs, ApiVersionsRequest.newest))
+      response = await this.#greet(Math.min(theirs, ApiVersionsRequest.newest))
     }
     if (response.errorCode !== ErrorCode.NONE) {
       const text = `${formatHostPort(this.address)} responded to ApiVersions with ${errorName(response.errorCode)}`
@@ -280,6 +282,19 @@ export class Peer {
     }
     const versions = this.versions as Map<number, readonly [number, number]>
     for (const { apiKey, minVersion, maxVersion } of response.apiKeys) versions.set(apiKey, [minVersion, maxVersion])
+  }
+
+  async #greet(version: number, timeoutMs?: number): Promise<ApiVersionsResponse> {
+    const { check, software = { name: NODE_SOFTWARE_NAME, version: '0' } } = this.#options
+    const { name: clientSoftwareName, version: clientSoftwareVersion } = software
+    const api = apiByKey(ApiVersionsRequest.key) as Api
+    const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...check?.expected } : {}
+    const frame = await this.#exchange(api, version, body, timeoutMs)
+    const unsupported = frame.length >= 6 && frame.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
+    const response = this.#decode(api, unsupported ? 0 : version, frame) as ApiVersionsResponse
+    const wrong = check?.greeted(response, version)
+    if (wrong !== undefined) throw wrong
+    return response
   }
 
   /** Authenticates, and schedules a re-authentication before the session expires. Other requests wait meanwhile. */
@@ -446,6 +461,7 @@ export class Peer {
     const id = frame.readInt32BE(0)
     if (id !== pending.correlationId) throw this.#invalid(`correlation id ${id} instead of ${pending.correlationId}`)
     this.#pending.shift()
+    this.#answeredMs = this.#options.system.clock.monotonicMs()
     if (this.#options.traffic) this.#options.traffic.responses += 1
     pending.settle({ frame })
     this.#sendWaiting()
@@ -487,6 +503,7 @@ function reported({ onRefused }: PeerOptions, error: unknown): unknown {
 }
 
 function unreachable(address: HostPort, error: NetworkError): PeerError {
+  if (error instanceof LookupError) return new PeerError(error.code, error.message, error)
   const where = formatHostPort(address)
   const texts: Record<string, string> = {
     ECONNREFUSED: `nothing listens on ${where}; is the broker running there?`,

@@ -16,7 +16,8 @@ import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import type { Timer } from '../base/time.ts'
 import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
-import { RequestBudget, type RequestBudgets, UnsentBytes } from './budget.ts'
+import { RequestBudget, type RequestBudgets } from './budget.ts'
+import { ClientTurns } from './client-turns.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 import {
@@ -29,6 +30,8 @@ import {
   usesSasl,
   usesTls,
 } from './listener.ts'
+import { ReserveForNodes } from './reserve-for-nodes.ts'
+import { UnsentResponses } from './unsent-responses.ts'
 
 /** The maximum number of attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20
@@ -91,6 +94,8 @@ export interface NetServerOptions {
   /** The memory for requests, in place of queued.max.request.bytes. */
   queuedBytes?: number
   mayBeOfNode?: ConnectionOptions['mayBeOfNode']
+  /** Returns whether other nodes connect to this listener. */
+  expectsNodes?(listener: string): boolean
   pipelined(apiKey: number): boolean
   /**
    * Returns whether a request's buffer can be reused once the request has been answered. By default it is not reused.
@@ -116,11 +121,12 @@ export interface OpenListener {
  * is read until `serve` is called. An error on a client's connection closes that connection and is not thrown.
  */
 export class NetServer {
-  /** While true, new connections are closed at once. */
-  isRefusing = false
   readonly #options: NetServerOptions
   readonly #budgets: RequestBudgets
-  readonly #unsent = new UnsentBytes()
+  readonly #unsent: UnsentResponses
+  readonly #turns: ClientTurns
+  readonly #reserve: ReserveForNodes
+  readonly #refusals = new Set<() => boolean>()
   readonly #connections = new Set<Connection>()
   readonly #perAddress = new Map<string, number>()
   #config: NetConfig
@@ -145,6 +151,9 @@ export class NetServer {
     this.#config = options.config
     this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
     const { queuedBytes = options.config['queued.max.request.bytes'], system } = options
+    this.#unsent = new UnsentResponses(system.timers)
+    this.#turns = new ClientTurns(system)
+    this.#reserve = new ReserveForNodes(system.timers)
     this.#budgets = {
       clients: new RequestBudget(queuedBytes, system.timers),
       nodes: new RequestBudget(queuedBytes * SHARE_FOR_NODES, system.timers),
@@ -158,6 +167,23 @@ export class NetServer {
   /** The number of response bytes that are waiting to be sent, summed over all connections. */
   get unsentBytes(): number {
     return this.#unsent.total
+  }
+
+  /** The memory that the unsent responses to clients hold. */
+  get heldBytes(): number {
+    return this.#unsent.heldBytes
+  }
+
+  /** While true, new connections are closed at once. */
+  get isRefusing(): boolean {
+    for (const holds of this.#refusals) if (!holds()) this.#refusals.delete(holds)
+    return this.#refusals.size > 0
+  }
+
+  /** Closes all connections, and each new one for as long as the condition holds. */
+  refuseWhile(holds: () => boolean): void {
+    this.#refusals.add(holds)
+    this.destroyConnections()
   }
 
   get connections(): ReadonlySet<Connection> {
@@ -220,11 +246,12 @@ export class NetServer {
     this.#listenings = []
     this.#throttle?.close()
     for (const { socket } of this.#waiting.splice(0)) socket.destroy()
-    if (this.#connections.size === 0) return
+    if (this.#connections.size === 0) return this.#turns.close()
     const gone = new Promise<void>((resolve) => {
       this.#closing = resolve
     })
     for (const connection of [...this.#connections]) connection.close()
+    this.#turns.close()
     const cutOff = this.#options.system.timers.after(graceMs, () => this.destroyConnections())
     await gone
     cutOff.cancel()
@@ -294,12 +321,14 @@ export class NetServer {
       const listening = await network.listen(
         { host: address.host, port: address.port },
         (socket) => {
+          this.#turns.noteAccepted()
           if (this.#isPerClient(spec)) this.#advertiseOwnEnd(socket)
           if (this.#throttle) this.#throttle.offer(socket, spec.name)
           else this.#accept(socket, spec.name)
         },
         {
           tls: this.#options.tls?.(spec.name)?.server,
+          mayUseReserve: () => this.#options.expectsNodes?.(spec.name) ?? false,
           backlog: this.#config['socket.listen.backlog.size'],
           onError: (error) => this.#warn(`a connection could not be accepted: ${error.message}`),
         },
@@ -389,6 +418,7 @@ export class NetServer {
       budgets: this.#budgets,
       mayBeOfNode: this.#options.mayBeOfNode,
       unsent: this.#unsent,
+      turns: this.#turns,
       slabs,
       dispatch,
       onRequest: this.#options.onRequest,
@@ -406,6 +436,7 @@ export class NetServer {
     this.#connections.add(connection)
     socket.onHandshake?.((outcome) => this.#secured(connection, outcome))
     connection.start()
+    if (socket.usesReserve) this.#reserve.add(connection)
     if (this.#idleTimer === undefined) this.#checkIdleIn(this.#config['connections.max.idle.ms'])
   }
 

@@ -7,6 +7,7 @@ import type { OwnCredentials } from '../security/sasl-settings.ts'
 import { ConfigError } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
 import { providedValues } from './config/providers.ts'
+import { NameProblems } from './health/name-problems.ts'
 import { clientLogin, type NodeSasl, nodeLogin } from './sasl.ts'
 import type { NodeTls } from './tls.ts'
 
@@ -17,6 +18,7 @@ const REFUSALS_MS = 10_000
 export interface NodeConnectors {
   readonly toBrokers: NodeConnector
   readonly toControllers: NodeConnector
+  readonly names: NameProblems
 }
 
 interface ConnectorParts {
@@ -32,7 +34,9 @@ export function nodeConnectors(
   { interBroker, controller }: NodeListeners,
   { sasl, tls, logger, nodeId, clusterId }: ConnectorParts,
 ): NodeConnectors {
-  const checks = new PeerChecks({ clock: system.clock, logger: logger.child({}, 'odradek.net'), nodeId, clusterId })
+  const netLogger = logger.child({}, 'odradek.net')
+  const names = new NameProblems(system.clock, netLogger)
+  const checks = new PeerChecks({ clock: system.clock, logger: netLogger, nodeId, clusterId })
   const connector = (listener: string | undefined, credentials: OwnCredentials | undefined): NodeConnector => {
     const unchecked = new Connector(system, {
       login: credentials && nodeLogin(system, credentials),
@@ -40,11 +44,16 @@ export function nodeConnectors(
       onRefused: warnOccasionally(system, logger),
     })
     return {
-      connect: (address, options) => unchecked.connect(address, { ...options, check: checks.of(address) }),
+      connect: (address, options) =>
+        unchecked.connect(address, { ...options, check: checks.of(address), onLookup: names.note }),
       warn: warnOccasionally(system, logger),
     }
   }
-  return { toBrokers: connector(interBroker, sasl.toBrokers), toControllers: connector(controller, sasl.toControllers) }
+  return {
+    toBrokers: connector(interBroker, sasl.toBrokers),
+    toControllers: connector(controller, sasl.toControllers),
+    names,
+  }
 }
 
 /**

@@ -18,6 +18,8 @@ const RETRY_MS = 50
  * different deadlines share the connection.
  */
 const OPENING = { connectTimeoutMs: 2000, requestTimeoutMs: 30_000 }
+/** A request without a response is repeated on a new connection after this time, as in Apache Kafka. */
+const ATTEMPT_MS = 30_000
 /**
  * A controller that is also a broker creates or deletes logs before it responds, and may be replaced meanwhile. This is
  * how much longer its response is awaited. Apache Kafka waits for `controller.socket.timeout.ms`.
@@ -81,7 +83,7 @@ export class ControllerChannel {
     while (!this.#closed) {
       const leftMs = deadlineMs - clock.monotonicMs()
       if (leftMs <= 0) break
-      const response = await this.#ask(key, body, leftMs, awaitsFormer)
+      const response = await this.#ask(key, body, Math.min(leftMs, ATTEMPT_MS), awaitsFormer)
       if (response !== undefined && !saysNotController(response)) return response as ApiOf<Key>['response']['T']
       await this.#pause(Math.min(retryMs, leftMs))
     }

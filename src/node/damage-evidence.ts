@@ -10,7 +10,7 @@ import type { DamageEvidence } from '../../protocol/observations.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ControllerClient } from './controller-client.ts'
-import { healthOf } from './health/evidence.ts'
+import { type HealthParts, healthOf } from './health/evidence.ts'
 import type { NodeComponents } from './node-components.ts'
 import { heldTopics, overwrittenTopics } from './recovery/cleaning-holds.ts'
 
@@ -20,21 +20,15 @@ const VOTER_TIMEOUT_MS = 1500
 /** Collects what the parts of a node know about damage, for metrics and findings. */
 export function damageOf(
   nodeId: number,
-  {
-    logs,
-    quorum,
-    disks,
-    broker,
-    controller,
-    scrubber,
-  }: Pick<NodeComponents, 'scrubber' | 'disks' | 'logs' | 'quorum' | 'broker' | 'controller'>,
+  parts: HealthParts & Pick<NodeComponents, 'scrubber' | 'logs' | 'quorum' | 'controller'>,
 ): DamageEvidence {
+  const { logs, quorum, broker, controller, scrubber } = parts
   const damaged = [...logs.all()].filter(({ damage }) => damage.found + damage.repaired + damage.reported.length > 0)
   // A finding shows only the first few of a partition.
   const setAside = logs.environment.setAside.list().filter(({ isLoss }) => isLoss)
   return {
     nodeId,
-    health: healthOf({ disks, broker }),
+    health: healthOf(parts),
     logs: damaged.map(({ topic, partition, damage }) => {
       const { found, reported: ranges, obstacle, repaired, lastRepairs } = damage
       return { topic, partition, found, ranges, obstacle, repaired, lastRepairs }

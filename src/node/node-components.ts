@@ -33,6 +33,8 @@ const TOPIC_ON_DEMAND_MS = 5000
 export interface NodeComponents {
   readonly logs: NodeResources['logs']
   readonly registry: NodeResources['registry']
+  readonly tls: NodeResources['tls']
+  readonly connectors: NodeResources['connectors']
   readonly quorum: MetadataQuorum
   readonly loader: MetadataLoader
   readonly scrubber: Scrubber
@@ -116,6 +118,8 @@ export function createComponents(resources: NodeResources): NodeComponents {
   return {
     logs,
     registry: resources.registry,
+    tls: resources.tls,
+    connectors: resources.connectors,
     quorum,
     loader,
     scrubber,
@@ -158,7 +162,7 @@ interface Parts {
  * `replicas` fails an assertion.
  */
 function servicesOf(
-  { system, setup, live, logger, logs, quorum, tls, registry }: NodeResources,
+  { system, setup, live, logger, logs, quorum, tls, connectors, registry }: NodeResources,
   parts: Parts,
 ): Services {
   const { values, effective } = live
@@ -195,7 +199,16 @@ function servicesOf(
     kraftVersion: () => quorum.kraftVersion,
     supportedFeatures: [...features].map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
     damage: () =>
-      damageOf(nodeId, { logs, quorum, disks, scrubber, broker: parts.broker(), controller: parts.controller() }),
+      damageOf(nodeId, {
+        logs,
+        quorum,
+        disks,
+        tls,
+        connectors,
+        scrubber,
+        broker: parts.broker(),
+        controller: parts.controller(),
+      }),
     startScrub: () => void scrubber.runNow(),
     damageOfVoters: (ids, question) =>
       damageOfVoters(

@@ -263,6 +263,7 @@ export class Node {
       dispatch: (request) => this.#controllerDispatch!(request),
       queuedBytes: queuedBytesOf(this.#setup),
       mayBeOfNode: (apiKey, connection) => this.#components?.controller?.mayBeOfNode(apiKey, connection) ?? false,
+      expectsNodes: () => true,
       onRequest: noteVersion,
       onFailedLogin: this.#measurements.loginFailed,
       authenticator: (listener) => this.#saslServer?.authenticator(listener),

@@ -1,5 +1,7 @@
 // This file is loaded only by a node or a command that uses TLS.
+import type { X509Certificate } from 'node:crypto'
 import type { Server } from 'node:http'
+import type { CertificateEvidence } from '../../protocol/observations.ts'
 import type { Logger } from '../base/logger.ts'
 import { NetworkError, type PeerCheck, type TlsClient, type TlsContext, type TlsServer } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
@@ -7,12 +9,18 @@ import { secureContextOf, serveHttps } from '../base/system/tls.ts'
 import type { Timer } from '../base/time.ts'
 import type { ListenerTls } from '../net/server.ts'
 import { ANONYMOUS, type Principal, userPrincipal } from '../security/principal.ts'
-import { peerCheck, problemOfSameNames, weaknessIn } from '../security/tls/certificate-problems.ts'
+import { certificateName, peerCheck, problemOfSameNames, weaknessIn } from '../security/tls/certificate-problems.ts'
 import { type TlsConfig, tlsConfig } from '../security/tls/config.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { type PrincipalRules, parsePrincipalRules } from '../security/tls/principal-rules.ts'
 import { checksHostName, tlsContext, tlsSettings } from '../security/tls/settings.ts'
-import { isTrustedBy, problemOfChange, problemOfKeyType, problemOfValidity } from '../security/tls/store-checks.ts'
+import {
+  firstToExpire,
+  isTrustedBy,
+  problemOfChange,
+  problemOfKeyType,
+  problemOfValidity,
+} from '../security/tls/store-checks.ts'
 import { StoreReader, type Stores } from '../security/tls/stores.ts'
 import { TlsConfigError } from '../security/tls/tls-config-error.ts'
 import { ConfigError } from './config/config.ts'
@@ -32,6 +40,7 @@ type Texts = ReadonlyMap<string, string>
 interface Loaded {
   readonly config: TlsConfig
   readonly stores: Stores
+  readonly expiring: X509Certificate | undefined
   readonly rules: PrincipalRules
   readonly client: TlsContext
   /**
@@ -90,6 +99,15 @@ export class NodeTls {
       this.#warnOfStores(use, loaded)
     }
     this.#watch()
+  }
+
+  get certificates(): CertificateEvidence[] {
+    const nowMs = this.#options.system.clock.wallMs()
+    return [...this.#loaded].flatMap(([listener, { expiring }]) => {
+      if (expiring === undefined) return []
+      const [validFromMs, validToMs] = [Date.parse(expiring.validFrom), Date.parse(expiring.validTo)]
+      return { listener, name: certificateName(expiring), validFromMs, validToMs, leftMs: validToMs - nowMs }
+    })
   }
 
   /** Returns the server's TLS settings for a listener, or undefined for a listener without TLS. */
@@ -238,6 +256,7 @@ export class NodeTls {
     return {
       config,
       stores,
+      expiring: firstToExpire(stores),
       rules: parsePrincipalRules(config['ssl.principal.mapping.rules']),
       client: usableContext(config, stores, 'client'),
       server: listens ? usableContext(config, stores, 'server') : undefined,

@@ -82,6 +82,8 @@ export interface ReplicaManagerOptions {
    * broker makes its Fetch responses smaller.
    */
   unsentBytes?: () => number
+  /** Returns how many of those bytes are in memory, and meant for clients. */
+  heldBytes?: () => number
   /**
    * Returns the object that tells the controller which log directory holds each replica. Without this option, the
    * controller is not told.
@@ -174,7 +176,7 @@ export class ReplicaManager {
       coordinators: options.transactionCoordinators,
       find: (name) => this.find(name),
     })
-    this.fetchMemory = new FetchMemory(options.unsentBytes ?? (() => 0))
+    this.fetchMemory = new FetchMemory(options.unsentBytes ?? (() => 0), undefined, options.heldBytes)
     this.writer = new LogWriter({
       timers,
       onWritten: (partition, highWatermarkMoved) => this.#written(partition, highWatermarkMoved),

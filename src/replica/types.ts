@@ -132,6 +132,8 @@ export interface FetchRequest {
    * of the segment file instead of a buffer. Without this callback, the fetch always returns buffers.
    */
   acceptsRange?: AcceptsRange | undefined
+  /** The connection of a consumer, which shares time and memory with all others. */
+  consumer?: Pick<ClientConnection, 'resume'> | undefined
   /** Called when the request begins to wait, with a function that ends the wait. */
   onParked?: ((end: () => void) => void) | undefined
 }
@@ -183,6 +185,7 @@ interface AbortedTransaction {
 }
 
 export interface ListOffsetsRequest {
+  connection?: Pick<ClientConnection, 'resume'>
   /** If positive, the limit for a search in tiered storage. */
   timeoutMs?: number
   replicaId: number

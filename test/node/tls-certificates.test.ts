@@ -31,7 +31,7 @@ function listenerWith(settings: Texts) {
     uses: [{ name: 'SSL', listens: true, isBetweenNodes: false, namesClients: true }],
   })
   tls.close()
-  return { tls: tls.listener('SSL')!.server, warnings }
+  return { tls: tls.listener('SSL')!.server, warnings, certificates: tls.certificates }
 }
 
 /**
@@ -186,3 +186,10 @@ t.test(
     t.match(listenerWith(dsa).warnings.join(), /the key "node" is a DSA key/)
   },
 )
+
+t.test("a listener's expiry is that of its issuer if that comes first, and never that of another CA", async (t) => {
+  const old = certificate('old', { extensions: ['ca'], isExpired: true })
+  const expiryOf = (own: KeyAndCertificate) => listenerWith(stores(own, [old, ca])).certificates
+  t.match(expiryOf(server), [{ listener: 'SSL', name: /CN=server/, validToMs: Date.UTC(2100, 0) }])
+  t.match(expiryOf(certificate('late', { issuer: old })), [{ name: /CN=old/, validToMs: Date.UTC(2021, 0) }])
+})

@@ -23,7 +23,7 @@ export interface Leader {
 export class ClusterClient {
   readonly name: string
   readonly random: SeededRandom
-  readonly #system: Pick<System, 'network' | 'timers'>
+  readonly #system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly #bootstrap: readonly HostPort[]
   readonly #connections = new Map<string, Promise<Peer>>()
   #metadata: MetadataResponse | undefined
@@ -37,7 +37,7 @@ export class ClusterClient {
 
   constructor(options: {
     name: string
-    system: Pick<System, 'network' | 'timers'>
+    system: Pick<System, 'network' | 'timers' | 'clock'>
     bootstrap: readonly HostPort[]
     random: SeededRandom
   }) {

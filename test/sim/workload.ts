@@ -86,7 +86,7 @@ export class Workload {
 
   client(name: string): ClusterClient {
     const { time, network, random, firstCorrelationId } = this.#world
-    const system = { timers: time, network: network.host(name), firstCorrelationId }
+    const system = { timers: time, clock: time, network: network.host(name), firstCorrelationId }
     const client = new ClusterClient({ name, system, bootstrap: this.#bootstrap, random: random.fork() })
     this.#clients.push(client)
     return client

@@ -18,7 +18,7 @@ import {
   type RequestContext,
 } from '../handler.ts'
 import { createHandlers } from '../handlers.ts'
-import { mayBeOfNode } from '../of-cluster.ts'
+import { isOfNode, mayBeOfNode } from '../of-cluster.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
 import { witnessOfController } from '../witness/witness.ts'
@@ -128,7 +128,9 @@ export class Dispatcher {
       return { kind: 'close', reason: `${handler.request.name} v${apiVersion}: ${error.message}` }
     }
     const startedMs = this.#witness?.requested(incoming, request)
-    const response = await this.#respond({ handler, request, incoming, context })
+    const decoded = { handler, request, incoming, context }
+    const response = await this.#respond(decoded)
+    connection.isOfNode ||= isOfNode(this.#services, decoded, this.kind)
     this.#witness?.answered(incoming, request, response, startedMs, context.usage?.throttleMs)
     if (response instanceof CloseConnection) return { kind: 'close', reason: response.message }
     if (response === null) return { kind: 'none' }

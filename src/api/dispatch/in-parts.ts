@@ -140,7 +140,7 @@ class DividedResponse {
           if (key !== undefined && part.bytes.length >= MIN_REUSED_BYTES) reused.set(key, part)
         }
         this.#add(part)
-        if (slices.isOver) await slices.pause(0)
+        if (slices.isOver) await slices.giveWay(context.connection, handler.key)
       }
     } finally {
       this.#building.bytes -= this.#bytes

@@ -1,8 +1,8 @@
 import { BROKER_LIMITS } from '../../../protocol/request-limits.ts'
-import { pause } from '../../base/time.ts'
+import { Slices } from '../../base/slices.ts'
 import { asWorkOf } from '../../quota/request-usage.ts'
 import { CloseConnection, type ListenerKind } from '../handler.ts'
-import { isOfCluster, isOfFollower } from '../of-cluster.ts'
+import { isOfNode } from '../of-cluster.ts'
 import type { Services } from '../services.ts'
 import type { Respond } from './respond.ts'
 
@@ -14,17 +14,16 @@ import type { Respond } from './respond.ts'
  */
 export function withElementBudget(
   respond: Respond,
-  services: Pick<Services, 'timers' | 'authorizer'>,
+  services: Pick<Services, 'clock' | 'timers' | 'authorizer'>,
   kind: ListenerKind,
 ): Respond {
   const usedElements = { clients: 0, nodes: 0 }
-  const giveWay = () => pause(services.timers, 0)
 
   const respondToLarge: Respond = async (decoded) => {
     const { elements } = decoded.incoming.body
     const { handler, context } = decoded
-    const sender =
-      isOfCluster(services, handler, context, kind) || isOfFollower(services, decoded) ? 'nodes' : 'clients'
+    const giveWay = () => new Slices(services).giveWay(context.connection, handler.key)
+    const sender = isOfNode(services, decoded, kind) ? 'nodes' : 'clients'
     if (usedElements[sender] + elements > BROKER_LIMITS.elements)
       return new CloseConnection(`the requests in progress have more than ${BROKER_LIMITS.elements} elements together`)
     usedElements[sender] += elements

@@ -5,7 +5,7 @@ import fs from 'node:fs'
  * The shares of the descriptor limit that connections and segment files may use. The rest is for other files, such as
  * checkpoints.
  */
-const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
+const SHARES = { connections: 5 / 8, reserveForNodes: 1 / 16, segmentFiles: 1 / 8 }
 
 /**
  * The open-file limit to assume if the real limit is unknown. The value is the limit of the C runtime on Windows, which
@@ -59,9 +59,12 @@ function limitOfShell(): number {
 
 /**
  * Returns whether connections have used up their share of the file descriptors. The other descriptors are reserved for
- * log files.
+ * log files, and for the connections of other nodes.
  */
 export const isFullOfConnections = (open: number): boolean => open >= descriptorLimit() * SHARES.connections
+
+export const isReserveUsedUp = (open: number): boolean =>
+  open >= descriptorLimit() * (SHARES.connections + SHARES.reserveForNodes)
 
 export const descriptorLimitText = (): string =>
   `the limit of this process is ${descriptorLimit()} open files (ulimit -n)`

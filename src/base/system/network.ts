@@ -9,9 +9,10 @@ import {
   type Socket,
   type TlsServer,
 } from '../network.ts'
-import { descriptorLimitText, isFullOfConnections } from './descriptors.ts'
+import { descriptorLimitText, isFullOfConnections, isReserveUsedUp } from './descriptors.ts'
+import { connectByName, type Target } from './names.ts'
 import { portHolder } from './port-holder.ts'
-import { networkError, ReadTarget, SystemSocket } from './socket.ts'
+import { KEEP_ALIVE_MS, networkError, ReadTarget, SystemSocket } from './socket.ts'
 import { descriptorOf, provesHandleAccess, withOnread } from './socket-handle.ts'
 
 /** The number of incoming connections that this process currently has open. */
@@ -46,16 +47,23 @@ export class SystemNetwork implements Network {
   async listen(
     { host, port }: HostPort,
     onSocket: (socket: Socket) => void,
-    { backlog = 511, onError, tls }: ListenOptions = {},
+    { backlog = 511, onError, tls, mayUseReserve }: ListenOptions = {},
   ): Promise<Listening> {
     this.#proof ??= this.#prove()
     this.#usesHandles = await this.#proof
     const adopt = tls === undefined ? (socket: net.Socket) => this.#adopt(socket) : await this.#adopterWith(tls)
     return new Promise((resolve, reject) => {
-      const server = net.createServer({ noDelay: true, keepAlive: true, pauseOnConnect: true })
+      const server = net.createServer({
+        noDelay: true,
+        keepAlive: true,
+        keepAliveInitialDelay: KEEP_ALIVE_MS.accepted,
+        pauseOnConnect: true,
+      })
       server.on('connection', (socket) => {
-        if (isFullOfConnections(connections)) refuse(socket, onError)
-        else onSocket(adopt(socket))
+        if (!isFullOfConnections(connections)) return onSocket(adopt(socket))
+        reportShortage(onError)
+        if (isReserveUsedUp(connections) || !mayUseReserve?.()) socket.destroy()
+        else onSocket(Object.assign(adopt(socket), { usesReserve: true }))
       })
       server.once('error', (error: NodeJS.ErrnoException) => {
         const holder = error.code === 'EADDRINUSE' ? portHolder(port) : undefined
@@ -72,16 +80,22 @@ export class SystemNetwork implements Network {
     })
   }
 
-  connect({ host, port }: HostPort, { timeoutMs, tls }: ConnectOptions): Promise<Socket> {
-    if (tls !== undefined)
-      return import('./tls.ts').then(({ connectTls }) => connectTls({ host, port }, timeoutMs, tls))
+  async connect(address: HostPort, options: ConnectOptions): Promise<Socket> {
+    const { tls } = options
+    if (tls === undefined) return connectByName(address, options, (target, leftMs) => this.#open(target, leftMs))
+    const { connectTls } = await import('./tls.ts')
+    return connectByName(address, options, (target, leftMs) => connectTls(target, leftMs, tls))
+  }
+
+  #open(target: Target, timeoutMs: number): Promise<Socket> {
+    const { host, port } = target
     return new Promise((resolve, reject) => {
       const readTarget = READS_IN_PLACE ? new ReadTarget() : undefined
       const socket = net.connect({
-        host,
-        port,
+        ...target,
         noDelay: true,
         keepAlive: true,
+        keepAliveInitialDelay: KEEP_ALIVE_MS.opened,
         ...(readTarget && { onread: readTarget }),
       })
       const timer = setTimeout(() => {
@@ -124,9 +138,7 @@ function count(socket: net.Socket): void {
   socket.once('close', () => connections--)
 }
 
-/** Closes a newly accepted connection because the remaining file descriptors are reserved for log files. */
-function refuse(socket: net.Socket, onError: ListenOptions['onError']): void {
-  socket.destroy()
+function reportShortage(onError: ListenOptions['onError']): void {
   const isFirst = performance.now() - refusedMs > SAME_SHORTAGE_MS
   refusedMs = performance.now()
   const reason = `${connections} connections are open, and ${descriptorLimitText()}`

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { ReadUrl } from '../read-url.ts'
+import { httpLookup } from './names.ts'
 import { systemTimers } from './time.ts'
 
 const DOCUMENT_LIMITS = { timeoutMs: 5000, maxBytes: 1024 * 1024 }
@@ -68,7 +69,9 @@ async function send(
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const http = url.protocol === 'https:' ? await import('node:https') : await import('node:http')
-  const options = { method, headers, ca, ...(path !== undefined && { path }), agent: false, signal }
+  // `signal` has the time limit.
+  const lookup = httpLookup(Number.POSITIVE_INFINITY)
+  const options = { method, headers, ca, ...(path !== undefined && { path }), agent: false, signal, lookup }
   return new Promise((resolve, reject) => {
     http.request(url, options, resolve).on('error', reject).end(body)
   })

@@ -4,6 +4,12 @@ import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '.
 import { SocketWriter } from './socket-writer.ts'
 import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
 
+/**
+ * The idle time after which TCP sends keep-alives. Those of opened connections keep a firewall from forgetting them;
+ * those of accepted connections find clients that have vanished.
+ */
+export const KEEP_ALIVE_MS = { opened: 30_000, accepted: 120_000 } as const
+
 /** Counts the sockets that have begun to read, to give each of them a unique number. */
 let readers = 0
 /**

@@ -1,7 +1,9 @@
 // Long syncs and cold reads can occupy all threads of Node's pool. The files of the metadata quorum then use a thread
 // of their own (ADR 2).
+
 import path from 'node:path'
 import { Thread } from './thread.ts'
+import { poolThreads } from './thread-pool.ts'
 
 export type SpareCall =
   | { readonly kind: 'fsync' | 'fdatasync'; readonly fd: number }
@@ -12,8 +14,6 @@ export interface SpareResult {
   readonly code?: string
   readonly bytes?: Uint8Array
 }
-
-const DEFAULT_POOL_THREADS = 4
 
 const urgentDirs = new Set<string>()
 let poolCalls = 0
@@ -42,7 +42,7 @@ export async function onPool<T>(file: string, operation: () => Promise<T>): Prom
 export function needsSpareThread(file: string): boolean {
   if (poolCalls === 0 || !isUrgent(file)) return false
   // Name look-ups may hang in the other half of the pool.
-  return poolCalls >= Math.floor((Number(process.env.UV_THREADPOOL_SIZE) || DEFAULT_POOL_THREADS) / 2)
+  return poolCalls >= Math.floor(poolThreads() / 2)
 }
 
 /** Resolves with undefined if no thread can be started, as under Node's permission model. */

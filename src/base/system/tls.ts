@@ -17,7 +17,8 @@ import {
   type TlsContext,
   type TlsServer,
 } from '../network.ts'
-import { addressesOf, networkError, SystemSocket } from './socket.ts'
+import type { Target } from './names.ts'
+import { addressesOf, KEEP_ALIVE_MS, networkError, SystemSocket } from './socket.ts'
 import { systemTimers } from './time.ts'
 
 /** The first byte of a TLS record that contains handshake messages. */
@@ -91,17 +92,17 @@ function cipherList({ ciphers, allowsWeakCertificates }: TlsContext): string {
  * Resolves when the handshake is complete. With TLS 1.3 the server may still refuse this client's certificate
  * afterwards.
  */
-export function connectTls({ host, port }: HostPort, timeoutMs: number, client: TlsClient): Promise<Socket> {
+export function connectTls(target: Target, timeoutMs: number, client: TlsClient): Promise<Socket> {
+  const { host, port } = target
   return new Promise((resolve, reject) => {
     const socket = tls.connect({
-      host,
-      port,
+      ...target,
       secureContext: secureContextOf(client.context()),
       rejectUnauthorized: true,
       ...(net.isIP(host) === 0 && { servername: host }),
       ...(!client.checksHostName && { checkServerIdentity: () => undefined }),
     })
-    socket.setNoDelay(true).setKeepAlive(true)
+    socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS.opened)
     let isConnected = false
     const timer = systemTimers.after(timeoutMs, () => {
       const Timeout = isConnected ? HandshakeTimeout : NetworkError

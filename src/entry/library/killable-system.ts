@@ -210,6 +210,7 @@ class KillableSocket implements Socket {
   readonly remote: HostPort
   readonly local: HostPort
   readonly hostForPeer: string | undefined
+  readonly usesReserve: boolean | undefined
   readonly #socket: Socket
   readonly #isAlive: () => boolean
   readonly #forget: () => void
@@ -218,6 +219,7 @@ class KillableSocket implements Socket {
     this.remote = socket.remote
     this.local = socket.local
     this.hostForPeer = socket.hostForPeer
+    this.usesReserve = socket.usesReserve
     this.#socket = socket
     this.#isAlive = isAlive
     this.#forget = forget

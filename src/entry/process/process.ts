@@ -1,9 +1,9 @@
-import { lookup } from 'node:dns'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { createSystem } from '../../base/system/create-system.ts'
 import { createLogger } from '../../base/system/logger.ts'
+import { systemResolver } from '../../base/system/names.ts'
 import { allowFreeingBuffers } from '../../base/system/object-stores/free-buffer.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { limitYoungGeneration } from '../../base/system/young-generation.ts'
@@ -250,8 +250,7 @@ export async function prepareCluster(
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */
 function warnIfUnresolvable(host: string, logger: Logger): void {
-  lookup(host, (error) => {
-    if (!error) return
+  systemResolver.resolve(host, { timeoutMs: Number.POSITIVE_INFINITY }).catch((error) => {
     logger.warn(
       `this machine cannot resolve the advertised host ${host}: set advertised.listeners if clients cannot resolve it either`,
       { code: error.code },

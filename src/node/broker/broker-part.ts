@@ -51,6 +51,7 @@ import { createDiagnostics } from './diagnostics.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
 import { BrokerReplacedError } from './replaced-error.ts'
+import { ReplacementWatch } from './replacement-watch.ts'
 import { SharePart } from './share/share-part.ts'
 import { topicDirectory } from './topic-directory.ts'
 import { TransactionCoordinators } from './transaction-coordinators.ts'
@@ -98,6 +99,7 @@ export class BrokerPart {
   readonly #resources: NodeResources
   readonly #client: ControllerClient
   readonly #api: Dispatcher
+  readonly #replacement: ReplacementWatch
   /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
   readonly #peers: BrokerClient
   readonly #transactionCoordinators: TransactionCoordinators
@@ -181,6 +183,7 @@ export class BrokerPart {
     })
     this.server = this.#netServer(measurements)
     this.health = new HealthReporter(resources, { disks, replicas, server: this.server })
+    this.#replacement = this.#replacementWatch()
   }
 
   /** Resolves when the broker has registered, has been unfenced, and has started to serve clients. */
@@ -377,6 +380,7 @@ export class BrokerPart {
     this.publisher.close()
     this.observer.close()
     this.health.close()
+    this.#replacement.close()
     this.groups.shutdown()
     this.transactions.shutdown()
     this.shares.shutdown()
@@ -417,6 +421,7 @@ export class BrokerPart {
       newestImage: () => quorum.loader.image,
       logger: logger.child({}, 'odradek.replica'),
       unsentBytes: () => this.server.unsentBytes,
+      heldBytes: () => this.server.heldBytes,
       directoryReports: () => this.assignments,
       onAppend: this.#resources.setup.hooks?.onAppend,
       clearedOffsetOf: this.#resources.setup.hooks?.clearedOffsetOf,
@@ -438,6 +443,20 @@ export class BrokerPart {
         verify: (request) => this.#transactionCoordinators.verify(request),
       },
     })
+  }
+
+  #replacementWatch(): ReplacementWatch {
+    const { system, logger, quorum } = this.#resources
+    const watch = new ReplacementWatch({
+      nodeId: this.nodeId,
+      timers: system.timers,
+      logger: logger.child({}, 'odradek.broker'),
+      client: this.#brokerClient('leaders'),
+      server: this.server,
+      image: () => this.replicas.image,
+    })
+    quorum.contact.onChange(({ id }) => watch.contactChanged(id >= 0))
+    return watch
   }
 
   #brokerClient(purpose: string): BrokerClient {
@@ -561,6 +580,7 @@ export class BrokerPart {
       queuedBytes: queuedBytesOf(this.#resources.setup),
       mayBeOfNode: (apiKey, connection) =>
         connection.listener === listeners.interBroker && api.mayBeOfNode(apiKey, connection),
+      expectsNodes: (listener) => listener === listeners.interBroker && this.replicas.image.cluster.brokers.size > 1,
       pipelined: api.pipelined,
       reusesRequestBuffer: api.reusesRequestBuffer,
       slabs: logs.environment.slabs,

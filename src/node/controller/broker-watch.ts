@@ -4,6 +4,7 @@ import type { Timer } from '../../base/time.ts'
 import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
+const LOOKUP_MS = 30_000
 /**
  * The initial delay before the controller reconnects to a broker. A crash shows up as a refused connection, so a short
  * delay lets the controller detect the crash quickly. Detection can take two attempts, because a dying process may
@@ -66,6 +67,11 @@ export class BrokerWatch {
     for (const watched of this.#watched.values()) watched.retry()
   }
 
+  /** Replaces the connection to a broker that may have died. If a firewall has forgotten it, it shows nothing. */
+  doubt(brokerId: number): void {
+    this.#watched.get(brokerId)?.reconnect()
+  }
+
   close(): void {
     this.#isClosed = true
     for (const watched of this.#watched.values()) watched.close()
@@ -108,6 +114,10 @@ class WatchedBroker {
     void this.#connect()
   }
 
+  reconnect(): void {
+    this.#socket?.destroy()
+  }
+
   close(): void {
     this.#isClosed = true
     this.#pause?.cancel()
@@ -117,8 +127,10 @@ class WatchedBroker {
   async #connect(): Promise<void> {
     const { system } = this.#options
     const askedMs = system.clock.monotonicMs()
+    // An address from before this registration may lead to another process, whose end says nothing about the broker.
+    const currentAddressMs = this.#wasReached ? undefined : LOOKUP_MS
     try {
-      this.#keep(await system.network.connect(this.#address, { timeoutMs: CONNECT_MS }))
+      this.#keep(await system.network.connect(this.#address, { timeoutMs: CONNECT_MS, currentAddressMs }))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       if (error.code === 'ECONNREFUSED' && this.#wasReached && !this.#isClosed) this.#refused(askedMs)

@@ -153,6 +153,11 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     },
   })
   if (!values['odradek.fast.failover.enable']) return watch
+  let leaderId = -1
+  quorum.contact.onChange(({ id }) => {
+    watch.doubt(leaderId)
+    leaderId = id
+  })
   void quorum.caughtUp().then(() => {
     watch.apply(quorum.loader.image)
     quorum.loader.subscribe((_delta, image) => watch.apply(image))

@@ -13,7 +13,7 @@ const ANSWER_MS = 300
  * until it has registered. Silence at another address may be a pause, and an unreachable address proves nothing.
  */
 export async function hasEnded(
-  system: Pick<System, 'network' | 'timers'>,
+  system: Pick<System, 'network' | 'timers' | 'clock'>,
   { endpoints }: BrokerImage,
   successor: readonly HostPort[],
 ): Promise<boolean> {
@@ -23,12 +23,12 @@ export async function hasEnded(
 }
 
 async function isUnserved(
-  system: Pick<System, 'network' | 'timers'>,
+  system: Pick<System, 'network' | 'timers' | 'clock'>,
   address: HostPort,
   successor: readonly HostPort[],
 ): Promise<boolean> {
   try {
-    const socket = await system.network.connect(address, { timeoutMs: CONNECT_MS })
+    const socket = await system.network.connect(address, { timeoutMs: CONNECT_MS, currentAddressMs: CONNECT_MS })
     socket.destroy()
   } catch (error) {
     if (error instanceof NetworkError) return error.code === 'ECONNREFUSED'

@@ -1,7 +1,11 @@
 import { type HealthEvidence, stepBackCause } from '../../../protocol/observations.ts'
 import type { NodeComponents } from '../node-components.ts'
 
-export const healthOf = ({ disks, broker }: Pick<NodeComponents, 'disks' | 'broker'>): HealthEvidence => ({
+export type HealthParts = Pick<NodeComponents, 'disks' | 'broker' | 'tls' | 'connectors'>
+
+export const healthOf = ({ disks, broker, tls, connectors }: HealthParts): HealthEvidence => ({
+  names: connectors.names.evidence,
+  certificates: tls?.certificates,
   disks: disks.evidence,
   steppedBack: broker?.health.steppedBack ?? undefined,
 })

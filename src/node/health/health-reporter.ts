@@ -103,13 +103,10 @@ export class HealthReporter {
    */
   #refuseClientsIfOutdated(): void {
     const { server, replicas } = this.#parts
-    const isOutdated = replicas.image.offset < this.#handOverOffset
-    if (isOutdated && !server.isRefusing) {
-      this.#logger.warn('refusing connections until this broker has caught up with the metadata')
-      server.destroyConnections()
-    }
-    server.isRefusing = isOutdated
-    if (isOutdated) this.#tasks.after(METADATA_MS, () => this.#refuseClientsIfOutdated())
+    const isOutdated = () => replicas.image.offset < this.#handOverOffset
+    if (!isOutdated()) return
+    if (!server.isRefusing) this.#logger.warn('refusing connections until this broker has caught up with the metadata')
+    server.refuseWhile(isOutdated)
   }
 
   /** No follower fetches from a broker that leads nothing, so only a connection shows that it is reachable again. */

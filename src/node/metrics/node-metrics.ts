@@ -4,6 +4,7 @@ import { controllerMetrics } from './controller.ts'
 import { damageMetrics } from './damage.ts'
 import { groupMetrics } from './groups.ts'
 import { healthMetrics } from './health.ts'
+import { networkMetrics } from './network.ts'
 import { partitionMetrics } from './partitions.ts'
 import { quorumMetrics } from './quorum.ts'
 import { clientQuotaMetrics, connectionRateMetrics } from './quotas.ts'
@@ -29,6 +30,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
     ...diskMetrics(logs, nowMs),
     ...damageMetrics(options.nodeId, components),
     ...healthMetrics(options.nodeId, components),
+    ...networkMetrics(components),
     ...loginMetrics(measurements.failedLogins),
     ...clientQuotaMetrics(components.quotas, nowMs),
   ]

@@ -1,4 +1,6 @@
+import { AssertionFailure } from '../../base/assert.ts'
 import type { Timer, Timers } from '../../base/time.ts'
+import type { LeaderLink } from '../ports.ts'
 
 /**
  * To start replicating a new partition, a follower aborts its pending Fetch and sends a new one. Before aborting, the
@@ -6,26 +8,30 @@ import type { Timer, Timers } from '../../base/time.ts'
  */
 const ANSWER_MS = 50
 
+export interface Interruptible {
+  /** Opens a second connection to the leader. */
+  connect(): Promise<LeaderLink>
+  /** Aborts the Fetch in flight, and goes on with this connection. */
+  replace(link: LeaderLink): void
+}
+
 /**
  * Aborts a follower's long-polling Fetch request when a new partition must be fetched from the same leader. Otherwise,
  * an acks=all write to the new partition would be delayed by up to replica.fetch.wait.max.ms.
+ *
+ * Only closing its connection aborts a Fetch. New connections may fail while the old one works, so the old one stays
+ * until another has logged in.
  */
 export class FetchInterrupter {
   readonly #timers: Timers
-  readonly #interrupt: () => void
+  readonly #connection: Interruptible
   #timer: Timer | undefined
   #mayInterrupt = false
-  #isInterrupted = false
+  #isConnecting = false
 
-  /** Creates an interrupter that calls `interrupt` to abort the Fetch request in flight. */
-  constructor(timers: Timers, interrupt: () => void) {
+  constructor(timers: Timers, connection: Interruptible) {
     this.#timers = timers
-    this.#interrupt = interrupt
-  }
-
-  /** Whether the latest Fetch request was aborted by this interrupter. */
-  get isInterrupted(): boolean {
-    return this.#isInterrupted
+    this.#connection = connection
   }
 
   /**
@@ -34,7 +40,6 @@ export class FetchInterrupter {
    */
   fetchStarted(mayWait: boolean): void {
     this.#mayInterrupt = mayWait
-    this.#isInterrupted = false
   }
 
   fetchEnded(): void {
@@ -44,10 +49,23 @@ export class FetchInterrupter {
   }
 
   partitionAdded(): void {
-    if (!this.#mayInterrupt) return
-    this.#timer ??= this.#timers.after(ANSWER_MS, () => {
-      this.#isInterrupted = true
-      this.#interrupt()
-    })
+    if (this.#mayInterrupt) this.#timer ??= this.#timers.after(ANSWER_MS, () => void this.#interrupt())
+  }
+
+  async #interrupt(): Promise<void> {
+    if (this.#isConnecting) return
+    this.#isConnecting = true
+    try {
+      const link = await this.#connection.connect()
+      const isWanted = this.#timer !== undefined
+      if (!isWanted) return link.close()
+      this.fetchEnded()
+      this.#connection.replace(link)
+    } catch (error) {
+      // Without a second connection, the new partition waits until the Fetch ends by itself.
+      if (error instanceof AssertionFailure) throw error
+    } finally {
+      this.#isConnecting = false
+    }
   }
 }

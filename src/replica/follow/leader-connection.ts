@@ -39,7 +39,13 @@ export class LeaderConnection {
   constructor(leaderId: number, context: FetcherContext) {
     this.#leaderId = leaderId
     this.#context = context
-    this.#interrupter = new FetchInterrupter(context.timers, () => this.#link?.close())
+    this.#interrupter = new FetchInterrupter(context.timers, {
+      connect: () => context.ports.links.connect(leaderId, this.#timeoutMs(0)),
+      replace: (link) => {
+        this.#link?.close()
+        this.#link = link
+      },
+    })
   }
 
   get isClosed(): boolean {
@@ -48,6 +54,7 @@ export class LeaderConnection {
 
   close(): void {
     this.#closed = true
+    this.#interrupter.fetchEnded()
     this.#link?.close()
     this.#link = undefined
   }
@@ -64,14 +71,18 @@ export class LeaderConnection {
   /** Sends the next Fetch of the session. Only a follower that is caught up aborts it for a new partition. */
   async fetch(waitMs: number, isCaughtUp: boolean): Promise<FetchResponse | Retry> {
     let response: FetchResponse
+    const link = this.#link
     // The first Fetch request on a connection does not long-poll. Partitions may be added while the connection is being
     // opened, and a long poll would delay fetching them.
-    const maxWaitMs = this.#link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
+    const maxWaitMs = link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
     this.#interrupter.fetchStarted(maxWaitMs > 0 && isCaughtUp)
     try {
       response = await this.#send(maxWaitMs)
     } catch (error) {
-      return this.#connectionLost(error)
+      if (error instanceof AssertionFailure) throw error
+      this.session.failed()
+      const isReplaced = link !== undefined && link !== this.#link
+      return isReplaced ? 'at once' : this.#connectionLost(error)
     } finally {
       this.#interrupter.fetchEnded()
     }
@@ -84,7 +95,7 @@ export class LeaderConnection {
 
   async #send(maxWaitMs: number): Promise<FetchResponse> {
     const { brokerId, ports, metadataVersion, config, clock } = this.#context
-    const timeoutMs = this.#deadline.limitMs(maxWaitMs, config['replica.socket.timeout.ms'])
+    const timeoutMs = this.#timeoutMs(maxWaitMs)
     const link = this.#link ?? (await this.#connect(timeoutMs))
     const version = fetchVersion(metadataVersion())
     const hasState = version >= REPLICA_STATE_SINCE
@@ -109,6 +120,10 @@ export class LeaderConnection {
     return response
   }
 
+  #timeoutMs(maxWaitMs: number): number {
+    return this.#deadline.limitMs(maxWaitMs, this.#context.config['replica.socket.timeout.ms'])
+  }
+
   async #connect(timeoutMs: number): Promise<LeaderLink> {
     const link = await this.#context.ports.links.connect(this.#leaderId, timeoutMs)
     if (this.#closed) link.close()
@@ -116,16 +131,10 @@ export class LeaderConnection {
     return link
   }
 
-  /**
-   * Closes the connection and resets the fetch session after a failed fetch. The backoff is skipped if
-   * the follower aborted the fetch on purpose, in order to add a partition.
-   */
   #connectionLost(error: unknown): Retry {
     this.#link?.close()
     this.#link = undefined
-    this.session.failed()
-    if (error instanceof AssertionFailure) throw error
-    if (this.#closed || this.#interrupter.isInterrupted) return 'at once'
+    if (this.#closed) return 'at once'
     this.isAnswered = false
     if (error instanceof NetworkError && error.code === 'ETIMEDOUT')
       this.#deadline.timedOut(this.#context.config['replica.socket.timeout.ms'])

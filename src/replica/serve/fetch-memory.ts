@@ -1,10 +1,5 @@
-import { fitToMemory } from '../../base/system/memory.ts'
+import { MAX_RESPONSE_MEMORY, RESPONSE_LEVELS } from '../../base/budgets/response-memory.ts'
 
-/**
- * How much memory the records of all Fetch responses may use together. Beyond this limit, fetches are still served, but
- * with smaller responses.
- */
-export const MAX_FETCHED_BYTES = fitToMemory(128 * 1024 * 1024)
 /**
  * A Fetch response to a consumer may use only this fraction of the free memory, so that slow consumers never exhaust
  * the memory.
@@ -27,6 +22,13 @@ export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
  * blames their own fetch size.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
+/** When no memory is left, a consumer still gets batches up to this size, which the buffer of its socket takes. */
+export const RATION_BYTES = 16 * 1024
+/** If that leaves it without records, its Fetch waits this long, so that it does not spin. */
+export const RATION_WAIT_MS = 50
+
+/** What a consumer may read. After 'nothing' its request must be answered without another read. */
+export type Allowance = 'usual' | 'ration' | 'nothing'
 
 /**
  * Limits the total size of unsent Fetch responses, so that slow clients cannot fill the broker's memory. Records that
@@ -38,10 +40,17 @@ export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 export class FetchMemory {
   readonly #limit: number
   readonly #unsentBytes: () => number
+  readonly #heldBytes: () => number
   #reading = 0
+  /** The consumers that have fetched since memory became scarce. */
+  #returning: WeakSet<object> | undefined
 
-  /** Creates the limiter. `unsentBytes` returns the total size of the responses that clients have not received yet. */
-  constructor(unsentBytes: () => number, limit = MAX_FETCHED_BYTES) {
+  /**
+   * @param unsentBytes returns the total size of the responses that have not been received yet
+   * @param heldBytes returns the part of them that is in memory, and meant for clients
+   */
+  constructor(unsentBytes: () => number, limit = MAX_RESPONSE_MEMORY, heldBytes = unsentBytes) {
+    this.#heldBytes = heldBytes
     this.#unsentBytes = unsentBytes
     this.#limit = limit
   }
@@ -61,6 +70,22 @@ export class FetchMemory {
       ? Math.max(free, MIN_FOLLOWER_BYTES)
       : Math.max(free * SHARE_OF_FREE, MIN_CONSUMER_BYTES)
     return Math.max(0, Math.floor(answerBytes) - heldBytes)
+  }
+
+  /**
+   * Decides about a consumer's read. When memory is scarce, its first Fetch is answered without records. A stalled
+   * consumer sends no second one, which leaves the rest of the memory to those that read.
+   */
+  allowanceOf(consumer: object): Allowance {
+    const usedBytes = this.#reading + this.#heldBytes()
+    if (usedBytes < this.#limit * RESPONSE_LEVELS.proof) {
+      this.#returning = undefined
+      return 'usual'
+    }
+    this.#returning ??= new WeakSet()
+    if (this.#returning.has(consumer)) return usedBytes < this.#limit ? 'usual' : 'ration'
+    this.#returning.add(consumer)
+    return 'nothing'
   }
 
   take(bytes: number): void {

@@ -12,7 +12,7 @@ import type { Partition, ReadOffsets } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 import { downConvertResult } from './fetch-convert.ts'
-import { MIN_OLD_FETCH_BYTES } from './fetch-memory.ts'
+import { type Allowance, MIN_OLD_FETCH_BYTES, RATION_BYTES } from './fetch-memory.ts'
 import {
   divergenceAtStart,
   hasExaminedCopy,
@@ -41,6 +41,8 @@ const SINCE = {
 } as const
 
 export const READ_COMMITTED = 1
+/** Topics that allow larger batches rarely have them. */
+const MAX_EXPECTED_BYTES = 4 * 1024 * 1024
 
 type Slice = FetchSlice<Buffer | FileRange>
 
@@ -54,6 +56,8 @@ export interface ReadOutcome {
    * for more records.
    */
   isUrgent: boolean
+  /** True if there were records to read, and memory for RATION_BYTES at most. */
+  isRationed: boolean
   /**
    * Remembers how many bytes were read from disk for each partition, so that a waiting fetch can check min_bytes
    * without repeating the read. `upTo` is the offset up to which the client was allowed to read, such as the high
@@ -65,6 +69,9 @@ export interface ReadOutcome {
 /** Returns whether the replication quota delays this fetch. Only followers outside the ISR are throttled. */
 export const isThrottled = (manager: ReplicaManager, partition: Partition, request: FetchRequest): boolean =>
   isFollower(request) && manager.traffic.leaderQuota.throttles(partition, request.replicaId)
+
+/** A reader that never waits for new records, such as a repair or a tool, takes an empty response for the end. */
+const takesEmptyForEnd = ({ maxWaitMs, minBytes }: FetchRequest): boolean => maxWaitMs === 0 && minBytes === 0
 
 export const isFollower = (request: FetchRequest): boolean => request.replicaId >= 0
 
@@ -146,7 +153,7 @@ class ReadPass {
   readonly #asked: readonly FetchPartition[]
   readonly #onAccepted: OnAccepted | undefined
   readonly #rackId: string
-  readonly #outcome: ReadOutcome = { results: [], bytes: 0, isUrgent: false, fromDisk: undefined }
+  readonly #outcome: ReadOutcome = { results: [], bytes: 0, isUrgent: false, isRationed: false, fromDisk: undefined }
   #remaining: number
   /** Cut-off batches use up room although they are not sent. Later partitions would read the disk for it in vain. */
   #leftOutBytes = 0
@@ -161,6 +168,8 @@ class ReadPass {
   /** How many bytes this request has reserved in the broker's `fetchMemory` for its reads from disk. */
   #takenBytes = 0
   #remoteDeadlineMs: number | undefined
+  /** Decided at the first partition that has records to read. */
+  #allowance: Allowance | undefined
 
   constructor(
     manager: ReplicaManager,
@@ -326,9 +335,10 @@ class ReadPass {
     committed: boolean,
     result: FetchPartitionResult,
   ): FetchPartitionResult | Promise<FetchPartitionResult> {
+    this.#allowance ??= this.#askForMemory()
     const isRemote = asked.fetchOffset < partition.log.localLogStartOffset
     const leftBytes = this.#remaining - this.#leftOutBytes - (isRemote ? this.#downloadingBytes : 0)
-    const maxBytes = Math.max(0, Math.min(asked.partitionMaxBytes, leftBytes, this.#room()))
+    const maxBytes = Math.max(0, Math.min(asked.partitionMaxBytes, leftBytes, this.#room(isRemote)))
     const minOneBatch = this.#minOneBatch
     if (maxBytes === 0 && !minOneBatch) return result
     const failed = (error: unknown): FetchPartitionResult => {
@@ -366,7 +376,7 @@ class ReadPass {
       const needsBytes = this.#request.apiVersion < SINCE.storedBytes || this.#mayMissDeletions(partition, asked)
       const read = partition.log.readToSend(options, needsBytes ? undefined : this.#request.acceptsRange)
       if (!(read instanceof Promise)) return fill(read)
-      if (remoteWaitMs === undefined) this.#reserve(maxBytes)
+      if (remoteWaitMs === undefined) this.#reserve(this.#expectedBytes(partition, maxBytes))
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
         // Tiered storage has its own limit for running reads, and many of them return nothing.
@@ -393,6 +403,22 @@ class ReadPass {
     }
   }
 
+  #askForMemory(): Allowance {
+    const { consumer } = this.#request
+    if (consumer === undefined || takesEmptyForEnd(this.#request)) return 'usual'
+    const allowance = this.#manager.fetchMemory.allowanceOf(consumer)
+    this.#minOneBatch &&= allowance === 'usual'
+    this.#outcome.isUrgent ||= allowance === 'nothing'
+    this.#outcome.isRationed = allowance === 'ration'
+    return allowance
+  }
+
+  /** The size of a consumer's first batch is unknown until it has been read, and may exceed `maxBytes`. */
+  #expectedBytes({ config, log }: Partition, maxBytes: number): number {
+    if (!this.#minOneBatch || this.#request.consumer === undefined) return maxBytes
+    return Math.max(maxBytes, Math.min(config['max.message.bytes'], log.sizeBytes, MAX_EXPECTED_BYTES))
+  }
+
   #reserve(bytes: number): void {
     this.#takenBytes += bytes
     this.#manager.fetchMemory.take(bytes)
@@ -401,10 +427,9 @@ class ReadPass {
   /** The reads from tiered storage share one wait, which takes the place of the request's. */
   #remoteWaitMs(): number | undefined {
     const { clock, config } = this.#manager
-    const { maxWaitMs, minBytes, remoteDeadlineMs } = this.#request
+    const { remoteDeadlineMs } = this.#request
     this.#outcome.isUrgent = true
-    // A reader that never waits for new records, such as a repair or a tool, takes an empty response for the end.
-    if (maxWaitMs === 0 && minBytes === 0 && remoteDeadlineMs === undefined) return undefined
+    if (takesEmptyForEnd(this.#request) && remoteDeadlineMs === undefined) return undefined
     this.#remoteDeadlineMs ??= remoteDeadlineMs ?? clock.monotonicMs() + config['remote.fetch.max.wait.ms']
     return this.#outcome.bytes > 0 ? 0 : Math.max(0, this.#remoteDeadlineMs - clock.monotonicMs())
   }
@@ -448,9 +473,13 @@ class ReadPass {
     return { ...emptyResult(asked, partition), highWatermark, divergingEpoch: divergenceAtStart(asked) }
   }
 
-  #room(): number {
-    const room = this.#manager.fetchMemory.room(isFollower(this.#request), this.#outcome.bytes + this.#leftOutBytes)
-    return this.#request.apiVersion >= SINCE.wholeBatch ? room : Math.max(room, MIN_OLD_FETCH_BYTES)
+  #room(isRemote: boolean): number {
+    const heldBytes = this.#outcome.bytes + this.#leftOutBytes
+    const takesWholeBatches = this.#request.apiVersion >= SINCE.wholeBatch
+    if (this.#allowance === 'nothing') return 0
+    if (this.#allowance === 'ration') return takesWholeBatches && !isRemote ? RATION_BYTES - heldBytes : 0
+    const room = this.#manager.fetchMemory.room(isFollower(this.#request), heldBytes)
+    return takesWholeBatches ? room : Math.max(room, MIN_OLD_FETCH_BYTES)
   }
 
   /** Returns the offset from which this replica can serve a repair that it has to refuse at its fetch offset. */

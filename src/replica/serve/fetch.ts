@@ -1,3 +1,4 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { assert } from '../../base/assert.ts'
 import { bytesOf } from '../../base/chunks.ts'
@@ -6,6 +7,7 @@ import type { Partition } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartitionResult, FetchRequest } from '../types.ts'
 import type { FetchEntry } from './fetch-entry.ts'
+import { RATION_WAIT_MS } from './fetch-memory.ts'
 import { consumerRack, isFollower, isKnown, type ReadOutcome, readAll } from './fetch-read.ts'
 import type { FetchSet } from './fetch-set.ts'
 import { park } from './parked-fetch.ts'
@@ -121,9 +123,13 @@ class FetchOperation {
 
   #waitAndRead(entries: readonly FetchEntry[], first: ReadOutcome): Promise<FetchPartitionResult[]> {
     for (const { records } of first.results) giveBack(records)
-    return new Promise((resolve) =>
-      park(this.#manager, this.#request, this.#set, first, () => resolve(this.#readAgain(entries, first))),
-    )
+    const { consumer, maxWaitMs } = this.#request
+    return new Promise((resolve) => {
+      const read = () => resolve(this.#readAgain(entries, first))
+      const complete = () => (consumer?.resume ? consumer.resume(API_KEY.FETCH, read) : read())
+      if (first.isRationed) this.#manager.fetches.hold(complete, Math.min(maxWaitMs, RATION_WAIT_MS))
+      else park(this.#manager, this.#request, this.#set, first, complete)
+    })
   }
 
   #readAgain(

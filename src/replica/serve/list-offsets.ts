@@ -1,4 +1,5 @@
 import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
@@ -49,7 +50,7 @@ export async function listOffsets(
   const results: ListOffsetsResult[] = []
   const slices = new Slices(manager)
   for (const entry of entries) {
-    if (slices.isOver) await slices.pause(0)
+    if (slices.isOver) await slices.giveWay(request.connection, API_KEY.LIST_OFFSETS)
     const key = keyOf(entry)
     const count = unanswered.get(key)
     if (count === undefined) continue

@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { idOf } from '../../../protocol/share/state.ts'
 import type { Partition } from '../partition.ts'
+import type { Allowance } from '../serve/fetch-memory.ts'
 import { type Failure, failure } from './acknowledgements.ts'
 import type { AcquiredRange } from './acquire.ts'
 import { sizeOf } from './in-flight.ts'
@@ -60,6 +61,7 @@ export class ShareFetch {
   readonly #seen = new Map<SharePartition, string>()
   #recordCount = 0
   #bytes = 0
+  #allowance: Allowance = 'usual'
   /** All partitions share one wait for tiered storage, which ends once the locks of acquired records are running. */
   #remoteDeadlineMs: number
 
@@ -85,6 +87,7 @@ export class ShareFetch {
     const deadlineMs = clock.monotonicMs() + maxWaitMs
     for (let isLast = maxWaitMs <= 0 || this.#led.length === 0; ; ) {
       const results = await this.#attempt(isLast)
+      isLast ||= this.#allowance === 'nothing'
       if (results && (isLast || this.#recordCount > 0 || results.some(this.#isNewFailure))) return results
       isLast = this.#isOver || !(await this.#wait(deadlineMs - clock.monotonicMs()))
     }
@@ -232,6 +235,8 @@ export class ShareFetch {
    */
   async #read(share: SharePartition, read: LogBatches, endOffset: number): Promise<void> {
     const { fetchMemory } = this.#context.replicas
+    if (this.#allowance !== 'nothing') this.#allowance = fetchMemory.allowanceOf(this.#session)
+    if (this.#allowance !== 'usual') return
     const room = Math.min(this.#options.maxBytes - this.#bytes, fetchMemory.room(false, this.#bytes))
     const end = Math.min(endOffset, share.readableEnd(this.#settings))
     while (read.nextOffset < end && (read.bytes < room || read.bytes + this.#bytes === 0)) {

@@ -1,5 +1,6 @@
 // This file checks key stores and trust stores, so that an operator is warned before a faulty store causes an outage.
 // These checks do not decide which peers are accepted. OpenSSL decides that in each handshake.
+import type { X509Certificate } from 'node:crypto'
 import { certificateName } from './certificate-problems.ts'
 import type { TlsConfig } from './config.ts'
 import { subjectOf } from './distinguished-name.ts'
@@ -50,4 +51,14 @@ export function problemOfChange(before: Stores, after: Stores, config: TlsConfig
       return `the new certificate lacks ${lost.join(', ')}, which needs ssl.allow.san.changes=true`
   }
   return undefined
+}
+
+/** Returns the certificate that expires first, among the key store's chain and the trusted CA that has issued it. */
+export function firstToExpire({ identities, trusted = [] }: Stores): X509Certificate | undefined {
+  const chain = identities[0]?.chain
+  if (chain === undefined) return undefined
+  const byEnd = (one: X509Certificate, other: X509Certificate) => Date.parse(one.validTo) - Date.parse(other.validTo)
+  // A renewed CA may stand beside its predecessor.
+  const issuers = trusted.filter((anchor) => isIssuedBy(chain.at(-1)!, anchor)).sort(byEnd)
+  return [...chain, ...issuers.slice(-1)].sort(byEnd)[0]
 }

@@ -8,6 +8,8 @@ export const FINDING_KINDS = [
   'broker-down',
   'controller-down',
   'stepped-back',
+  'dns-failing',
+  'certificate-expiring',
   'disk-offline',
   'disk-full',
   'disk-slow',

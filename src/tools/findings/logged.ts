@@ -8,6 +8,7 @@ const LOGGED_KINDS: readonly FindingKind[] = [
   'broker-down',
   'controller-down',
   'stepped-back',
+  'dns-failing',
   'disk-offline',
   'disk-full',
   'disk-slow',

@@ -49,8 +49,8 @@ export interface Nodes {
    */
   readonly quorum: QuorumInfo | Error | undefined
   /**
-   * The ids of the brokers that are running, but did not answer this client at their advertised address. They are known
-   * to be running because they keep fetching the metadata log from the active controller.
+   * The ids of the brokers that are running, but are fenced or did not answer this client at their advertised address.
+   * They are known to be running because they keep fetching the metadata log from the active controller.
    */
   readonly runningElsewhere: ReadonlySet<number>
 }
@@ -154,11 +154,16 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
   const voters = known(via.evidence)?.quorum.voters ?? []
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
+  // A fenced broker may be a live voter. That is worth the wait only if the majority depends on it.
+  const absent = brokers.flatMap(({ id, failure, isFenced }) =>
+    (failure || isFenced) && voters.includes(id) ? id : [],
+  )
+  const doubted = [...unreachable, ...(2 * absent.length >= voters.length ? absent : [])]
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
   // The loop below considers a broker alive if it is still fetching the metadata log. A broker that has just died may
   // have one last fetch in flight, so pause until that fetch has arrived.
-  if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
+  if (doubted.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
   do {
@@ -169,8 +174,9 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
     } else {
       first ??= answer
       last = answer
-      for (const id of unreachable.filter((id) => hasFetched(first!, answer, id))) runningElsewhere.add(id)
-      if (isConclusive(first, answer, brokers, runningElsewhere)) break
+      for (const id of doubted.filter((id) => hasFetched(first!, answer, id))) runningElsewhere.add(id)
+      const undecided = doubted.filter((id) => !runningElsewhere.has(id))
+      if (isConclusive(first, answer, brokers, undecided)) break
     }
     await client.pause(ASK_AGAIN_MS)
   } while (limit.leftMs > ASK_AGAIN_MS)
@@ -189,18 +195,17 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
  * Returns whether the polling of DescribeQuorum can stop. The polling shows whether an unreachable broker is really
  * down: if it still fetches the metadata log, it is running.
  */
-function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
+function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], undecided: number[]) {
   // Stop polling if the response has no fetch times, as in DescribeQuorum v0. Without them, polling cannot show which
   // nodes are running.
   if (!hasFetchTimes(last)) return true
   // Stop polling DescribeQuorum once enough time has passed for every running node to have fetched the metadata log.
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
-  const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
-    !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
+  const isClear = (id: number) => (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
   // Keep polling until each voter has fetched. Before that, a newly elected quorum leader cannot tell whether the voter
   // is running. Voters that are also brokers were already checked above.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
-  return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
+  return undecided.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }
 
 /** Returns whether this error from DescribeQuorum is one that occurs while the quorum has no leader. */

@@ -13,7 +13,7 @@ function limitsWith(containerMiB: number, machineMiB: number): number[] {
     os.totalmem = () => ${machineMiB * MIB}
     syncBuiltinESMExports()
     console.log(JSON.stringify([
-      (await import(${urlOf('replica/serve/fetch-memory')})).MAX_FETCHED_BYTES,
+      (await import(${urlOf('base/budgets/response-memory')})).MAX_RESPONSE_MEMORY,
       (await import(${urlOf('log/tail')})).MAX_TAIL_BYTES,
       (await import(${urlOf('tiered/read/cached-store')})).RECORD_CACHE_BYTES,
     ]))`

@@ -98,7 +98,7 @@ export class SimulatedCluster {
     version: number,
     body: ApiOf<Key>['request']['Input'],
   ): Promise<void> {
-    const system = { network: this.world.network.host('client'), timers: this.world.time }
+    const system = { network: this.world.network.host('client'), timers: this.world.time, clock: this.world.time }
     const peer = await this.finish(Peer.connect({ system, address: { host: `n${id}`, port: 9092 }, clientId: 'test' }))
     assert.equal(errorIn(await this.finish(peer.send(key, body, { version }))), 0)
     peer.close()

@@ -1,10 +1,6 @@
 import t from 'tap'
-import {
-  FetchMemory,
-  MAX_FETCHED_BYTES,
-  MIN_CONSUMER_BYTES,
-  MIN_FOLLOWER_BYTES,
-} from '../../../src/replica/serve/fetch-memory.ts'
+import { MAX_RESPONSE_MEMORY } from '../../../src/base/budgets/response-memory.ts'
+import { FetchMemory, MIN_CONSUMER_BYTES, MIN_FOLLOWER_BYTES } from '../../../src/replica/serve/fetch-memory.ts'
 import { BROKER_ID, batchOf, size, World } from '../world.ts'
 
 const MIB = 1024 * 1024
@@ -40,7 +36,7 @@ t.test(
     t.ok(memory.room(true) > 80 * MIB, `${memory.room(true)} bytes for a follower after three`)
     for (let stalled = 3; stalled < 300; stalled++) t.ok(answer() >= MIN_CONSUMER_BYTES)
     t.equal(memory.room(true), MIN_FOLLOWER_BYTES)
-    t.ok(unsent <= MAX_FETCHED_BYTES + 300 * MIN_CONSUMER_BYTES, `${unsent} bytes are held for all consumers`)
+    t.ok(unsent <= MAX_RESPONSE_MEMORY + 300 * MIN_CONSUMER_BYTES, `${unsent} bytes are held for all consumers`)
   },
 )
 
@@ -69,7 +65,7 @@ t.test(
     const { fetchMemory } = w.replicas
     for (const from of ['memory', 'disk']) {
       if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-      fetchMemory.take(MAX_FETCHED_BYTES)
+      fetchMemory.take(MAX_RESPONSE_MEMORY)
       t.same(await sizes(2), [300_000, 300_000], `a follower, from ${from}`)
       const consumed = await sizes(-1)
       t.equal(
@@ -77,9 +73,9 @@ t.test(
         MIN_CONSUMER_BYTES - (MIN_CONSUMER_BYTES % 100_000),
         `a consumer, from ${from}`,
       )
-      fetchMemory.release(MAX_FETCHED_BYTES)
+      fetchMemory.release(MAX_RESPONSE_MEMORY)
       t.same(await sizes(-1), [300_000, 300_000], `a consumer with free memory, from ${from}`)
-      t.equal(fetchMemory.free, MAX_FETCHED_BYTES, 'all memory is released')
+      t.equal(fetchMemory.free, MAX_RESPONSE_MEMORY, 'all memory is released')
     }
   },
 )
@@ -90,8 +86,29 @@ t.test(
     const w = await World.start()
     w.createTopic('t')
     for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
-    w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
+    w.replicas.fetchMemory.take(MAX_RESPONSE_MEMORY)
     const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
     t.ok(size(records) > 2000)
   },
 )
+
+t.test('when memory is scarce, a consumer gets a large batch only after it has shown that it reads', async (t) => {
+  const w = await World.start()
+  w.createTopic('t', { partitions: 2 })
+  await w.produce(batchOf(500_000))
+  await w.produce(batchOf(1000), { partition: 1 })
+  const { fetchMemory } = w.replicas
+  const bytes = async (more: object, partition = 0) => size((await w.fetch([{ partition }], more))[0]!.records)
+  for (const from of ['memory', 'disk']) {
+    if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    const consumer = {}
+    t.equal(await bytes({ consumer }), 500_000, from)
+    fetchMemory.take(MAX_RESPONSE_MEMORY / 2)
+    t.same([await bytes({ consumer }), await bytes({ consumer })], [0, 500_000])
+    fetchMemory.take(MAX_RESPONSE_MEMORY / 2)
+    t.same([await bytes({ consumer }), await bytes({ consumer, apiVersion: 2 })], [0, 0], 'nothing is free')
+    t.equal(await bytes({ consumer }, 1), 1000, 'small batches still flow')
+    t.equal(await bytes({ consumer, minBytes: 0 }), 500_000, 'a tool would take an empty response for the end')
+    fetchMemory.release(MAX_RESPONSE_MEMORY)
+  }
+})

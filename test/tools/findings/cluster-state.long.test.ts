@@ -1,5 +1,7 @@
 import t from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { ControllerChannel } from '../../../src/node/controller-channel.ts'
 import { diskFindings } from '../../../src/tools/findings/checks/nodes.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
 import { until } from '../../until.ts'
@@ -86,4 +88,24 @@ t.test('in a cluster with replication or network faults', async (t) => {
     })
     t.match(outcome, /does not know its high watermark|it has committed/)
   })
+})
+
+t.test('fenced brokers that still vote are not taken for a lost quorum', async (t) => {
+  const cluster = await startCluster({ brokers: 3, config: { 'broker.heartbeat.interval.ms': 100 } })
+  const { send } = ControllerChannel.prototype
+  t.teardown(async () => {
+    ControllerChannel.prototype.send = send
+    await cluster.stop()
+  })
+  const client = await connect(t, cluster.node(1).port)
+  ControllerChannel.prototype.send = function (key, body, options) {
+    const isMeant = key === API_KEY.BROKER_HEARTBEAT && (body as { brokerId: number }).brokerId > 1
+    return send.call(this, key, isMeant ? ({ ...body, wantFence: true } as never) : body, options) as never
+  }
+  await until(async () => (await client.send(API_KEY.METADATA, { topics: [] })).brokers.length === 1)
+  const { findings } = await clusterState(client, { withinMs: 60_000 })
+  t.same(
+    findings.flatMap(({ kind, summary }) => (kind === 'no-quorum' || kind === 'broker-down' ? summary : [])),
+    ['Broker 2 is fenced, but running.', 'Broker 3 is fenced, but running.'],
+  )
 })

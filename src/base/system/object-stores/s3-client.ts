@@ -2,6 +2,7 @@ import http, { type ClientRequest, type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { AwsV4Signer } from 'aws4fetch'
 import { type BucketLocation, type Credentials, ObjectStoreError, STORE_CLOSED } from '../../object-store.ts'
+import { httpLookup } from '../names.ts'
 import { readCredentials } from './credentials-file.ts'
 import { errorOfResponse, notS3, reasonOf } from './s3-errors.ts'
 
@@ -41,7 +42,14 @@ export class S3Client {
   constructor(location: BucketLocation) {
     this.#location = location
     this.#transport = location.url.startsWith('https:') ? https : http
-    this.#agent = new this.#transport.Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, timeout: location.timeoutMs })
+    // The look-up gives up first, so that the error names DNS. The next attempt gets a late answer.
+    const lookup = httpLookup(location.timeoutMs / 2)
+    this.#agent = new this.#transport.Agent({
+      keepAlive: true,
+      maxSockets: MAX_SOCKETS,
+      timeout: location.timeoutMs,
+      lookup,
+    })
   }
 
   /** `receive` reads a successful response to its end, in each attempt anew. */

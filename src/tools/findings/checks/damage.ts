@@ -8,6 +8,8 @@ import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed, offsetRange, sentence } from '../words.ts'
+import { expiringCertificates } from './certificates.ts'
+import { failingNames } from './names.ts'
 import { sickNodes } from './sick-nodes.ts'
 import { stoppedCleaning } from './stopped-cleaning.ts'
 
@@ -32,7 +34,13 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
     ...abstainingVoter(node),
     ...waitingPartitions(node, survey),
   ])
-  return [...damage, ...sickNodes(nodes), ...(nodes[0] ? stoppedCleaning(nodes[0], commands) : [])]
+  return [
+    ...damage,
+    ...sickNodes(nodes),
+    ...failingNames(nodes, survey.state.down.length > 0),
+    ...expiringCertificates(nodes),
+    ...(nodes[0] ? stoppedCleaning(nodes[0], commands) : []),
+  ]
 }
 
 /** Asks each broker, and through one of them the voters that serve no clients. */

@@ -18,8 +18,8 @@ import { duration, listed, mebibytes, sentence } from '../words.ts'
 export interface DownNode {
   readonly id: number
   readonly isBroker: boolean
-  /** True if the node still answers clients but has lost contact with the active controller. */
-  readonly isCutOff: boolean
+  /** A node that is cut off still answers clients. One that is only fenced still fetches the metadata log, and votes. */
+  readonly state: 'down' | 'cut off from the active controller' | 'fenced, but running'
   readonly evidence: readonly string[]
 }
 
@@ -49,14 +49,17 @@ export function downNodes(nodes: Nodes): DownNode[] {
       ...(isFenced ? ['The controller has fenced it, so it leads no partitions.'] : []),
       ...silence(id),
     ]
-    return evidence.length > 0 ? { id, isBroker: true, isCutOff: registered !== undefined, evidence } : []
+    if (evidence.length === 0) return []
+    if (isFenced && (runningElsewhere.has(id) || id === quorum?.leaderId))
+      return { id, isBroker: true, state: 'fenced, but running', evidence }
+    return { id, isBroker: true, state: registered ? 'cut off from the active controller' : 'down', evidence }
   })
   const voters = quorum && hasFetchTimes(quorum) ? quorum.currentVoters : []
   const ofControllers = voters.flatMap(({ replicaId: id }): DownNode | [] => {
     if (brokers.some((broker) => broker.id === id)) return []
     const evidence =
       silenceOf(quorum!, id) === undefined ? ['The active controller has not heard from it.'] : silence(id)
-    return evidence.length > 0 ? { id, isBroker: false, isCutOff: false, evidence } : []
+    return evidence.length > 0 ? { id, isBroker: false, state: 'down', evidence } : []
   })
   return [...ofBrokers, ...ofControllers].sort((one, other) => one.id - other.id)
 }
@@ -66,13 +69,13 @@ export const silentBrokers = ({ brokers }: Nodes): number[] =>
   brokers.filter(({ failure }) => isTimeout(failure)).map(({ id }) => id)
 
 export const nodeFindings = (down: readonly DownNode[]): Finding[] =>
-  down.map(({ id, isBroker, isCutOff, evidence }) => ({
+  down.map(({ id, isBroker, state, evidence }) => ({
     kind: isBroker ? 'broker-down' : 'controller-down',
     severity: 'warning',
-    summary: `${isBroker ? 'Broker' : 'Controller'} ${id} is ${isCutOff ? 'cut off from the active controller' : 'down'}.`,
+    summary: `${isBroker ? 'Broker' : 'Controller'} ${id} is ${state}.`,
     evidence,
     advice:
-      `Start node ${id}. If it runs, look in its log, and check the network between it and the controllers.` +
+      `${state === 'fenced, but running' ? 'Look' : `Start node ${id}. If it runs, look`} in its log, and check the network between it and the controllers.` +
       (isBroker ? ' A broker that is gone for good stays in this list until it is unregistered.' : ''),
     nodeId: id,
   }))
@@ -83,7 +86,7 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   if (quorum === undefined) return []
   const views = brokers.flatMap(({ evidence }) => known(evidence)?.quorum ?? [])
   const voters = votersOf(nodes)
-  const missing = voters.filter((id) => down.some((node) => node.id === id))
+  const missing = voters.filter((id) => down.some((node) => node.id === id && node.state !== 'fenced, but running'))
   const lacksMajority = voters.length > 0 && 2 * missing.length >= voters.length
   const leaderIsGone = views.every(({ leaderId }) => leaderId < 0 || missing.includes(leaderId))
   // Odradek brokers report whether the quorum has a leader. With other Kafka implementations, the check has to guess.

@@ -1,5 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { STALLED_MS, UnsentResponses } from '../../src/net/unsent-responses.ts'
+import { ManualTime } from '../../src/testing/manual-time.ts'
 import { memoryServer, replyTo, smallRequest } from './harness.ts'
 
 t.test(
@@ -13,6 +15,7 @@ t.test(
     await s.settle()
     t.equal(reader.answers.length, 1)
     t.ok(s.server.unsentBytes > 0 && s.server.unsentBytes < 1_100_000, `${s.server.unsentBytes} bytes of one response`)
+    t.equal(s.server.heldBytes, 1_000_008, 'its memory counts whole')
     silent.socket.destroy()
     await s.settle()
     t.equal(s.server.unsentBytes, 0)
@@ -25,6 +28,22 @@ t.test(
     late.socket.resume()
     await s.settle()
     t.equal(late.answers.length, 1)
+    t.equal(s.server.heldBytes, 0)
     t.equal(s.server.unsentBytes, 0)
   },
 )
+
+t.test('clients that read nothing are disconnected, the oldest first, and only while memory is short', async (t) => {
+  const time = new ManualTime()
+  const unsent = new UnsentResponses(time, 100)
+  const abandoned: number[] = []
+  const clients = Array.from({ length: 10 }, (_, i) => ({ sentBytes: 0, abandon: () => abandoned.push(i) }))
+  for (const client of clients.slice(0, 7)) unsent.hold(client, 10)
+  await time.run(10 * STALLED_MS)
+  for (const client of clients.slice(7)) unsent.hold(client, 10)
+  await time.run(STALLED_MS - 1)
+  t.same(abandoned, [])
+  clients[0]!.sentBytes++
+  await time.run(10 * STALLED_MS)
+  t.same([abandoned, unsent.heldBytes, time.pending], [[1, 2, 3], 70, 0])
+})

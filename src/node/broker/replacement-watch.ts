@@ -1,0 +1,106 @@
+import type { MetadataResponse } from '../../../protocol/api/03-metadata.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { Timer, Timers } from '../../base/time.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { NetServer } from '../../net/server.ts'
+import type { BrokerClient } from './broker-client.ts'
+
+const ASK_EVERY_MS = 1000
+const ANSWER_MS = 2000
+/** Fencing moves all of a broker's partitions at once, so a few topics show it. */
+const ASKED_TOPICS = 16
+
+export interface ReplacementWatchOptions {
+  readonly nodeId: number
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly client: Pick<BrokerClient, 'send' | 'close'>
+  readonly server: Pick<NetServer, 'isRefusing' | 'refuseWhile'>
+  image(): MetadataImage
+}
+
+/** A partition's leader as another broker knows it. */
+interface Leadership {
+  readonly topicId: string
+  readonly partitionIndex: number
+  readonly leaderId: number
+  readonly leaderEpoch: number
+}
+
+/**
+ * Asks the other brokers who leads this broker's partitions, while no controller answers it (ADR 36). A broker that has
+ * been fenced and replaced would go on naming itself as the leader. Without a connection, clients ask another broker.
+ */
+export class ReplacementWatch {
+  readonly #options: ReplacementWatchOptions
+  readonly #asking = new Set<number>()
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(options: ReplacementWatchOptions) {
+    this.#options = options
+  }
+
+  contactChanged(hasController: boolean): void {
+    this.#timer?.cancel()
+    if (!hasController && !this.#isClosed) this.#askLater()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#options.client.close()
+  }
+
+  #askLater(): void {
+    const { timers, image, nodeId, server } = this.#options
+    this.#timer = timers.after(ASK_EVERY_MS, () => {
+      this.#askLater()
+      const topics = server.isRefusing ? [] : replaceableTopics(image(), nodeId)
+      if (topics.length === 0) return
+      for (const id of image().cluster.brokers.keys())
+        if (id !== nodeId && !this.#asking.has(id)) void this.#ask(id, topics)
+    })
+  }
+
+  async #ask(brokerId: number, topics: { name: string }[]): Promise<void> {
+    const { client, server, logger } = this.#options
+    this.#asking.add(brokerId)
+    // A broker that does not answer proves nothing.
+    const response = await client
+      .send(brokerId, API_KEY.METADATA, { topics, allowAutoTopicCreation: false }, ANSWER_MS)
+      .catch(() => undefined)
+    this.#asking.delete(brokerId)
+    const proof = response && this.#proofIn(response)
+    if (proof === undefined || this.#isClosed || server.isRefusing) return
+    logger.warn(
+      `broker ${brokerId} reports that this broker is fenced and replaced: refusing connections until it has caught up with the metadata; check the network to the controllers`,
+    )
+    server.refuseWhile(() => this.#isUnknown(proof))
+  }
+
+  #proofIn({ brokers, topics }: MetadataResponse): Leadership | undefined {
+    if (brokers.some(({ nodeId }) => nodeId === this.#options.nodeId)) return undefined
+    return topics
+      .flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ ...partition, topicId })))
+      .find((leadership) => leadership.leaderId >= 0 && this.#isUnknown(leadership))
+  }
+
+  /** Returns whether this broker still takes itself for the leader, in an older epoch. */
+  #isUnknown({ topicId, partitionIndex, leaderEpoch }: Leadership): boolean {
+    const own = this.#options.image().topics.byId.get(topicId)?.partitions.get(partitionIndex)
+    return own?.leader === this.#options.nodeId && own.leaderEpoch < leaderEpoch
+  }
+}
+
+/** Returns topics with a partition that this broker leads, and that another replica can take over. */
+function replaceableTopics({ topics }: MetadataImage, nodeId: number): { name: string }[] {
+  const found: { name: string }[] = []
+  for (const { name, partitions } of topics.byName.values()) {
+    if ([...partitions.values()].some(({ leader, replicas }) => leader === nodeId && replicas.length > 1))
+      found.push({ name })
+    if (found.length === ASKED_TOPICS) break
+  }
+  return found
+}
