@@ -1,115 +1,24 @@
-import { execFileSync } from 'node:child_process'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { PeerError } from '../../src/net/peer.ts'
-import { runAgainUnder } from './child-soak.ts'
 import { REPLICATED, verify } from './cluster.ts'
 import { ClusterClient, type PartitionState } from './cluster-client.ts'
 import { Ledger } from './ledger.ts'
+import { hostOf, inNamespaces, type Namespaces } from './namespaces.ts'
 import { COMBINED, Nodes, SOAK_TIMES } from './nodes.ts'
 import { type Checks, type Outcome, type SoakRun, say, withNodes } from './outcome.ts'
 import { Probe } from './probe.ts'
 import { sleep, spread } from './waiting.ts'
 
-/**
- * The names of the test's network namespaces all start with the same prefix. This environment variable passes the
- * prefix to the child process that runs the clients.
- */
-const PREFIX_VARIABLE = 'ODRADEK_SOAK_NAMESPACE'
 const PARTITIONS = 3
 const ISOLATED_MS = 12_000
 const PRODUCE_TIMEOUT_MS = 500
-
-const hostOf = (id: number): string => `10.91.7.${id}`
-
-/**
- * Manages the test's Linux network namespaces. There is one for each node and one for the clients, and a bridge
- * connects them.
- */
-class Namespaces {
-  readonly hub: string
-  readonly #names: string[]
-  readonly #prefix: string
-
-  constructor(prefix: string, nodes: number) {
-    this.#prefix = prefix
-    this.hub = `${prefix}-hub`
-    this.#names = Array.from({ length: nodes }, (_, i) => this.of(i + 1))
-  }
-
-  of(id: number): string {
-    return `${this.#prefix}-${id}`
-  }
-
-  create(): void {
-    for (const name of [this.hub, ...this.#names]) {
-      ip('netns', 'add', name)
-      ip('-n', name, 'link', 'set', 'lo', 'up')
-    }
-    ip('-n', this.hub, 'link', 'add', 'bridge', 'type', 'bridge')
-    ip('-n', this.hub, 'addr', 'add', `${hostOf(254)}/24`, 'dev', 'bridge')
-    ip('-n', this.hub, 'link', 'set', 'bridge', 'up')
-    for (const [i, name] of this.#names.entries()) {
-      const port = `node${i + 1}`
-      ip('-n', this.hub, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name)
-      ip('-n', this.hub, 'link', 'set', port, 'master', 'bridge', 'up')
-      ip('-n', name, 'addr', 'add', `${hostOf(i + 1)}/24`, 'dev', 'eth0')
-      ip('-n', name, 'link', 'set', 'eth0', 'up')
-    }
-  }
-
-  /** Silently drops all packets between the node `id` and the other nodes. Clients can still reach the node `id`. */
-  cut(id: number): void {
-    this.#routes('add', id)
-  }
-
-  heal(id: number): void {
-    this.#routes('del', id)
-  }
-
-  remove(): void {
-    for (const name of [...this.#names, this.hub]) {
-      try {
-        ip('netns', 'del', name)
-      } catch {
-        // A failure to delete the namespace is ignored, because the namespace may not exist if `create` has failed.
-      }
-    }
-  }
-
-  #routes(verb: 'add' | 'del', id: number): void {
-    for (const [i, name] of this.#names.entries()) {
-      if (i + 1 === id) continue
-      ip('-n', name, 'route', verb, 'blackhole', `${hostOf(id)}/32`)
-      ip('-n', this.of(id), 'route', verb, 'blackhole', `${hostOf(i + 1)}/32`)
-    }
-  }
-}
-
-function ip(...args: string[]): void {
-  execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'pipe'] })
-}
 
 /**
  * Cuts a leader off from its followers and the controller, while clients keep writing to it. No record acknowledged
  * with acks=all may be lost. The test runs in a child process, inside a network namespace that can reach all nodes.
  */
-export async function isolatedSoak(run: SoakRun): Promise<Outcome> {
-  const prefix = process.env[PREFIX_VARIABLE]
-  if (prefix !== undefined) return startIsolated(run, new Namespaces(prefix, COMBINED.length))
-  const namespaces = new Namespaces(`odradek${process.pid}`, COMBINED.length)
-  process.on('exit', () => namespaces.remove())
-  try {
-    namespaces.create()
-  } catch (error) {
-    say(`skipped: cannot create network namespaces: ${(error as Error).message.trim()}`)
-    return { passed: 0, failed: 0 }
-  }
-  return runAgainUnder(
-    ['ip', 'netns', 'exec', namespaces.hub],
-    { [PREFIX_VARIABLE]: `odradek${process.pid}` },
-    run.seed,
-  )
-}
+export const isolatedSoak = (run: SoakRun): Promise<Outcome> =>
+  inNamespaces(run, (namespaces) => startIsolated(run, namespaces))
 
 function startIsolated(run: SoakRun, namespaces: Namespaces): Promise<Outcome> {
   const start = () =>

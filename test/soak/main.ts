@@ -18,6 +18,7 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { busySoak } from './busy.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
+import { crowdSoak } from './crowd/crowd.ts'
 import { damageSoak } from './damage/damage.ts'
 import { equalSoak } from './equal.ts'
 import { failoverSoak } from './failover.ts'
@@ -29,7 +30,7 @@ import { killSoak } from './kill.ts'
 import { minoritySoak } from './minority.ts'
 import { mixedSoak } from './mixed.ts'
 import { monthsSoak } from './months.ts'
-import { namesSoak } from './names.ts'
+import { namesSoak } from './names/names.ts'
 import { LAYOUTS } from './nodes.ts'
 import { oldMetadataSoak } from './old-metadata.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
@@ -76,6 +77,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   cluster: () => clusterSoak(run(10)),
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
+  crowd: () => crowdSoak(run(1), rest),
   damage: () => damageSoak(run(1), rest, { isShort: values.short, isApacheKafka: values['apache-kafka'] }),
   equal: () => equalSoak(run(10), rest[0]),
   failover: () => failoverSoak(run(1), count),
@@ -86,7 +88,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   minority: () => minoritySoak(run(1)),
   mixed: () => mixedSoak(run(1)),
   months: () => monthsSoak(run(1)),
-  names: () => namesSoak(run(1)),
+  names: () => namesSoak(run(1), rest),
   'old-metadata': () => oldMetadataSoak(run(1)),
   registry: () => registrySoak(run(1), count),
   'slow-syncs': () => slowSyncsSoak(count, syncMs),

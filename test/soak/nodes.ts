@@ -238,6 +238,11 @@ export class Nodes {
     return this.brokers.map(({ address: { host, port } }) => `${host}:${port}`)
   }
 
+  /** The ids of the brokers that a controller has fenced, by the logs. */
+  get fenced(): number[] {
+    return this.all.flatMap(({ log }) => Array.from(log.matchAll(/fencing broker (\d+)/g), ([, id]) => Number(id)))
+  }
+
   node(id: number): SoakNode {
     const node = this.all.find((one) => one.id === id)
     if (node === undefined) throw new Violation(`there is no node ${id}`)

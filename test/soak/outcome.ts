@@ -77,3 +77,11 @@ export function total(outcomes: readonly Outcome[]): Outcome {
   const sum = (key: keyof Outcome) => outcomes.reduce((all, outcome) => all + outcome[key], 0)
   return { passed: sum('passed'), failed: sum('failed') }
 }
+
+/** Returns the cases that the command line names, or all. An unknown name ends the process. */
+export function chosen(all: readonly string[], named: readonly string[]): readonly string[] {
+  const unknown = named.find((name) => !all.includes(name))
+  if (unknown === undefined) return named.length > 0 ? named : all
+  process.stderr.write(`There is no case ${unknown}. The cases are ${all.join(', ')}.\n`)
+  return process.exit(2)
+}

@@ -2,7 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { PeerError } from '../../src/net/peer.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import type { Ledger } from './ledger.ts'
-import { sleep } from './waiting.ts'
+import { sleep, until } from './waiting.ts'
 
 const PAUSE_MS = 40
 const RETRY_MS = 20
@@ -41,6 +41,30 @@ export class Probe {
   unavailableMs(partition: number, sinceMs: number): number | undefined {
     const next = this.#answers[partition]!.find(({ answeredMs, sentMs }) => answeredMs > sinceMs && sentMs >= sinceMs)
     return next && next.answeredMs - sinceMs
+  }
+
+  /** Writes nothing while `task` runs. */
+  async paused(task: () => Promise<void>): Promise<void> {
+    await this.stop()
+    await task()
+    this.#ending = false
+    this.start()
+  }
+
+  /** Returns the longest time after `sinceMs` in which a partition has acknowledged no write. */
+  longestWaitMs(sinceMs: number): number {
+    const waits = this.#answers.flatMap((answers) => {
+      const times = answers.flatMap(({ answeredMs }) => (answeredMs > sinceMs ? answeredMs : []))
+      return [...times, performance.now()].map((ms, i) => ms - (times[i - 1] ?? sinceMs))
+    })
+    return Math.round(Math.max(...waits))
+  }
+
+  /** Resolves when each partition has acknowledged a write that was sent after this call. */
+  async allWritten(withinMs = 60_000): Promise<void> {
+    const sinceMs = performance.now()
+    const waits = async () => this.#answers.map((_, partition) => this.unavailableMs(partition, sinceMs))
+    await until(withinMs, 'not all partitions took a write', waits, (all) => !all.includes(undefined))
   }
 
   get latenciesMs(): number[] {

@@ -1,13 +1,9 @@
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { REPLICATED } from './cluster.ts'
-import { DamagedCluster } from './damage/damaged-cluster.ts'
-import { canUnshare, isUnshared, runUnshared } from './damage/machine.ts'
-import { COMBINED, Nodes } from './nodes.ts'
-import { type Outcome, type SoakRun, say, withNodes } from './outcome.ts'
-import { sleep } from './waiting.ts'
+import { writeFileSync } from 'node:fs'
+import { REPLICATED } from '../cluster.ts'
+import { DamagedCluster } from '../damage/damaged-cluster.ts'
+import { COMBINED, Nodes } from '../nodes.ts'
+import { type Outcome, type SoakRun, withNodes } from '../outcome.ts'
+import { sleep } from '../waiting.ts'
 
 const RIGHT = [1, 2, 3]
 const WRONG = [
@@ -22,18 +18,10 @@ const WHOLE_WITHIN_MS = 10_000
 const TOPIC = 'orders'
 
 /** Restarts three nodes while their names lead to each other's addresses, as after Kubernetes has replaced all pods. */
-export async function namesSoak(run: SoakRun): Promise<Outcome> {
-  if (!isUnshared) {
-    if (canUnshare('true')) return runUnshared(run.seed, false)
-    say('This test needs root on Linux.')
-    return { passed: 0, failed: 1 }
-  }
-  const dir = mkdtempSync(join(tmpdir(), 'odradek-names-'))
-  const hosts = join(dir, 'hosts')
+export function swappedNames(run: SoakRun, hosts: string): Promise<Outcome> {
   const lead = (targets: readonly number[]) =>
     writeFileSync(hosts, targets.map((to, i) => `127.0.0.${to} node-${i + 1}\n`).join(''))
   lead(RIGHT)
-  execFileSync('mount', ['--bind', hosts, '/etc/hosts'])
   const start = () =>
     Nodes.start({
       random: run.random,
@@ -69,5 +57,5 @@ export async function namesSoak(run: SoakRun): Promise<Outcome> {
       await cluster.write(TOPIC, 1)
     }
     await cluster.client.close()
-  }).finally(() => rmSync(dir, { recursive: true }))
+  })
 }
