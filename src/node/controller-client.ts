@@ -96,13 +96,25 @@ export class ControllerClient {
     { validateOnly = false, ...topic }: TopicOnDemand & { readonly validateOnly?: boolean },
     timeoutMs = TOPIC_CREATION_MS,
   ): Promise<TopicOutcome> {
-    const wanted = { ...topic, configs: [...topic.configs], assignments: [] }
+    const wanted = {
+      ...topic,
+      numPartitions: this.#orOwn('num.partitions', topic.numPartitions),
+      replicationFactor: this.#orOwn('default.replication.factor', topic.replicationFactor),
+      configs: [...topic.configs],
+      assignments: [],
+    }
     const request = { topics: [wanted], timeoutMs, validateOnly }
     const { topics } = await this.channel('to-controller').send(API_KEY.CREATE_TOPICS, request, { timeoutMs })
     const { errorCode, errorMessage } = topics[0]!
     if (!validateOnly && (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS))
       await this.#watch.until(({ topics }) => topics.byName.has(topic.name), TOPIC_APPEARS_MS)
     return { errorCode: errorCode as ErrorCode, errorMessage }
+  }
+
+  /** Replaces -1 by this broker's setting. Only if it has none does the controller's apply, as in Apache Kafka. */
+  #orOwn(key: 'num.partitions' | 'default.replication.factor', asked: number): number {
+    const { given, values } = this.#resources.setup.config
+    return asked === -1 && given.has(key) ? values[key] : asked
   }
 
   /** Reserves a block of producer ids for this broker. */
