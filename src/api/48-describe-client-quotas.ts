@@ -14,7 +14,7 @@ import {
   DescribeClientQuotasRequest,
   DescribeClientQuotasResponse,
 } from '../../protocol/api/48-describe-client-quotas.ts'
-import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
+import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { entityOfQuotaKey, QUOTA_ENTITY, type QuotaEntity, quotaEntityParts } from '../metadata/client-quotas.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
@@ -30,7 +30,8 @@ export const describeClientQuotas = (services: Services) =>
     requiredClusterAccess: 'DESCRIBE_CONFIGS',
 
     handle({ components, strict }) {
-      check(components)
+      const problem = problemOf(components)
+      if (problem !== undefined) return { throttleTimeMs: 0, ...problem, entries: null }
       const found = [...services.image().security.quotas].flatMap(([key, values]) => {
         const entity = entityOfQuotaKey(key)
         if (!matches(entity, components, strict)) return []
@@ -47,16 +48,20 @@ export const describeClientQuotas = (services: Services) =>
     }),
   })
 
-function check(components: readonly Component[]): void {
-  const { INVALID_REQUEST, UNSUPPORTED_VERSION } = ErrorCode
+function problemOf(components: readonly Component[]): { errorCode: ErrorCode; errorMessage: string } | undefined {
+  const invalid = (errorMessage: string) => ({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
   const types = new Set(components.map(({ entityType }) => entityType))
-  if (types.has('') || types.size < components.length) throw new ProtocolError(INVALID_REQUEST)
+  if (types.has('')) return invalid('the filter has an empty entity type')
+  if (types.size < components.length) return invalid('the filter names an entity type more than once')
   for (const { entityType, matchType, match } of components) {
-    if (!TYPES.includes(entityType)) throw new ProtocolError(UNSUPPORTED_VERSION)
-    const known = matchType >= MATCH.EXACT && matchType <= MATCH.ANY
-    if (!known || (matchType === MATCH.EXACT) === (match === null)) throw new ProtocolError(INVALID_REQUEST)
+    if (!TYPES.includes(entityType))
+      return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: `the entity types are ${TYPES.join(', ')}` }
+    if (matchType < MATCH.EXACT || matchType > MATCH.ANY) return invalid(`there is no match type ${matchType}`)
+    if ((matchType === MATCH.EXACT) === (match === null))
+      return invalid(`${entityType}: an exact match needs a name, and no other match takes one`)
   }
-  if (types.has(QUOTA_ENTITY.IP) && types.size > 1) throw new ProtocolError(INVALID_REQUEST)
+  const isMixed = types.has(QUOTA_ENTITY.IP) && types.size > 1
+  return isMixed ? invalid('a filter for ip cannot be combined with user or client-id') : undefined
 }
 
 function matches(entity: QuotaEntity, components: readonly Component[], strict: boolean): boolean {

@@ -20,6 +20,8 @@ import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
 const { NONE, RESOURCE_NOT_FOUND, DUPLICATE_RESOURCE } = ErrorCode
+/** A name may be as long as a string on the wire, which leaves no room for a message around it. */
+const MAX_QUOTED = 256
 
 export const describeUserScramCredentials = (services: Services) =>
   handlerFor(DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, {
@@ -36,7 +38,8 @@ export const describeUserScramCredentials = (services: Services) =>
         const credentialInfos = times.get(user)! > 1 ? undefined : credentialsOf(image, user)
         const missing = times.get(user)! > 1 ? DUPLICATE_RESOURCE : RESOURCE_NOT_FOUND
         const errorCode = credentialInfos === undefined ? missing : NONE
-        const message = errorCode === NONE ? null : errorMessage(errorCode)
+        const reason = missing === DUPLICATE_RESOURCE ? 'is named more than once' : 'has no SCRAM credentials'
+        const message = errorCode === NONE ? null : `user ${user.slice(0, MAX_QUOTED)} ${reason}`
         return { user, errorCode, errorMessage: message, credentialInfos: credentialInfos ?? [] }
       })
       return { throttleTimeMs: 0, errorCode: NONE, errorMessage: null, results }

@@ -94,12 +94,14 @@ function decide<R extends Resource>(
   return { records: validateOnly ? [] : records, response: { throttleTimeMs: 0, responses } }
 }
 
+const unnamed = new Refusal(ErrorCode.INVALID_REQUEST, 'the resource name is empty')
 const duplicate = new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this resource more than once')
 
 function problemOfResource(image: MetadataImage, { resourceType, resourceName }: Resource): Refusal | undefined {
   switch (resourceType) {
     case RESOURCE.TOPIC:
       if (image.topics.byName.has(resourceName)) return undefined
+      if (resourceName === '') return unnamed
       return new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${resourceName} does not exist`)
     case RESOURCE.BROKER: {
       if (resourceName === '') return undefined
@@ -110,7 +112,7 @@ function problemOfResource(image: MetadataImage, { resourceType, resourceName }:
     }
     case RESOURCE.GROUP:
     case RESOURCE.CLIENT_METRICS:
-      return resourceName === '' ? new Refusal(ErrorCode.INVALID_REQUEST, 'the resource name is empty') : undefined
+      return resourceName === '' ? unnamed : undefined
     default:
       return new Refusal(ErrorCode.INVALID_REQUEST, `resources of type ${resourceType} have no configs`)
   }

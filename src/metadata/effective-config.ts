@@ -153,7 +153,7 @@ export class EffectiveConfig {
   describeTopic(image: MetadataImage, topic: string): ConfigEntry[] {
     const own = topicOverrides(image, topic)
     const values = this.topicValues(this.#static.topicTable, image, topic) as Record<string, unknown>
-    return shown(this.#static.topicTable).map(([name, key]) => {
+    return shown(this.#static.topicTable, own).map(([name, key]) => {
       const primary = key.synonyms[0] && synonymOf(key.synonyms[0]).key
       const broker =
         primary === undefined
@@ -174,7 +174,7 @@ export class EffectiveConfig {
     const values = this.#allValues(image)
     const { own, defaults } = this.#overrides(image)
     const isSet = (name: string) => [own, defaults, this.#static.given].some((source) => source.has(name))
-    const known = shown(this.#allKeys()).flatMap(([name, key]) => {
+    const known = shown(this.#allKeys(), own, defaults, this.#static.given).flatMap(([name, key]) => {
       if (key.unlisted && !isSet(name)) return []
       const synonyms = this.#synonyms(image, name, [name, ...key.synonyms.map((synonym) => synonymOf(synonym).key)])
       return [entry(name, key, key.format(values[name]), synonyms, key.update === 'read-only')]
@@ -201,7 +201,7 @@ export class EffectiveConfig {
   describeBrokerDefaults(image: MetadataImage): ConfigEntry[] {
     const set = this.#overrides(image).defaults
     const source = CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER
-    const known = shown(this.#allKeys()).flatMap(([name, key]) => {
+    const known = shown(this.#allKeys(), set).flatMap(([name, key]) => {
       const value = set.get(name)
       return value === undefined ? [] : [entry(name, key, value, [{ name, value, source }], key.update === 'read-only')]
     })
@@ -213,7 +213,7 @@ export class EffectiveConfig {
     const own = image.configs.of(RESOURCE.GROUP, group)
     const values: Record<string, unknown> = defaultsFromSynonyms(groupKeys, this.#allValues(image))
     apply(groupKeys, own, values)
-    return shown(groupKeys).map(([name, key]) => {
+    return shown(groupKeys, own).map(([name, key]) => {
       const brokerKeys = key.synonyms.map((synonym) => synonymOf(synonym).key)
       const [primary] = brokerKeys
       const defaults =
@@ -295,7 +295,9 @@ const topicOverrides = ({ configs }: MetadataImage, topic: string) => configs.of
 /** Compares the maps by identity, since consecutive metadata images share their unchanged maps. */
 const isSame = (a: Overrides, b: Overrides): boolean => a.own === b.own && a.defaults === b.defaults
 
-const shown = (table: ConfigTable): [string, ConfigKey][] => Object.entries(table).filter(([, key]) => !key.internal)
+/** An internal key is shown once one of the sources sets it. */
+const shown = (table: ConfigTable, ...sources: ReadonlyMap<string, string>[]): [string, ConfigKey][] =>
+  Object.entries(table).filter(([name, key]) => !key.internal || sources.some((source) => source.has(name)))
 
 function apply(
   table: ConfigTable,
