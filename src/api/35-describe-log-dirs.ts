@@ -12,8 +12,10 @@
  * - v3 adds a top-level error. v4 adds the size of the volume (KIP-827). v5 reports cordoned directories (KIP-1066).
  * - Apache Kafka 4 serves v1 and later.
  */
+
 import { DescribeLogDirsRequest, DescribeLogDirsResponse } from '../../protocol/api/35-describe-log-dirs.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { METADATA_VERSION } from '../metadata/features.ts'
 import { handlerFor } from './handler.ts'
 import type { LogDirUsage, Services } from './services.ts'
 
@@ -42,7 +44,7 @@ export const describeLogDirs = (services: Services) =>
           ),
           totalBytes: dir.totalBytes,
           usableBytes: dir.usableBytes,
-          isCordoned: dir.isCordoned,
+          isCordoned: dir.isCordoned && services.image().features.metadataVersion >= METADATA_VERSION.CORDONED_DIRS,
         })),
       }
     },

@@ -3,7 +3,7 @@ import { directoryForNewReplica } from '../metadata/directory-id.ts'
 import { isActive, LEADER_RECOVERY, type MetadataImage, type PartitionImage } from '../metadata/image.ts'
 import type { DecisionContext } from './ports.ts'
 import { Refusal } from './refusal.ts'
-import { placeReplicas } from './replica-placement.ts'
+import { placeReplicas, problemOfReplicas } from './replica-placement.ts'
 
 /**
  * The fields of a CreateTopics request that determine how many replicas a topic gets and where the replicas are placed.
@@ -80,8 +80,8 @@ export function problemOfAssignment(
 ): string | undefined {
   if (replicas.length === 0) return 'no replicas are assigned'
   if (new Set(replicas).size < replicas.length) return 'a broker is assigned more than once'
-  const unknown = replicas.find((id) => !image.cluster.brokers.has(id))
-  if (unknown !== undefined) return `broker ${unknown} is not registered`
+  const problem = problemOfReplicas(image.cluster, replicas)
+  if (problem !== undefined) return problem
   if (replicas.length !== factor) return `${replicas.length} replicas are assigned, but ${factor} to other partitions`
   return replicas.some((id) => isActive(image, id)) ? undefined : 'all brokers are fenced or shutting down'
 }

@@ -13,6 +13,7 @@ import { isAcceptable, topicChange } from './leadership.ts'
 import { type ChangeRequest, changePartition } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 import { Refusal } from './refusal.ts'
+import { problemOfReplicas } from './replica-placement.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
 type Response = typeof AlterPartitionReassignmentsResponse.Input
@@ -78,8 +79,8 @@ function startReassignment(
   const invalid = (message: string) => new Refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)
   if (target.length === 0) return invalid('the list of replicas is empty')
   if (new Set(target).size !== target.length) return invalid('the list of replicas names a broker more than once')
-  const unknown = target.find((id) => !image.cluster.brokers.has(id))
-  if (unknown !== undefined) return invalid(`broker ${unknown} is not registered`)
+  const problem = problemOfReplicas(image.cluster, target, partition.replicas)
+  if (problem !== undefined) return invalid(problem)
   const factor = partition.replicas.filter((id) => !partition.removing.includes(id)).length
   if (!mayChangeFactor && target.length !== factor) {
     const message = `the replication factor is ${factor}, and the request does not allow changing it to ${target.length}`

@@ -1,4 +1,5 @@
 import type { Random } from '../base/random.ts'
+import { isCordoned } from '../metadata/directory-id.ts'
 import type { BrokerImage, ClusterImage } from '../metadata/image.ts'
 
 /** The ids of the brokers that get the replicas of one new partition, with the preferred leader first. */
@@ -47,9 +48,19 @@ export function placeReplicas(
  * BrokerHeartbeatManager, although its registration keeps the flag.
  */
 function takesReplicas(broker: BrokerImage): boolean {
-  const { logDirs, cordonedLogDirs } = broker
-  const cordoned = logDirs.length > 0 && logDirs.every((id) => cordonedLogDirs.includes(id))
-  return (broker.fenced || !broker.inControlledShutdown) && !cordoned
+  return (broker.fenced || !broker.inControlledShutdown) && !isCordoned(broker)
+}
+
+/** Returns why a request may not give a partition these replicas. A cordoned broker may keep the one that it `has`. */
+export function problemOfReplicas(
+  { brokers }: ClusterImage,
+  replicas: readonly number[],
+  has: readonly number[] = [],
+): string | undefined {
+  const unknown = replicas.find((id) => !brokers.has(id))
+  if (unknown !== undefined) return `broker ${unknown} is not registered`
+  const cordoned = replicas.find((id) => !has.includes(id) && isCordoned(brokers.get(id)!))
+  return cordoned === undefined ? undefined : `all log directories of broker ${cordoned} are cordoned`
 }
 
 interface Rack {

@@ -39,3 +39,7 @@ export function isOnlineDirectory(broker: BrokerImage, directory: string): boole
   if (directory === DIRECTORY.UNASSIGNED || directory === DIRECTORY.MIGRATING) return true
   return broker.logDirs.includes(directory)
 }
+
+/** Returns whether a broker may get no new replica, because all its log directories are cordoned (KIP-1066). */
+export const isCordoned = ({ logDirs, cordonedLogDirs }: Pick<BrokerImage, 'logDirs' | 'cordonedLogDirs'>): boolean =>
+  logDirs.length > 0 && logDirs.every((dir) => cordonedLogDirs.includes(dir))

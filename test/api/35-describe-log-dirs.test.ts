@@ -87,6 +87,9 @@ t.test('DescribeLogDirs', async (t) => {
     await broker.createTopic('v', 6)
     const { results } = await ask(5, null)
     t.notOk(results[1]!.topics.some(({ name }) => name === 'v'))
+    const move = { dirs: [{ path: dirs[1]!, topics: [{ name: 'v', partitions: [0] }] }] }
+    const moved = await broker.send(API_KEY.ALTER_REPLICA_LOG_DIRS, 2, move)
+    t.equal(moved.results[0]!.partitions[0]!.errorCode, ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     t.equal(await cordon(join(home, 'three')), ErrorCode.INVALID_REQUEST)
     t.equal(await cordon('*'), ErrorCode.NONE)
     t.strictSame(await cordoned(), [true, true])

@@ -2,6 +2,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { startCluster } from '../../src/entry/library/start-cluster.ts'
+import { runCommand } from '../entry/cli/command.ts'
 import { SOFTWARE, Wire } from './harness.ts'
 
 const TOPIC = 2
@@ -94,6 +95,22 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
     t.equal(await update(3, 1)(at(3)), ErrorCode.INVALID_UPDATE_VERSION)
   })
 
+  t.test('an internal key is described once it is set', async (t) => {
+    const ask = config(TOPIC, 't', 'internal.segment.bytes')
+    t.equal(await ask(at(1)), undefined)
+    await set(1, TOPIC, 't', 'internal.segment.bytes', '4096')
+    await sees(1, ask, ['4096', 1], 'the key')
+  })
+
+  t.test('a refusal names its cause', async (t) => {
+    t.equal(await set(1, TOPIC, '', 'retention.ms', '1'), ErrorCode.INVALID_REQUEST)
+    const { results } = await at(1).send(API_KEY.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, { users: [{ name: 'nobody' }] })
+    t.equal(results[0]!.errorMessage, 'user nobody has no SCRAM credentials')
+    const components = ['ip', 'user'].map((entityType) => ({ entityType, matchType: 2, match: null }))
+    const { errorMessage } = await at(1).send(API_KEY.DESCRIBE_CLIENT_QUOTAS, 1, { components, strict: false })
+    t.match(errorMessage, /ip cannot be combined/)
+  })
+
   t.test('a broker gets no new replicas while all its log directories are cordoned (KIP-1066)', async (t) => {
     t.equal(await set(3, BROKER, '3', 'cordoned.log.dirs', '*'), ErrorCode.NONE)
     const request = (name: string) => ({
@@ -104,6 +121,27 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
     const create = async (wire: Wire) =>
       (await wire.send(API_KEY.CREATE_TOPICS, 7, request('new'))).topics[0]!.errorCode
     await sees(1, create, ErrorCode.INVALID_REPLICATION_FACTOR, 'two brokers are left')
+    const assign = async (name: string, brokerIds: number[]) => {
+      const assignments = [0, 1, 2].map((partitionIndex) => ({ partitionIndex, brokerIds }))
+      const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }]
+      return (await at(1).send(API_KEY.CREATE_TOPICS, 7, { topics, timeoutMs: 10_000 })).topics[0]!
+    }
+    const reassign = async (name: string, replicas: number[]) => {
+      const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }]
+      return (await at(1).send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, 0, { topics })).responses[0]!.partitions[0]!
+    }
+    const refusal = { errorCode: ErrorCode.INVALID_REPLICA_ASSIGNMENT, errorMessage: /of broker 3 are cordoned/ }
+    t.match(await assign('named', [1, 3]), refusal)
+    t.match(await assign('named', [1]), { errorCode: ErrorCode.NONE })
+    t.match(await reassign('named', [3]), refusal)
+    t.match(await reassign('t', [3, 2, 1]), { errorCode: ErrorCode.NONE }, 'it may keep a replica')
+    const planned = async () => {
+      const { stdout } = await runCommand(['reassign', 'plan', '--json', '-b', `127.0.0.1:${cluster.node(1).port}`])
+      const moves: { topic: string; replicas: number[] }[] = JSON.parse(stdout).partitions
+      return moves.flatMap(({ topic, replicas }) => (topic === 'named' ? replicas : []))
+    }
+    await sees(1, config(TOPIC, 'named', 'cleanup.policy'), ['delete', 5], 'the topic is known')
+    t.same(await planned(), [2])
     t.equal(await set(3, BROKER, '3', 'cordoned.log.dirs', null), ErrorCode.NONE)
     await sees(1, create, ErrorCode.NONE, 'all three')
   })

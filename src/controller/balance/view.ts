@@ -1,10 +1,11 @@
+import { isCordoned } from '../../metadata/directory-id.ts'
 import type { MetadataImage, PartitionImage } from '../../metadata/image.ts'
 import { isReassigning } from '../reassign-partitions.ts'
 
 /**
  * How a reassignment plan treats a broker. The plan spreads replicas evenly over the `member` brokers. A `kept` broker,
- * such as one that has only just gone offline, neither gains nor loses replicas. A `drained` broker loses all its
- * replicas.
+ * such as one that has only just gone offline or is cordoned, neither gains nor loses replicas. A `drained` broker
+ * loses all its replicas.
  */
 export type PlanRole = 'member' | 'kept' | 'drained'
 
@@ -77,8 +78,12 @@ export function viewOf(
       partitions.push({ topic, index, replicas, bytes: bytes(topic, index), frozen: isReassigning(partition) })
     }
   }
-  const rackOf = (id: number) => image.cluster.brokers.get(id)?.rack ?? null
-  return { brokers: [...ids].map((id) => ({ id, rack: rackOf(id), role: role(id) })), partitions }
+  const brokers = [...ids].map((id): PlanBroker => {
+    const broker = image.cluster.brokers.get(id)
+    const isKept = role(id) === 'member' && broker !== undefined && isCordoned(broker)
+    return { id, rack: broker?.rack ?? null, role: isKept ? 'kept' : role(id) }
+  })
+  return { brokers, partitions }
 }
 
 export function byTopic<T extends { readonly topic: string }>(items: readonly T[]): Map<string, T[]> {

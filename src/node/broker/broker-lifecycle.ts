@@ -286,9 +286,9 @@ export class BrokerLifecycle {
           logEnds: this.#isReady && !wantShutDown ? this.#options.logEnds() : [],
           health: wantShutDown ? null : this.#options.health(),
           offlineLogDirs: [...this.#options.offlineLogDirs()],
-          // Send null while the broker is starting. cordoned.log.dirs (KIP-1066) may have been changed while the broker
+          // Send null until the broker is ready. cordoned.log.dirs (KIP-1066) may have been changed while the broker
           // was down, and the broker does not know the current value until it has caught up on the metadata.
-          cordonedLogDirs: this.#state === BROKER_STATE.STARTING ? null : [...this.#options.cordonedLogDirs()],
+          cordonedLogDirs: this.#isReady ? [...this.#options.cordonedLogDirs()] : null,
         },
         { timeoutMs: config['broker.session.timeout.ms'] / 2 },
       )

@@ -24,6 +24,9 @@ export function alterReplicaLogDir(
   if (target === undefined) return ErrorCode.LOG_DIR_NOT_FOUND
   if (!target.isOnline) return ErrorCode.KAFKA_STORAGE_ERROR
   const partition = find(topic, index)
+  // Naming the present directory cancels a move, which a cordon does not forbid.
+  const isThere = typeof partition !== 'number' && partition.log.parentDir === dir
+  if (!isThere && logs.cordonedDirs.includes(target.id!)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT
   if (typeof partition === 'number') {
     if (partition === ErrorCode.KAFKA_STORAGE_ERROR) return partition
     logs.requestDir(topic, index, dir)

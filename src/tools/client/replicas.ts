@@ -106,6 +106,7 @@ export const storedParts = (client: Client) =>
 export interface LogDir {
   readonly path: string
   readonly isOnline: boolean
+  readonly isCordoned?: boolean
   /** The size of the directory's volume, or -1 if the broker does not report it (KIP-827). */
   readonly totalBytes: number
   readonly usableBytes: number
@@ -115,9 +116,10 @@ export interface LogDir {
 export async function logDirsOf(client: Client, nodeId: number): Promise<LogDir[]> {
   const { errorCode, results } = await (await client.broker(nodeId)).send(API_KEY.DESCRIBE_LOG_DIRS, { topics: [] })
   check(errorCode, 'Log directories')
-  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes }) => {
+  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes, isCordoned }) => {
     return {
       path,
+      ...(isCordoned && { isCordoned }),
       isOnline: errorCode === ErrorCode.NONE,
       totalBytes: Number(totalBytes),
       usableBytes: Number(usableBytes),

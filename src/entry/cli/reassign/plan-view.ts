@@ -1,4 +1,5 @@
-import type { PlanPartition, PlanView } from '../../../controller/balance/view.ts'
+import type { PlanBroker, PlanPartition, PlanView } from '../../../controller/balance/view.ts'
+import { isCordoned } from '../../../metadata/directory-id.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import {
   type BrokerInfo,
@@ -7,7 +8,7 @@ import {
   reassignments,
   topicInfos,
 } from '../../../tools/client/cluster-info.ts'
-import { replicaSizes } from '../../../tools/client/replicas.ts'
+import { logDirsOf, replicaSizes } from '../../../tools/client/replicas.ts'
 import { CommandError } from '../common/command-error.ts'
 
 export interface ViewOptions {
@@ -19,7 +20,7 @@ export interface ViewOptions {
 
 /**
  * Fetches what the reassignment planner needs: the brokers, the replicas and the replica sizes. The planner is told to
- * leave a fenced broker's replicas in place, unless the user asked to drain that broker.
+ * leave the replicas of a fenced or cordoned broker in place, unless the user asked to drain that broker.
  */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)
@@ -45,12 +46,24 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])
-  return { brokers: [...ids].map((id) => planBroker(id, known.get(id), drain)), partitions }
+  return { brokers: await Promise.all([...ids].map((id) => planBroker(client, id, known.get(id), drain))), partitions }
 }
 
-function planBroker(id: number, broker: BrokerInfo | undefined, drain: readonly number[]): PlanView['brokers'][number] {
-  const live = broker !== undefined && !broker.isFenced
-  return { id, rack: broker?.rack ?? null, role: drain.includes(id) ? 'drained' : live ? 'member' : 'kept' }
+async function planBroker(
+  client: Client,
+  id: number,
+  broker: BrokerInfo | undefined,
+  drain: readonly number[],
+): Promise<PlanBroker> {
+  const takesReplicas = broker !== undefined && !broker.isFenced && !(await reportsCordon(client, id))
+  return { id, rack: broker?.rack ?? null, role: drain.includes(id) ? 'drained' : takesReplicas ? 'member' : 'kept' }
+}
+
+/** A broker that does not answer counts as open. If it is not, the controller refuses the move. */
+async function reportsCordon(client: Client, id: number): Promise<boolean> {
+  const online = (await logDirsOf(client, id).catch(() => [])).filter(({ isOnline }) => isOnline)
+  const cordonedLogDirs = online.flatMap((dir) => (dir.isCordoned ? dir.path : []))
+  return isCordoned({ logDirs: online.map(({ path }) => path), cordonedLogDirs })
 }
 
 /**

@@ -1,0 +1,31 @@
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { scenario } from './cluster.ts'
+
+t.test("a topic that a broker creates gets that broker's settings, and CreateTopics the controller's", async (t) => {
+  const settings = {
+    1: { 'num.partitions': '4', 'default.replication.factor': '2' },
+    101: { 'num.partitions': '5', 'default.replication.factor': '1' },
+  }
+  const config = { 'auto.create.topics.enable': 'true' }
+  const c = await scenario(t, { controllers: 1, config, topics: {}, nodeConfig: (id) => settings[id as 1] ?? {} })
+  for (const id of [1, 2]) await c.ask(id, API_KEY.METADATA, { topics: [{ name: `by-${id}` }] })
+  await c.createTopic('asked', { partitions: -1 })
+  const shapeOf = (name: string) => `${c.topic(name).partitions.size} x ${c.partition(name).replicas.length}`
+  t.same(['by-1', 'by-2', 'asked'].map(shapeOf), ['4 x 2', '5 x 3', '5 x 1'])
+})
+
+t.test('a broker that starts cordoned gets no replica, not at once and not from rebalancing', async (t) => {
+  const c = await scenario(t, {
+    brokers: 4,
+    controllers: 1,
+    config: { 'odradek.rebalance.enable': 'true', 'odradek.rebalance.delay.ms': '1000' },
+    nodeConfig: (id) => (id === 4 ? { 'cordoned.log.dirs': '*' } : {}),
+    topics: { t: { partitions: 6, replicationFactor: 2 } },
+  })
+  const holders = () => [...new Set([...c.topic().partitions.values()].flatMap(({ replicas }) => replicas))].sort()
+  t.same(holders(), [1, 2, 3])
+  c.node(3).kill('written')
+  await c.until(() => !holders().includes(3), 'broker 3 is drained', 120_000)
+  t.same(holders(), [1, 2])
+})
