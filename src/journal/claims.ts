@@ -1,13 +1,16 @@
 // The rules by which a reader is matched with a group. A member claims the partitions that it is assigned, under its
-// client id and host. Among the claims of one client id, the connection and the offset decide.
+// client id and host. Among the claims of one client id, the connection and the offset decide. Only this file
+// changes which readers a claim has, and the groups and the proof of a reader.
 import type { OfPartition } from '../../protocol/journal.ts'
 import type { Seen } from './merge.ts'
 
-export const MAX_CLAIMS = 50
+const MAX_CLAIMS = 50
 /** A consumer that is no member fetches within this time after it has looked its commit up. */
 const LOOK_UP_MS = 10_000
 /** A member that has not fetched within this time is paused or hangs. */
 export const START_MS = 5000
+/** A consumer that ends closes its connections within this time. */
+const CLOSING_MS = 1000
 
 /** A connection that fetches. */
 export interface Fetcher {
@@ -92,27 +95,126 @@ export function withdraw(claim: Claim): void {
     if (reader.groupIds.length === 1 && reader.groupIds[0] === claim.groupId) reader.formerOwner = claim.member
 }
 
+/** Withdraws the claims of a member that has departed, unless it is only disconnected and reads on. */
+export function release(claims: readonly Claim[], { how, atMs }: Seen<'departed'>): void {
+  for (const { fetcher } of claims.flatMap(({ readers }) => readers))
+    if (atMs - (fetcher.outlivedMs ?? atMs) <= CLOSING_MS) fetcher.outlivedMs = undefined
+  const isRead = (claim: Claim) => claim.readers.some(({ isOpen }) => isOpen)
+  for (const claim of claims) if (how !== 'disconnected' || !isRead(claim)) withdraw(claim)
+  // A removed member that was about to begin does so, since it learns of its removal only with a heartbeat.
+  for (const claim of how === 'expelled' ? claims : [])
+    if (claim.lookUp && claim.member?.connection && !isRead(claim) && !claim.spot.claims.has(claim.groupId))
+      put({ ...claim, member: undefined, lookUp: { ...claim.lookUp, atMs } })
+}
+
 /** Whether a claim may be of a reader's consumer. One that joins again has a new member id on the same connection. */
-export const mayResume = ({ formerOwner }: Reader, { member }: Claim): boolean =>
+const mayResume = ({ formerOwner }: Reader, { member }: Claim): boolean =>
   formerOwner === undefined ||
   formerOwner === member ||
   (formerOwner.connection !== '' && formerOwner.connection === member?.connection)
 
-export function close(reader: Reader): void {
+/** Returns a reader without a group, which replaces the connection's former one of that partition. */
+export function open(spot: Spot, fetcher: Fetcher, partitionKey: string, nodeId: number, start: number): Reader {
+  const former = fetcher.readers.get(partitionKey)
+  if (former !== undefined) close(former)
+  const reader = { nodeId, groupIds: [], start, position: start, isOpen: true, isAdopted: false, spot, fetcher }
+  fetcher.readers.set(partitionKey, reader)
+  if (spot.readers.size < MAX_CLAIMS) spot.readers.add(reader)
+  return reader
+}
+
+function close(reader: Reader): void {
   reader.isOpen = false
   reader.spot.readers.delete(reader)
+}
+
+export function disconnect(fetcher: Fetcher, atMs: number | undefined): void {
+  for (const reader of fetcher.readers.values()) {
+    const staying = claimsOf(reader).filter(({ member, readers }) => member?.connection && readers.includes(reader))
+    if (staying.length > 0 && staying.length === reader.groupIds.length) fetcher.outlivedMs = atMs
+    close(reader)
+  }
+}
+
+/** Gives a new reader the claims that it may serve, and returns them as they were before. */
+export function matchStart(
+  reader: Reader,
+  former: Reader | undefined,
+  fact: Seen<'began'>,
+  newLeaderMs: number,
+): Claim[] {
+  const { fetcher, spot, nodeId } = reader
+  const claims = candidates(reader, former, fact, newLeaderMs)
+  weigh(fetcher, claims, fact)
+  reader.isAdopted = claims.some(({ member, sinceMs }) => member && sinceMs === 0 && member.connection !== fetcher.key)
+  const before = claims.map((claim) => ({ ...claim }))
+  for (const claim of claims) claim.readers = [...claim.readers.filter(({ isOpen }) => isOpen), reader]
+  narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
+  const free = freeClaims(spot, nodeId)
+  for (const claim of spot.claims.values()) if (!free.includes(claim)) claim.lookUp = undefined
+  for (const claim of claims) claim.resetMs = undefined
+  return before
+}
+
+/** Moves a reader past the records that it has received. */
+export function advance(reader: Reader, position: number): void {
+  reader.position = position
+  // A member that gets a partition back may read on without a new start.
+  const claim = reader.groupIds.length === 1 ? reader.spot.claims.get(reader.groupIds[0]!) : undefined
+  if (claim?.readers.includes(reader)) claim.lookUp = undefined
+  else if (claim?.readers.length === 0 && mayResume(reader, claim)) claim.readers = [reader]
+  if (claim?.readers.includes(reader)) reader.formerOwner = undefined
+}
+
+/** A group commits what it has received. That confirms its readers, and may single out one whose group was in doubt. */
+export function matchCommit(spot: Spot, groupId: string, offset: number): void {
+  const claim = spot.claims.get(groupId)
+  if (claim?.member) Object.assign(claim, { commit: offset, resetMs: undefined })
+  const ofGroup = [...spot.readers].filter(({ groupIds }) => groupIds.includes(groupId))
+  confirm(claim, ofGroup, offset)
+  const only = singledOut(spot, claim, ofGroup, offset)
+  if (only === undefined) return
+  narrow(only, [groupId])
+  only.isAdopted = false
+  only.fetcher.proof = 'certain'
+}
+
+const hasCome = ({ start, position }: Reader, offset: number): boolean => start <= offset && offset <= position
+
+/** The readers that have received the committed record are certain, unless they outnumber their groups. */
+function confirm(claim: Claim | undefined, ofGroup: readonly Reader[], offset: number): void {
+  const come = [...new Set([...ofGroup, ...(claim?.readers ?? [])])].filter(
+    (one) => hasCome(one, offset) && one.start < offset && (one.isOpen || !one.fetcher.hasDefaultId),
+  )
+  for (const { fetcher, groupIds } of come) if (come.length <= groupIds.length) fetcher.proof = 'certain'
+  // A consumer that has joined again on another connection may have kept its reader.
+  if (claim?.readers.length === 0 && come.length === 1 && come[0]!.formerOwner) claim.readers = come
+}
+
+/** Returns the only reader that has come as far as a commit, if the group's reader was not known. */
+function singledOut(
+  spot: Spot,
+  claim: Claim | undefined,
+  ofGroup: readonly Reader[],
+  offset: number,
+): Reader | undefined {
+  if (ofGroup.length > 0 && ofGroup.every(({ groupIds }) => groupIds.length === 1)) return undefined
+  // The journal may have forgotten the assignment of a reader that seems to be in no group.
+  const possible = ofGroup.length > 0 ? ofGroup : [...spot.readers].filter(({ groupIds }) => !groupIds[0])
+  const [only, other] = possible.filter((one) => hasCome(one, offset))
+  if (only === undefined || other !== undefined || only.start === offset) return undefined
+  // A group can commit its first position before it has a reader.
+  const lacksReader = claim?.member !== undefined && freeClaims(spot, only.nodeId).includes(claim)
+  const { offset: lookedUp = -1 } = claim?.lookUp ?? {}
+  const hasReadOn = only.start <= lookedUp && lookedUp < offset
+  return lacksReader && (ofGroup.length > 0 || (only.fetcher.hasDefaultId && !hasReadOn)) ? undefined : only
 }
 
 /**
  * Returns the claims of the first of these kinds that has any.
  * @param newLeaderMs when the partition's leader last changed
  */
-export function candidates(
-  reader: Reader,
-  former: Reader | undefined,
-  fact: Seen<'began'>,
-  newLeaderMs: number,
-): Claim[] {
+function candidates(reader: Reader, former: Reader | undefined, fact: Seen<'began'>, newLeaderMs: number): Claim[] {
   const ofConnection = (former?.groupIds.length ? former : firstOfGroup(reader.fetcher.readers))?.groupIds ?? []
   const free = freeClaims(reader.spot, reader.nodeId).filter((claim) => fitsSoftware(claim, reader.fetcher))
   const own = free.filter(
@@ -127,7 +229,7 @@ export function candidates(
 }
 
 /** Weighs whether a start is that of a consumer with one of these claims, and not of another program with its id. */
-export function weigh(fetcher: Fetcher, claims: readonly Claim[], fact: Seen<'began'>): void {
+function weigh(fetcher: Fetcher, claims: readonly Claim[], fact: Seen<'began'>): void {
   const { atMs, offset, nodeId, hasTraffic } = fact
   const earlier = claims.flatMap(({ readers }) => readers).filter((one) => one.fetcher.proof !== 'none')
   // Some libraries close the connection to a former leader.
@@ -181,7 +283,7 @@ function firstOfGroup(readers: Map<string, Reader>): Reader | undefined {
  * Returns the claims that still lack a reader. Two readers that may each serve the same two claims leave room for no
  * third. One on a former leader does not count, nor one that is only presumed.
  */
-export function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
+function freeClaims({ claims, readers }: Spot, nodeId: number): Claim[] {
   const mayServe = (reader: Reader, claim: Claim | undefined) =>
     claim?.member?.connection !== '' && claim?.readers.includes(reader)
   const choices = [...readers]
@@ -206,7 +308,7 @@ function fitsOffset({ lookUp, commit, readers }: Claim, { offset, logStart, logE
 }
 
 /** A reader's group is also that of its connection's other readers, and not that of a rival for its partition. */
-export function narrow(reader: Reader, groupIds: readonly string[]): void {
+function narrow(reader: Reader, groupIds: readonly string[]): void {
   const wasCertain = reader.groupIds.length === 1
   reader.groupIds = groupIds.toSorted()
   if (wasCertain || groupIds.length !== 1) return

@@ -4,29 +4,26 @@ import { fitToHeap } from '../base/system/heap.ts'
 import { clientKey, isDefaultClientId } from '../clients/identity.ts'
 import {
   adopt,
+  advance,
   type Claim,
-  candidates,
   claimsOf,
-  close,
+  disconnect,
   type Fetcher,
-  freeClaims,
   isPresumed,
-  MAX_CLAIMS,
   type Member,
-  mayResume,
-  narrow,
+  matchCommit,
+  matchStart,
+  open,
   put,
   type Reader,
+  release,
   type Spot,
   START_MS,
-  weigh,
   withdraw,
 } from './claims.ts'
 import type { Seen } from './merge.ts'
 
 const MAX_TRACKED = 50_000
-/** A consumer that ends closes its connections within this time. */
-const CLOSING_MS = 1000
 
 type Place = OfClient & OfPartition & { readonly nodeId: number }
 
@@ -74,14 +71,7 @@ export class Readers {
   /** Returns the claims that the member had. They last while it is only disconnected, since it may read on. */
   departed(fact: Seen<'departed'>): readonly Claim[] {
     const { claims = [] } = this.#members.get(memberKey(fact)) ?? {}
-    for (const { fetcher } of claims.flatMap(({ readers }) => readers))
-      if (fact.atMs - (fetcher.outlivedMs ?? fact.atMs) <= CLOSING_MS) fetcher.outlivedMs = undefined
-    const isRead = (claim: Claim) => claim.readers.some(({ isOpen }) => isOpen)
-    for (const claim of claims) if (fact.how !== 'disconnected' || !isRead(claim)) withdraw(claim)
-    // A removed member that was about to begin does so, since it learns of its removal only with a heartbeat.
-    for (const claim of fact.how === 'expelled' ? claims : [])
-      if (claim.lookUp && claim.member?.connection && !isRead(claim) && !claim.spot.claims.has(claim.groupId))
-        put({ ...claim, member: undefined, lookUp: { ...claim.lookUp, atMs: fact.atMs } })
+    release(claims, fact)
     if (fact.how !== 'disconnected') this.#members.delete(memberKey(fact))
     else if (claims[0]) claims[0].member!.connection = ''
     return claims
@@ -123,64 +113,20 @@ export class Readers {
     fetcher.software = fact.software
     const former = fetcher.readers.get(partitionKey(fact))
     const reader = this.#open(fact, fact.offset)
-    const claims = candidates(reader, former, fact, newLeaderMs)
-    weigh(fetcher, claims, fact)
-    reader.isAdopted = claims.some(
-      ({ member, sinceMs }) => member && sinceMs === 0 && member.connection !== fetcher.key,
-    )
-    const before = claims.map((claim) => ({ ...claim }))
-    for (const claim of claims) claim.readers = [...claim.readers.filter(({ isOpen }) => isOpen), reader]
-    narrow(reader, claims.length > 0 || !former ? claims.map(({ groupId }) => groupId) : former.groupIds)
-    const free = freeClaims(reader.spot, reader.nodeId)
-    for (const claim of reader.spot.claims.values()) if (!free.includes(claim)) claim.lookUp = undefined
-    for (const claim of claims) claim.resetMs = undefined
-    return { reader, claims: before }
+    return { reader, claims: matchStart(reader, former, fact, newLeaderMs) }
   }
 
   received(fact: Seen<'received' | 'repeated'>): Reader {
     const known = this.#fetcherOf(fact).readers.get(partitionKey(fact))
     const reader = known ?? this.#open(fact, fact.start)
     if (known === undefined) adopt(reader.spot, reader.nodeId)
-    reader.position = fact.end
-    // A member that gets a partition back may read on without a new start.
-    const claim = reader.groupIds.length === 1 ? reader.spot.claims.get(reader.groupIds[0]!) : undefined
-    if (claim?.readers.includes(reader)) claim.lookUp = undefined
-    else if (claim?.readers.length === 0 && mayResume(reader, claim)) claim.readers = [reader]
-    if (claim?.readers.includes(reader)) reader.formerOwner = undefined
+    advance(reader, fact.end)
     return reader
   }
 
-  /** A group commits what it has received. If only one reader has come that far, it is the group's. */
   committed(fact: Seen<'committed'>): void {
-    const { groupId, offset } = fact
     const spot = this.#spots.get(spotKey(fact))
-    if (spot === undefined) return
-    const claim = spot.claims.get(groupId)
-    if (claim?.member) Object.assign(claim, { commit: offset, resetMs: undefined })
-    const readers = [...spot.readers]
-    const hasCome = ({ start, position }: Reader) => start <= offset && offset <= position
-    const ofGroup = readers.filter(({ groupIds }) => groupIds.includes(groupId))
-    const served = new Set([...ofGroup, ...(claim?.readers ?? [])])
-    const come = [...served].filter(
-      (one) => hasCome(one) && one.start < offset && (one.isOpen || !one.fetcher.hasDefaultId),
-    )
-    for (const { fetcher, groupIds } of come) if (come.length <= groupIds.length) fetcher.proof = 'certain'
-    // A consumer that has joined again on another connection may have kept its reader.
-    if (claim?.readers.length === 0 && come.length === 1 && come[0]!.formerOwner) claim.readers = come
-    if (ofGroup.length > 0 && ofGroup.every(({ groupIds }) => groupIds.length === 1)) return
-    // The journal may have forgotten the assignment of a reader that seems to be in no group.
-    const [only, other] = (ofGroup.length > 0 ? ofGroup : readers.filter(({ groupIds }) => !groupIds[0])).filter(
-      hasCome,
-    )
-    if (only === undefined || other !== undefined || only.start === offset) return
-    // A group can commit its first position before it has a reader.
-    const lacksReader = claim?.member !== undefined && freeClaims(spot, only.nodeId).includes(claim)
-    const { offset: lookedUp = -1 } = claim?.lookUp ?? {}
-    const hasReadOn = only.start <= lookedUp && lookedUp < offset
-    if (lacksReader && (ofGroup.length > 0 || (only.fetcher.hasDefaultId && !hasReadOn))) return
-    narrow(only, [groupId])
-    only.isAdopted = false
-    only.fetcher.proof = 'certain'
+    if (spot !== undefined) matchCommit(spot, fact.groupId, fact.offset)
   }
 
   /** Returns since when the client of a commit has had its partition. An administrator has not had it before. */
@@ -199,11 +145,7 @@ export class Readers {
   closed(key: string, atMs?: number): void {
     const fetcher = this.#connections.get(key)
     if (fetcher === undefined) return
-    for (const reader of fetcher.readers.values()) {
-      const staying = claimsOf(reader).filter(({ member, readers }) => member?.connection && readers.includes(reader))
-      if (staying.length > 0 && staying.length === reader.groupIds.length) fetcher.outlivedMs = atMs
-      close(reader)
-    }
+    disconnect(fetcher, atMs)
     this.#connections.delete(key)
   }
 
@@ -214,21 +156,7 @@ export class Readers {
 
   #open(place: Place, start: number): Reader {
     const [spot, fetcher] = [this.#spotOf(place), this.#fetcherOf(place)]
-    const former = fetcher.readers.get(partitionKey(place))
-    if (former !== undefined) close(former)
-    const reader = {
-      nodeId: place.nodeId,
-      groupIds: [],
-      start,
-      position: start,
-      isOpen: true,
-      isAdopted: false,
-      spot,
-      fetcher,
-    }
-    fetcher.readers.set(partitionKey(place), reader)
-    if (spot.readers.size < MAX_CLAIMS) spot.readers.add(reader)
-    return reader
+    return open(spot, fetcher, partitionKey(place), place.nodeId, start)
   }
 
   #fetcherOf(place: Place): Fetcher {
