@@ -28,6 +28,8 @@ export class Account {
   /** The changes of the metadata, which several brokers report. */
   readonly #changes = trackedMap<ClusterEvent>()
   readonly #newLeaders = trackedMap<number>()
+  /** When a topic of each name was last deleted. */
+  readonly #deletions = trackedMap<number>()
   /** The events of the current call, each with its reader if it has one. */
   #untold = new Map<ClusterEvent, Reader | undefined>()
 
@@ -121,13 +123,20 @@ export class Account {
       this.#changes.set(key, event)
       this.#add(event)
       if (kind === 'topic-created') this.#topicIds.set(topic, topicId)
+      if (kind === 'topic-deleted') this.#deletions.set(topic, fact.atMs)
     }
   }
 
   #began(fact: Seen<'began'>): void {
     const newLeaderMs = this.#newLeaders.get(`${fact.topic} ${fact.partition}`) ?? 0
     const { reader, claims } = this.#readers.began(fact, newLeaderMs)
-    const starts = claims.map((claim) => startOf(fact, claim, this.#progressOf(claim), newLeaderMs))
+    // After a change of leader, the first start in the new topic may be lost.
+    const isRecreated = newLeaderMs < (this.#deletions.get(fact.topic) ?? 0)
+    const starts = claims.map((claim) => {
+      const progress = this.#progressOf(claim)
+      const start = startOf(fact, claim, progress, newLeaderMs)
+      return isRecreated && start.reason === 'continued' && !progress.reader ? startAfterDeletion(fact, claim) : start
+    })
     for (const [at, claim] of claims.entries()) {
       const progress = this.#progressOf(claim)
       progress.reader = reader
@@ -181,6 +190,13 @@ const placeOf = ({ offset, logStart, isEnd }: Seen<'began'>): StartReason =>
 
 const within = (field: 'skipped' | 'abandoned', start: number, end: number): Pick<Began, typeof field> =>
   start < end ? { [field]: { start, end } } : {}
+
+/** A client that knows topics only by name keeps its position when its topic is deleted and created again. */
+function startAfterDeletion(fact: Seen<'began'>, { readers }: Claim): Pick<Began, 'reason' | 'skipped'> {
+  const { offset, logStart } = fact
+  const isKept = offset > logStart && readers.some(({ position }) => position === offset)
+  return { reason: isKept ? 'deleted topic' : placeOf(fact), ...within('skipped', logStart, offset) }
+}
 
 /** Returns what a group without a commit passes over by a start. */
 function lossesOf({ offset, logStart }: Seen<'began'>, groupId: string, { reader, start }: Progress) {

@@ -25,8 +25,9 @@ interface OfDelivery extends OfReader {
  * - `out of range`: the log does not have the committed offset.
  * - `seek`: the client has chosen it.
  * - `continued`: the reader goes on over another connection, as after a change of leader.
+ * - `deleted topic`: it is the reader's position in a former topic of that name.
  */
-export type StartReason = 'commit' | 'start' | 'end' | 'out of range' | 'seek' | 'continued'
+export type StartReason = 'commit' | 'start' | 'end' | 'out of range' | 'seek' | 'continued' | 'deleted topic'
 
 interface EventFields extends Omit<FactFields, 'looked-up' | 'listed' | Refined>, Pick<RefinedFields, Refined> {}
 type Refined = keyof RefinedFields

@@ -206,7 +206,7 @@ export class Story {
   #beganPast(event: Began): void {
     this.#startsPast.push(event)
     const certain = certainOf(event, this.#shared.skips).flatMap(({ groupIds }) => groupIds)
-    const cause = `it began at ${event.offset}`
+    const cause = `it began at ${event.offset}${event.reason === 'deleted topic' ? ', its position in a deleted topic' : ''}`
     const isSeek = event.was !== undefined && !holds(event.abandoned, this.#record.offset)
     for (const groupId of new Set([...event.groupIds, ...certain])) {
       const progress = this.#progressOf(groupId)

@@ -50,6 +50,7 @@ function beganText(event: ClusterEvent<'began'>): string {
         ? began + edge + instead
         : `${readerOf(event)} moved in ${nameOf(event)} from ${was} to ${offset}`,
     continued: `${readerOf(event)} continued ${nameOf(event)} at ${offset}, on a new connection to broker ${event.nodeId}`,
+    'deleted topic': `${began}, its position in the deleted topic of that name`,
   }[reason]
   return text + lossText(event)
 }

@@ -9,6 +9,7 @@ import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 const MAX_MEMBERS = 10_000
 const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_OFFSETS = 5000
+const MAX_OUTSIDE_COMMITS = 1000
 const MAX_LOOK_UPS = 10_000
 /** A larger assignment is cut, since it would displace many other events. */
 const MAX_PARTITIONS = 2000
@@ -52,6 +53,8 @@ export class GroupNotes implements Facts {
   readonly #members: BoundedMap<string, KnownMember>
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
   readonly #commits: BoundedMap<string, OpenEntry<'committed'>>
+  /** The last commit of each connection that is no member. Several may commit one partition for one group. */
+  readonly #outsideCommits: BoundedMap<string, number>
   /** For each partition, the id of the last entry in which a reader has passed over offsets. */
   readonly #jumps: BoundedMap<string, number>
   /**
@@ -68,13 +71,14 @@ export class GroupNotes implements Facts {
     this.#membership = membership
     this.#members = notebook.table(MAX_MEMBERS)
     this.#commits = notebook.table(MAX_OFFSETS)
+    this.#outsideCommits = notebook.table(MAX_OUTSIDE_COMMITS)
     this.#jumps = notebook.table(MAX_OFFSETS)
     this.#rounds = notebook.table(MAX_MEMBERS)
     this.#lookUps = notebook.table(MAX_LOOK_UPS)
   }
 
   clear(): void {
-    for (const table of [this.#members, this.#commits, this.#jumps, this.#lookUps]) table.clear()
+    for (const table of [this.#members, this.#commits, this.#outsideCommits, this.#jumps, this.#lookUps]) table.clear()
   }
 
   heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
@@ -139,6 +143,7 @@ export class GroupNotes implements Facts {
     const { groupId, offset, transactionalId } = commit
     const key = commitKey(place, groupId)
     const last = this.#commits.get(key)
+    if (this.#repeatsOutside(link, key, commit) && last?.offset === offset) return
     if (last?.connection === link.number && transactionalId === undefined) {
       // Some libraries repeat their commits every few seconds.
       if (last.offset === offset) return
@@ -167,6 +172,14 @@ export class GroupNotes implements Facts {
   transaction({ clientId }: Link, transactionalId: string, outcome: 'initialized' | 'committed' | 'aborted'): void {
     if (this.#notebook.hasTraffic)
       this.#notebook.note('traffic', { kind: 'transaction', transactionalId, outcome, clientId })
+  }
+
+  #repeatsOutside(link: Link, key: string, { memberId, offset, transactionalId }: Commit): boolean {
+    if (memberId !== '' || transactionalId !== undefined) return false
+    const ofLink = `${link.number} ${key}`
+    const isRepeat = this.#outsideCommits.get(ofLink) === offset
+    this.#outsideCommits.set(ofLink, offset)
+    return isRepeat
   }
 
   #meet(link: Link, { groupId, memberId }: Member, isNew: boolean): KnownMember {

@@ -434,6 +434,7 @@ export const Flow = object({
       counts: doc(oneOf('received', 'committed'), 'What `total` counts.'),
       lag: count,
       isUncommitted: doc(boolean, 'Whether the lag of a group is unknown for lack of a commit.'),
+      leastLag: doc(count, 'The lag in the partitions with a commit, if only others lack one.'),
     }),
   ),
   matching: doc(

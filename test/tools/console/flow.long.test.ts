@@ -120,3 +120,10 @@ t.test('a user sees only the topics and groups that its ACLs allow, also after a
   }
   t.has(await guest.get<Trace>('trace?key=k'), { records: [{ topic: 'open', writer: { clientId: 'shop' } }] })
 })
+
+t.test('a group that lacks a commit in one partition has the lag of the others', async (t) => {
+  const seed = [0, 0, 0, 1].map((partition) => ({ partition, value: 'a' }))
+  const { broker, kafka } = await start(t, { orders: { partitions: 2, seed } }, { console: true })
+  await (await committer(t, broker, kafka))(1)
+  t.has(await routesAt(broker.consoleUrl).get('flow'), { reads: [{ lag: null, isUncommitted: true, leastLag: 2 }] })
+})

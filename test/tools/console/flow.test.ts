@@ -9,7 +9,7 @@ import { Rates } from '../../../src/tools/console/page/flow/rates.ts'
 type Pairs = readonly (readonly [id: string, topic: string])[]
 
 function flowWith(writes: Pairs, reads: Pairs, members: (groupId: string) => string[]): Flow {
-  const figures = { total: 0, counts: 'received', lag: 0, isUncommitted: false } as const
+  const figures = { total: 0, counts: 'received', lag: 0, isUncommitted: false, leastLag: null } as const
   return {
     atMs: 0,
     epoch: 1,

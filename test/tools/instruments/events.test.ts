@@ -1,6 +1,8 @@
 import t from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { Waits } from '../../../src/tools/initial-data/local-cluster/waits.ts'
+import { Wire } from '../../api/harness.ts'
 import { until } from '../../until.ts'
 import { consume } from '../findings/setup.ts'
 import { clientOf, start } from './setup.ts'
@@ -52,4 +54,19 @@ t.test('the warning about a slow wait has the events too, since a test runner ma
   waits.historyOf = () => Promise.reject(new Error('the module cannot be loaded'))
   time.advance(6000)
   await t.rejects(wait, { name: 'WaitTimeout', message: /^no record after 10000 ms$/ })
+})
+
+t.test('consumers that are no members and repeat their commit in turn cause one event each', async (t) => {
+  const { broker } = await start(t, { orders: 1 })
+  const wires = await Promise.all([Wire.open(broker.port), Wire.open(broker.port)])
+  for (const wire of wires) t.teardown(() => wire.close())
+  await wires[0].send(API_KEY.FIND_COORDINATOR, 2, { key: 'billing' })
+  for (const committedOffset of [1n, 1n, 1n, 0n, 0n]) {
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: null }] }]
+    for (const wire of wires) await wire.send(API_KEY.OFFSET_COMMIT, 7, { groupId: 'billing', topics })
+  }
+  t.same(
+    (await broker.activity.events({ kind: 'committed' })).map(({ offset }) => offset),
+    [1, 1, 0, 0],
+  )
 })

@@ -87,7 +87,7 @@ async function run(client: Client, args: Arguments): Promise<void> {
   const onProgress = (searched: number, total: number) => {
     if (clock.monotonicMs() - shownMs < PROGRESS_MS) return
     shownMs = clock.monotonicMs()
-    progress(`Searched ${withCommas(searched)} of ${count(total, 'record')}. Ctrl-C shows what is found.`)
+    progress(`Searched ${withCommas(searched)} of ${count(total, 'offset')}. Ctrl-C shows what is found.`)
   }
   const stop = stopSignal()
   const interrupt = new AbortController()
@@ -136,7 +136,7 @@ function jsonOf({ records, ...rest }: Trace): string {
 }
 
 function nothingText({ searched, unread, removed }: Trace, { key, header, contains, where }: Arguments): string {
-  const among = `among ${count(searched, 'record')}${unread.length > 0 ? ', but not all were searched' : ''}`
+  const among = `among ${count(searched, 'offset')}${unread.length > 0 ? ', but not all were searched' : ''}`
   const content = [contains && `that contains ${contains}`, where && `where ${where}`].filter(Boolean).join(' and ')
   const sought = key !== undefined ? `key ${key}` : header !== undefined ? `header ${header}` : `record ${content}`
   const hint = key !== undefined && 'To search values and headers too, use --contains TEXT, or --where "FIELD = VALUE".'

@@ -94,6 +94,7 @@ function topicsText(events: readonly Created[]): string {
 
 function whyOf({ reason, commit }: Began): string {
   if (reason === 'commit') return 'its commit'
+  if (reason === 'deleted topic') return 'its position in the deleted topic of that name'
   if (reason === 'out of range') return 'another offset, since the log does not have its commit'
   if (reason === 'seek') return 'an offset that its client has chosen'
   return `the ${reason}${commit === undefined ? '' : ', since it has no commit'}`

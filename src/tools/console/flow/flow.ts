@@ -107,7 +107,7 @@ async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
 
 function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['reads'][number] {
   const read = { topic, id, total, counts: 'received' } as const
-  if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false }
+  if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false, leastLag: null }
   const partitions = group.partitions.filter((one) => one.topic === topic)
   const hasPlace = partitions.some(({ committed }) => committed !== null)
   const isEmpty = partitions.length > 0 && partitions.every(({ end }) => end === 0)
@@ -123,5 +123,6 @@ function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['re
     by: 'group',
     lag: (hasPlace || isEmpty) && !isUncommitted ? sum(lags) : null,
     isUncommitted,
+    leastLag: hasPlace && isUncommitted ? sum(lags) : null,
   }
 }

@@ -7,7 +7,7 @@ import { trace } from '../../../../src/tools/console/trace/trace.ts'
 import { TestBroker } from '../../../api/harness.ts'
 import { ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from '../../../api/share-harness.ts'
 import { connect, consume } from '../../../tools/findings/setup.ts'
-import { clientOf, start } from '../../../tools/instruments/setup.ts'
+import { clientOf, QUICK, start } from '../../../tools/instruments/setup.ts'
 import { until } from '../../../until.ts'
 import { look } from './setup.ts'
 
@@ -52,7 +52,7 @@ t.test('a trace follows a key through its topics, and a look changes nothing', a
   ])
   t.match(await look(broker, 'trace', 'order'), {
     code: 0,
-    lines: ['Found no key order among 5 records.', /--contains/],
+    lines: ['Found no key order among 5 offsets.', /--contains/],
   })
 
   const { records, ...rest } = JSON.parse((await look(broker, 'trace', 'order-14', '--json')).stdout)
@@ -91,7 +91,7 @@ t.test('a trace finds a text, a field and the trace id of a traceparent', async 
   t.same(await found('--header', `traceparent=${'a'.repeat(32)}`), both)
   t.equal((await found('--contains', 'ORDER-17')).length, 3)
   t.same(await found('--contains', 'bbb', '--where', 'orderId = order-17'), [
-    'Found no record that contains bbb and where orderId = order-17 among 3 records.',
+    'Found no record that contains bbb and where orderId = order-17 among 3 offsets.',
   ])
   for (const args of [
     ['--where', 'orderId ='],
@@ -150,6 +150,31 @@ t.test('the commits that a snapshot brings back do not count as skips', async (t
   t.match((await look(broker, 'trace', 'k')).lines, { length: 1, 0: /billing: committed$/ })
 })
 
+t.test('a consumer that keeps its position in a deleted topic has skipped the records of the new one', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['a', 'b', 'c'] }, other: {} })
+  const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId: 'billing', ...QUICK })]
+  t.teardown(() => Promise.all([admin.disconnect(), consumer.disconnect()]))
+  await Promise.all([admin.connect(), consumer.subscribe({ topics: ['orders', 'other'], fromBeginning: true })])
+  await consumer.run({ eachMessage: async () => {} })
+  await broker.waitForNoLag('billing')
+  consumer.pause([{ topic: 'orders' }])
+  // This ends the Fetch that still names the paused topic.
+  await broker.produce('other', ['a'])
+  await broker.waitForNoLag('billing')
+  await admin.deleteTopics({ topics: ['orders'] })
+  await broker.produce('orders', ['d', 'e', { key: 'new', value: 'f' }])
+  consumer.resume([{ topic: 'orders' }])
+  const starts = () => broker.activity.events({ kind: 'began', topic: 'orders' })
+  await until(async () => (await starts()).length === 2)
+  t.match(
+    (await starts())[1]!.text,
+    'at 3, its position in the deleted topic of that name. It will not get offsets 0 to 2',
+  )
+  t.match((await look(broker, 'trace', 'new')).lines, [
+    'billing: skipped (it began at 3, its position in a deleted topic)',
+  ])
+})
+
 t.test('a trace says what it has not searched', async (t) => {
   const { broker } = await start(t, { orders: 1 })
   await broker.produce(
@@ -164,7 +189,7 @@ t.test('a trace says what it has not searched', async (t) => {
   const fault = broker.faults.error('Fetch', 'KAFKA_STORAGE_ERROR')
   t.match(await look(broker, 'trace', 'k'), {
     code: 3,
-    stdout: 'Found no key k among 0 records, but not all were searched.',
+    stdout: 'Found no key k among 0 offsets, but not all were searched.',
     stderr: /Not searched: offsets 0 to 2 of orders-0\. .*KAFKA_STORAGE_ERROR/,
   })
   fault.remove()

@@ -26,8 +26,9 @@ const FIRST_SHORTENED = 10_000
 
 export const perSecond = (value: number): string => `${value < FIRST_SHORTENED ? rate(value) : short(value)}/s`
 
-export function lagText({ by, lag, isUncommitted }: Flow['reads'][number]): string | undefined {
+export function lagText({ by, lag, isUncommitted, leastLag }: Flow['reads'][number]): string | undefined {
   if (by === 'client') return undefined
-  if (isUncommitted) return 'no commit'
-  return `lag ${lag === null || lag < FIRST_SHORTENED ? count(lag) : short(lag)}`
+  if (isUncommitted && leastLag === null) return 'no commit'
+  const known = lag ?? leastLag
+  return `lag ${isUncommitted ? '≥ ' : ''}${known === null || known < FIRST_SHORTENED ? count(known) : short(known)}`
 }
