@@ -196,6 +196,10 @@ if has_conda; then
   done
   runtime "Bun $("$tools/bun/bin/bun" --version)" "$tools/bun/bin/bun"
   runtime "$("$tools/deno/bin/deno" -V)" "$tools/deno/bin/deno" run --allow-all
+  # The Bun of conda-forge is too old to serve TLS.
+  [ -x "$tools/bun-1.5/node_modules/.bin/bun" ] || check 'Bun 1.5 is installed' npm install --prefix "$tools/bun-1.5" bun@1.5.0
+  check 'Bun 1.5: TLS' timeout 60 "$tools/bun-1.5/node_modules/.bin/bun" tls.mjs
+  check 'Deno: TLS' timeout 60 "$tools/deno/bin/deno" run --allow-all tls.mjs
   commands[bun]=$tools/bun/bin/bun
 else
   skip 'Bun, Deno, other versions of Node and actionlint' "$without_conda"
