@@ -1,8 +1,8 @@
 #!/bin/bash
 # Tests that share a running application. Arguments choose the scenarios whose name contains one of them.
-#   TESTS=100  the tests of each suite          ROUNDS=20  the consumers that each library starts
+#   TESTS=100  the tests of each suite          ROUNDS=20  the consumers that each library starts, and the tests of each service
 #   SEED=1     chooses the order of the tests   BUSY=0     the busy loops beside the scenarios
-# Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
+# Needs kcat, a JDK of 17 or newer, Maven, Go and Python. The scenarios `service` also need micromamba and a C++ compiler.
 set -euo pipefail
 cd "$(dirname "$0")"
 source ../lib/jars.sh

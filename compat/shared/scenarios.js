@@ -7,6 +7,7 @@ import { startBroker } from '../../dist/src/index.js'
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { Program } from '../../dist/test/node/broker-process.js'
 import { eventually, run, scenario } from '../lib/runner.js'
+import { addServiceScenarios } from './services/scenarios.js'
 import { SUITES } from './suites.js'
 
 const { TESTS = 100, ROUNDS = 20, SEED = 1, BUSY = 0 } = process.env
@@ -105,6 +106,8 @@ for (const [name, suite] of Object.entries(SUITES)) {
     add('a stage that wrongly writes fails each negative test', true)
   }
 }
+
+addServiceScenarios(Number(ROUNDS))
 
 for (let count = 0; count < BUSY; count++) new Worker('for (;;);', { eval: true })
 await run('shared', { ownNodes: true })

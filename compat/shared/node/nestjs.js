@@ -12,8 +12,8 @@ export async function startStage({ name, source, target, client, passes }) {
   const output = new ClientKafka({ client, producerOnlyMode: true })
   class Orders {
     // As is usual with Nest, the handler does not await its write, so the commit may come first.
-    handle(order) {
-      if (passes(order)) output.emit(target, order)
+    async handle(order) {
+      if (await passes(order)) output.emit(target, order)
     }
   }
   class Stage {}

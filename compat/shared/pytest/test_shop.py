@@ -13,8 +13,8 @@ broker = Controls(os.environ["ODRADEK_CONTROLS"])
 
 
 def run_stage(group, source, target, stopping):
-    # With the default interval, each test would wait 5 seconds for the commits.
-    commits = {"auto.commit.interval.ms": 50, "enable.auto.offset.store": False}
+    # The settings of docs/testing.md.
+    commits = {"auto.commit.interval.ms": 100, "enable.auto.offset.store": False}
     consumer, producer = Consumer(SERVERS | commits | {"group.id": group}), Producer(SERVERS)
     consumer.subscribe([source])
     while not stopping.is_set():
