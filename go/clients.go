@@ -36,16 +36,24 @@ func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Of
 }
 
 // WaitForIdle returns when these groups, or else all groups with members, have committed all records, no transaction is
-// open, and nothing has been written for 100 ms.
+// open, and nothing has been written for 100 ms. A group of WaitForGroup that has left work unfinished is not idle.
 func (b *Broker) WaitForIdle(t testing.TB, groups ...string) {
 	t.Helper()
-	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ",")}))
+	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored}))
 }
 
 // WaitForIdleLasting is WaitForIdle with another time without writes.
 func (b *Broker) WaitForIdleLasting(t testing.TB, quiet time.Duration, groups ...string) {
 	t.Helper()
-	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "quietMs": quiet.Milliseconds()}))
+	input := fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored, "quietMs": quiet.Milliseconds()}
+	call[any](t, b, "GET /idle", b.waiting(input))
+}
+
+// IgnoringTopics returns the same broker, whose WaitForIdle leaves out the lag and the writes of these topics.
+func (b *Broker) IgnoringTopics(topics ...string) *Broker {
+	changed := *b
+	changed.ignored = strings.Join(topics, ",")
+	return &changed
 }
 
 // Findings returns the findings, apart from the kinds to ignore.

@@ -76,6 +76,7 @@ type Broker struct {
 	ClusterID string
 
 	timeout time.Duration
+	ignored string
 	stop    func()
 }
 

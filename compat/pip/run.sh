@@ -21,6 +21,11 @@ ends_with_python() {
   [ $? = 137 ] && soon_nothing_is_left
 }
 
+shows_idle_warning() {
+  printf 'def test_idle(odradek_broker):\n    odradek_broker.wait_for_idle()\n' >test_idle.py &&
+    "$venv/pytest" -q -W error test_idle.py | grep '^waitForIdle has checked no group'
+}
+
 # Python and pytest write bytecode here, as they do for users.
 uninstalls_whole() {
   local packages
@@ -38,6 +43,7 @@ check_python() {
   check 'ruff format' ruff format --diff
   cp "$here/test_wheel.py" .
   check 'pytest: controls, codecs and failed starts' tidily "$venv/pytest" -q -W error test_wheel.py
+  check 'pytest shows the warning of a test that passes' shows_idle_warning
   check 'the broker ends when Python is killed' ends_with_python
 
   mkdir old && printf '#!/bin/sh\necho v18.20.4\n' >old/node && chmod +x old/node

@@ -124,6 +124,7 @@ def test_groups_and_activity_are_shown(odradek_broker):
     assert "shop" in [client["client_id"] for client in activity.clients()]
     assert ([one["topic"] for one in activity.producers()], activity.transactions()) == (["orders"], [])
     odradek_broker.produce("orders", ["unread"])
+    odradek_broker.wait_for_idle(groups=["a/b c"], ignore_topics=["orders"])
     odradek_broker.clear(topics=["orders"])
     odradek_broker.wait_for_idle(groups=["a/b c"], quiet=0.001)
     assert odradek_broker.messages("orders") == []

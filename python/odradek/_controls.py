@@ -188,13 +188,20 @@ class Controls:
         return self._http.get("groups", group_id, "lag", topics=_names(topics) or None, timeout_ms=_ms(timeout))
 
     def wait_for_idle(
-        self, *, groups: str | Iterable[str] | None = None, quiet: float | None = None, timeout: float | None = None
+        self,
+        *,
+        groups: str | Iterable[str] | None = None,
+        ignore_topics: str | Iterable[str] = (),
+        quiet: float | None = None,
+        timeout: float | None = None,
     ) -> None:
         """Waits until all groups with members, or `groups`, have committed all records, and no transaction is open.
 
-        Then nothing may be written for `quiet` seconds, by default 0.1.
+        Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do not
+        count. A group of `wait_for_group` that has left work unfinished is not idle.
         """
-        self._http.get("idle", groups=_names(groups), quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
+        ignored = _names(ignore_topics) or None
+        self._http.get("idle", groups=_names(groups), ignore_topics=ignored, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
 
     def wait_for_partition(
         self,

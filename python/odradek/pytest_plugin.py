@@ -8,9 +8,18 @@ from typing import Any
 
 import pytest
 
+from ._process import idle_warnings
 from ._running import Broker, Cluster, start_broker, start_cluster
 
 Options = dict[str, Any]
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Repeats the warnings of `wait_for_idle`, since pytest hides the output of a test that passes."""
+    if idle_warnings:
+        terminalreporter.section("odradek warnings", yellow=True)
+    for warning in dict.fromkeys(idle_warnings.copy()):
+        terminalreporter.line(warning)
 
 
 def pytest_unconfigure() -> None:

@@ -130,6 +130,7 @@ func TestGroupCatchesUp(t *testing.T) {
 	equal(t, broker.Findings(t, "twin-topic"), []odradektest.Finding{})
 	broker.WaitForIdle(t)
 	broker.Produce(t, "orders", odradektest.Record{Value: []byte("unread")})
+	broker.IgnoringTopics("orders").WaitForIdle(t, "billing/eu")
 	broker.Clear(t, "orders")
 	broker.WaitForIdleLasting(t, time.Millisecond, "billing/eu")
 	equal(t, len(broker.Messages(t, "orders")), 0)

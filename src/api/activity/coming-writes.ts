@@ -1,10 +1,22 @@
+import type { ProduceRequest, ProduceResponse } from '../../../protocol/api/00-produce.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { BoundedMap } from '../../base/bounded.ts'
+import { errorName, isRetriable } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { BoundedMap, shortened } from '../../base/bounded.ts'
+import { javaHash } from '../../base/hash.ts'
 import type { ClientConnection, RequestHeader } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
 
 const MAX_STARTING = 1000
+const MAX_REFUSED = 1000
+const MAX_TOPICS = 10_000
+/** So many bytes of its records tell a batch from the others of its client. */
+const TELLING_BYTES = 1024
+/** Clients double their pause with each retry, and add jitter. */
+const BACKOFF = { factor: 3, maxMs: 6000 }
+/** A producer that is refused one of these backs off before it writes. */
+const BEFORE_WRITE: readonly number[] = [API_KEY.METADATA, API_KEY.ADD_PARTITIONS_TO_TXN]
 /** What a producer sends before its first Produce. Any other request shows that a client has begun its work. */
 const OF_START: readonly number[] = [
   API_KEY.API_VERSIONS,
@@ -15,17 +27,43 @@ const OF_START: readonly number[] = [
   API_KEY.INIT_PRODUCER_ID,
 ]
 
+/** The answered Produce requests for one topic. */
+export interface Attempts {
+  readonly count: number
+  /** That of the last one. */
+  readonly clientId: string
+  /** When the last one was accepted. */
+  readonly acceptedMs: number
+}
+
+/** A batch that has got a retriable error, or has lost its connection. */
+interface Refusal {
+  readonly clientId: string
+  readonly topic: string
+  readonly error: string
+  readonly atMs: number
+  /** The time since the refusal before it, or 0. */
+  readonly pauseMs: number
+}
+
+interface NamedTopic {
+  readonly name?: string | undefined
+  readonly topicId?: string | undefined
+}
+
 /** Notices writes that no log shows yet: a producer that starts, and a Produce request that is delayed or refused. */
 export class ComingWrites implements Facts {
-  /** Counts the Produce requests that have been answered. */
-  attempts = 0
-  lastClientId = ''
+  /** By topic. */
+  readonly attempts = new BoundedMap<string, Attempts>(MAX_TOPICS)
+  readonly #topicNameOf: (topicId: string) => string | undefined
+  readonly #refused = new BoundedMap<string, Refusal>(MAX_REFUSED)
   readonly #clock: Clock
-  readonly #unanswered = new WeakMap<ClientConnection, number>()
+  readonly #unanswered = new WeakMap<ClientConnection, Map<RequestHeader, readonly string[]>>()
   /** The newest connection of each client id that has done nothing since but prepare. */
   readonly #starting = new BoundedMap<string, { readonly number: number; readonly atMs: number }>(MAX_STARTING)
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, topicNameOf: (topicId: string) => string | undefined) {
+    this.#topicNameOf = topicNameOf
     this.#clock = clock
   }
 
@@ -37,19 +75,48 @@ export class ComingWrites implements Facts {
     if (this.#starting.get(clientId)?.number === number) this.#starting.delete(clientId)
   }
 
-  requested(link: Link, { apiKey }: RequestHeader): void {
+  requested(link: Link, header: RequestHeader, request: unknown): void {
+    const { apiKey } = header
     if (apiKey === API_KEY.PRODUCE) {
-      this.#count(link.connection, 1)
+      const unanswered = this.#unanswered.get(link.connection) ?? new Map()
+      this.#unanswered.set(
+        link.connection,
+        unanswered.set(header, (request as ProduceRequest).topicData.map(this.#nameOf)),
+      )
       this.#starting.delete(link.clientId)
     } else if (apiKey === API_KEY.INIT_PRODUCER_ID) this.connected(link)
     else if (!OF_START.includes(apiKey)) this.disconnected(link)
   }
 
-  answered({ connection, clientId }: Link, { incoming }: Exchange): void {
-    if (incoming.header.apiKey !== API_KEY.PRODUCE) return
-    this.#count(connection, -1)
-    this.attempts++
-    this.lastClientId = clientId
+  answered(link: Link, exchange: Exchange): void {
+    const { incoming, request, error, failure } = exchange
+    const { apiKey } = incoming.header
+    if (failure?.isInjected && isRetriable(error) && BEFORE_WRITE.includes(apiKey)) this.connected(link)
+    if (apiKey !== API_KEY.PRODUCE) return
+    const { clientId, connection } = link
+    this.#unanswered.get(connection)?.delete(incoming.header)
+    const hasFailed = Boolean(error || failure)
+    const errorOf = hasFailed ? retriableErrors(exchange, this.#nameOf) : undefined
+    for (const data of (request as ProduceRequest | undefined)?.topicData ?? []) {
+      const topic = this.#nameOf(data)
+      const { count = 0, acceptedMs = -Infinity } = this.attempts.get(topic) ?? {}
+      this.attempts.set(topic, {
+        count: count + 1,
+        clientId,
+        acceptedMs: hasFailed ? acceptedMs : this.#clock.monotonicMs(),
+      })
+      if (!hasFailed && this.#refused.size === 0) continue
+      for (const { index, records } of data.partitionData)
+        this.#noteBatch(clientId, topic, records, errorOf?.(topic, index))
+    }
+  }
+
+  /** Returns the refused batches that may still come again: within this time, or later if their client backs off. */
+  awaitedRetries(withinMs: number): Refusal[] {
+    const nowMs = this.#clock.monotonicMs()
+    return [...this.#refused.values()].filter(
+      ({ atMs, pauseMs }) => nowMs - atMs < Math.max(withinMs, Math.min(BACKOFF.factor * pauseMs, BACKOFF.maxMs)),
+    )
   }
 
   /** Returns the id of a client that has connected within this time, and may be preparing its first write. */
@@ -58,11 +125,37 @@ export class ComingWrites implements Facts {
     return [...this.#starting].find(([, { atMs }]) => atMs > sinceMs)?.[0]
   }
 
-  awaitsAnswer(connection: ClientConnection): boolean {
-    return (this.#unanswered.get(connection) ?? 0) > 0
+  unansweredTopics(connection: ClientConnection): string[] {
+    return [...(this.#unanswered.get(connection)?.values() ?? [])].flat()
   }
 
-  #count(connection: ClientConnection, change: number): void {
-    this.#unanswered.set(connection, (this.#unanswered.get(connection) ?? 0) + change)
+  /** Another batch of the client may overtake a retry. A retry may have another header, partition and connection. */
+  #noteBatch(clientId: string, topic: string, records: Buffer | null, error: string | undefined): void {
+    const content = records?.toString('latin1', BATCH_OVERHEAD, BATCH_OVERHEAD + TELLING_BYTES) ?? ''
+    const key = `${javaHash(content)} ${topic} ${clientId}`
+    const atMs = this.#clock.monotonicMs()
+    for (const [old, refusal] of this.#refused) {
+      if (atMs - refusal.atMs < BACKOFF.maxMs) break
+      this.#refused.delete(old)
+    }
+    const pauseMs = atMs - (this.#refused.get(key)?.atMs ?? atMs)
+    this.#refused.delete(key)
+    if (error !== undefined) this.#refused.set(key, { clientId, topic, error, atMs, pauseMs })
   }
+
+  readonly #nameOf = ({ name, topicId = '' }: NamedTopic): string =>
+    shortened(name || (this.#topicNameOf(topicId) ?? topicId))
+}
+
+/** Returns the error, if any, after which a client sends the batch of a partition again. */
+function retriableErrors(
+  { request, response }: Exchange,
+  nameOf: (topic: NamedTopic) => string,
+): (topic: string, index: number) => string | undefined {
+  if (response === null) return () => ((request as ProduceRequest).acks === 0 ? undefined : 'a closed connection')
+  const errors = new Map<string, string>()
+  for (const topic of (response as typeof ProduceResponse.Input).responses)
+    for (const { index, errorCode = 0 } of topic.partitionResponses)
+      if (isRetriable(errorCode)) errors.set(`${nameOf(topic)} ${index}`, errorName(errorCode))
+  return (topic, index) => errors.get(`${topic} ${index}`)
 }

@@ -54,7 +54,7 @@ export interface ClusterSetup extends ClusterLayout {
    * Enables the API through which tests control the cluster, regardless of `odradek.controls.enable`. The API's
    * warnings go to this logger.
    */
-  readonly controlsLogger?: Logger
+  readonly controlsLogger?: Logger | undefined
 }
 
 export const rolesOf = ({ controllers }: ClusterLayout, id: number): NodeRole[] =>

@@ -131,7 +131,7 @@ export interface GroupWaitOptions extends WaitOptions {
 export interface LagWaitOptions extends WaitOptions {
   /**
    * The topics to check for lag. The default is the topics to which the group's members subscribe. If the group has no
-   * members, the default is the topics for which the group has committed offsets.
+   * members, the default is the topics that it had last, and those for which it has committed offsets.
    */
   readonly topics?: readonly string[]
 }
@@ -139,9 +139,11 @@ export interface LagWaitOptions extends WaitOptions {
 export interface IdleWaitOptions extends WaitOptions {
   /**
    * The groups to wait for. Writes and transactions then count only in the topics that these groups read. The default
-   * is every group that has members.
+   * is every group that has members, and each group named in `waitForGroup` that has left with unfinished work.
    */
   readonly groups?: readonly string[] | undefined
+  /** Topics whose lag, writes and transactions do not count, such as a heartbeat. */
+  readonly ignoreTopics?: readonly string[] | undefined
   /** For how many milliseconds nothing may be written after the last commit. The default is 100. */
   readonly quietMs?: number | undefined
 }
@@ -270,7 +272,8 @@ export interface TestControls {
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /**
    * Resolves when, at one moment, every group with members has committed all records of its topics, no transaction is
-   * open, and nothing has been written for a short time. By default it rejects after 10 seconds.
+   * open, and nothing has been written for a short time. A service that has left with a record that it has not committed
+   * is not idle, if `waitForGroup` has named its group. By default it rejects after 10 seconds.
    */
   waitForIdle(options?: IdleWaitOptions): Promise<void>
   /**

@@ -20,11 +20,15 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   if (kind !== undefined && !EVENT_KINDS.includes(kind))
     throw new TypeError(`there is no kind of event ${kind}: ${EVENT_KINDS.join(', ')}`)
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))
-  const merge = new JournalMerge()
-  for (const { nodeId, pages } of journals) for (const page of pages) merge.add(nodeId, page)
-  return [...writesFirst(sinceClear(new Account().tell(merge.take(true))))]
+  return [...writesFirst(sinceClear(accountOf(journals)))]
     .filter((event) => (kind ?? event.kind) === event.kind && fits(event, { topics, groupIds, clientIds, withTools }))
     .map((event) => ({ ...event, text: textOf(event) }))
+}
+
+export function accountOf(journals: readonly NodePages[]): ClusterEvent[] {
+  const merge = new JournalMerge()
+  for (const { nodeId, pages } of journals) for (const page of pages) merge.add(nodeId, page)
+  return new Account().tell(merge.take(true))
 }
 
 function sinceClear(events: readonly ClusterEvent[]): ClusterEvent[] {

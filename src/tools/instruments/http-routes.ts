@@ -305,13 +305,17 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     path: '/idle',
     doc: 'Returns when all groups have committed all records, no transaction is open, and nothing is being written.',
     fields: {
-      groups: optional('string', 'Groups, separated by commas; default: all that have members.'),
+      groups: optional(
+        'string',
+        'Groups, separated by commas; default: all that have members, or have left work unfinished.',
+      ),
+      ignoreTopics: optional('string', 'Topics whose lag and writes do not count, separated by commas.'),
       quietMs: optional('integer', 'Milliseconds without writes after the last commit; default 100.'),
       timeoutMs: TIMEOUT,
     },
     returns: ref('Nothing'),
-    run: async ({ controls }, { groups, ...wait }) => {
-      await controls.waitForIdle({ ...wait, groups: groups?.split(',') })
+    run: async ({ controls }, { groups, ignoreTopics, ...wait }) => {
+      await controls.waitForIdle({ ...wait, ignoreTopics: ignoreTopics?.split(','), groups: groups?.split(',') })
       return {}
     },
   }),

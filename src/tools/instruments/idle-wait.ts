@@ -1,11 +1,13 @@
-import type { ComingWrites } from '../../api/activity/coming-writes.ts'
+import type { Attempts, ComingWrites } from '../../api/activity/coming-writes.ts'
 import type { Clock } from '../../base/time.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../initial-data/local-cluster/groups.ts'
 import { missingCoordinator } from '../initial-data/local-cluster/readiness.ts'
-import { checkNames, checkOptionNames, type Subject } from '../initial-data/local-cluster/waits.ts'
+import { type Cause, checkNames, checkOptionNames, type Subject, wordsOf } from '../initial-data/local-cluster/waits.ts'
+import { judgeDepartures } from './application/departed-groups.ts'
+import { GroupProgress, type GroupSources, NO_COORDINATOR } from './application/group-progress.ts'
+import type { Checked, IdleWarnings } from './application/idle-warnings.ts'
 import type { IdleWaitOptions } from './controls.ts'
-import { offsetsOrLag } from './group-waits.ts'
 import { heldBack } from './message-waits.ts'
 
 const DEFAULT_QUIET_MS = 100
@@ -15,101 +17,217 @@ const MAX_STEP_MS = 25
 const START_FACTOR = 10
 /** A client may connect and never write, which must not use up the time limit of the wait. */
 const MAX_START_MS = 3000
+/** Times the allowance of a new client. Platformatic retries after a full second. */
+const RETRY_FACTOR = 1.5
+/** A topic that got this many Produce requests during a wait, the last of them recently, may be a heartbeat. */
+const STEADY_WRITES = 3
+const STEADY_WITHIN_MS = 2000
 const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /** A time without writes, at whose beginning all groups had caught up. */
 interface Quiet {
   readonly ends: ReadonlyMap<string, number>
-  readonly attempts: number
+  readonly attempts: ReadonlyMap<string, Attempts>
   lookedMs: number
   leftMs: number
 }
 
-interface Unfinished {
-  readonly cause: string
-  readonly subject?: Subject
+export interface IdleSources extends GroupSources {
+  readonly clock: Clock
+  readonly coming: ComingWrites
+  readonly warnings: IdleWarnings
+}
+
+export async function waitForIdle(sources: IdleSources, options: IdleWaitOptions = {}): Promise<void> {
+  checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', 'timeoutMs'])
+  const { groups, ignoreTopics = [], quietMs = DEFAULT_QUIET_MS } = options
+  checkNames('groups', groups, 'billing')
+  if (!Array.isArray(ignoreTopics) || ignoreTopics.length > 0) checkNames('ignoreTopics', ignoreTopics, 'heartbeats')
+  if (!(Number.isFinite(quietMs) && quietMs >= 0))
+    throw new RangeError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
+  const { view, known, warnings } = sources
+  if (groups === undefined) known.markResidents()
+  for (const groupId of groups ?? []) known.name(groupId).isResident = true
+  const wait = new IdleWait(sources, groups, new Set(ignoreTopics), quietMs)
+  await view.waits.untilNo(
+    () => wait.look(),
+    'the application is not idle',
+    options,
+    undefined,
+    () => wait.subject,
+  )
+  warnings.resolved(wait.checked!)
 }
 
 /**
  * Waits until the groups have caught up both before and after a time without writes. They are asked one after the
  * other, but since no log has grown in between, their answers hold at one moment.
  */
-export async function waitForIdle(
-  view: ClusterView,
-  clock: Clock,
-  coming: ComingWrites,
-  options: IdleWaitOptions = {},
-): Promise<void> {
-  checkOptionNames(options, ['groups', 'quietMs', 'timeoutMs'])
-  const { groups, quietMs = DEFAULT_QUIET_MS } = options
-  checkNames('groups', groups, 'billing')
-  if (!(Number.isFinite(quietMs) && quietMs >= 0))
-    throw new RangeError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
-  let quiet: Quiet | undefined
-  let lastWrite = ''
-  let unfinished: Unfinished | undefined
-  const notQuiet = (): string => `there were no ${quietMs} ms without writes${lastWrite}`
-  const writeSince = (before: Quiet, ends: Quiet['ends']): string | undefined => {
+class IdleWait {
+  /** The group that had not caught up at the last look. */
+  subject: Subject | undefined
+  checked: Checked | undefined
+  readonly #sources: IdleSources
+  readonly #named: readonly string[] | undefined
+  readonly #ignored: ReadonlySet<string>
+  readonly #quietMs: number
+  readonly #attemptsBefore: ReadonlyMap<string, Attempts>
+  readonly #seen = new Set<string>()
+  #quiet: Quiet | undefined
+  #lastWrite = ''
+
+  constructor(
+    sources: IdleSources,
+    named: readonly string[] | undefined,
+    ignored: ReadonlySet<string>,
+    quietMs: number,
+  ) {
+    this.#sources = sources
+    this.#named = named
+    this.#ignored = ignored
+    this.#quietMs = quietMs
+    this.#attemptsBefore = new Map(sources.coming.attempts)
+  }
+
+  /** Returns why the application is not idle. */
+  async look(): Promise<Cause | undefined> {
+    const cause = await this.#obstacle()
+    return cause && (() => `${wordsOf(cause)}${this.#steadyWrites()}`)
+  }
+
+  async #obstacle(): Promise<Cause | undefined> {
+    const { view, clock, coming } = this.#sources
+    const notQuiet = (): string => `there were no ${this.#quietMs} ms without writes${this.#lastWrite}`
+    const before = this.#quiet
+    if (before !== undefined && !hasPassed(before, clock.monotonicMs())) return notQuiet
+    this.#quiet = undefined
+    const found = await this.#checkGroups()
+    this.subject = 'cause' in found ? found.subject : undefined
+    if ('cause' in found) return () => withRefusal(view, wordsOf(found.cause))!
+    this.checked = found
+    const names = this.#named ? [...found.groups.values()].flat() : view.topics.map(({ name }) => name)
+    const topics = new Set(names.filter(this.#counts))
+    const ends = this.#openTransaction(topics) ?? this.#comingWrite(topics) ?? endsOf(view, topics)
+    if (typeof ends === 'string') return ends
+    const write = before && this.#writeSince(before, ends)
+    if (write !== undefined) this.#lastWrite = `; the last ${write}`
+    else if (before !== undefined) return undefined
+    this.#quiet = { ends, attempts: new Map(coming.attempts), lookedMs: clock.monotonicMs(), leftMs: this.#quietMs }
+    return notQuiet
+  }
+
+  readonly #counts = (topic: string): boolean => !this.#ignored.has(topic)
+
+  async #checkGroups(): Promise<Checked | Unfinished> {
+    const { view, warnings } = this.#sources
+    const [named, ignored, seen] = [this.#named, this.#ignored, this.#seen]
+    const missing = missingCoordinator(view)
+    if (missing !== undefined) return { cause: missing }
+    const running = await groupsWithMembers(view)
+    const groupIds = named ?? running
+    if (groupIds === undefined) return { cause: 'a coordinator is loading its groups' }
+    for (const groupId of groupIds) seen.add(groupId)
+    const groups = new Map<string, readonly string[]>()
+    for (const groupId of groupIds) {
+      const topics = await this.#finishedTopics(groupId)
+      if (!Array.isArray(topics)) return behind(groupId, topics)
+      if (topics.length > 0) groups.set(groupId, topics)
+    }
+    if (named !== undefined)
+      return { groups, ignored, doubts: [], omits: running?.every((id) => seen.has(id)) ? 'producers' : 'groups' }
+    const counts = (groupId: string, topic: string): boolean =>
+      this.#counts(topic) && !groups.get(groupId)?.includes(topic)
+    const doubts = await judgeDepartures(this.#sources, { counts, seen, isWrittenByTest: warnings.isWrittenByTest })
+    return Array.isArray(doubts) ? { groups, ignored, doubts, omits: 'nothing' } : behind(doubts.groupId, doubts.cause)
+  }
+
+  /** Returns the topics of a group, or what it has not finished. */
+  async #finishedTopics(groupId: string): Promise<string[] | Cause> {
+    const { view } = this.#sources
+    const group = await findGroup(view, groupId)
+    // Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet.
+    if (group?.state === 'Stable' && !group.topics.some((name) => view.findTopic(name))) return []
+    const progress = await GroupProgress.of(this.#sources, groupId, group)
+    if (progress === undefined) return NO_COORDINATOR
+    const { topics } = progress
+    return (
+      (await progress.unknownTopics()) ??
+      (this.#named && (await progress.crash(progress.formerInputs.filter(({ topic }) => this.#counts(topic))))) ??
+      (await progress.lag(topics.filter(this.#counts))) ??
+      topics
+    )
+  }
+
+  #openTransaction(topics: ReadonlySet<string>): string | undefined {
+    const { view } = this.#sources
+    const matters = (names: readonly string[]): boolean =>
+      names.some((name) => topics.has(name)) || (this.#named === undefined && names.every(this.#counts))
+    const open = view.connectedBrokers
+      .flatMap((broker) => transactionsOf(broker, UNFINISHED))
+      .find(({ partitions }) => matters(partitions.map(({ topic }) => topic)))
+    return open && withRefusal(view, `transaction ${open.transactionalId} is open`)
+  }
+
+  #comingWrite(topics: ReadonlySet<string>): string | undefined {
+    const { view, coming, known } = this.#sources
+    const startMs = Math.min(START_FACTOR * this.#quietMs, Math.max(MAX_START_MS, this.#quietMs))
+    const isOfService = (clientId: string): boolean =>
+      this.#named?.some((id) => known.inputsOf(id).some(({ client }) => client.clientId === clientId)) ?? true
+    const refused = coming
+      .awaitedRetries(RETRY_FACTOR * startMs)
+      .find(({ topic, clientId }) => topics.has(topic) || (this.#counts(topic) && isOfService(clientId)))
+    if (refused !== undefined)
+      return `client ${refused.clientId} may retry its write to ${refused.topic}, which failed with ${refused.error}`
+    if (this.#named !== undefined) return undefined
+    const starting = coming.startingClient(startMs)
+    if (starting !== undefined) return `client ${starting} has just connected, and may be about to write`
+    const waiting = view.brokers
+      .flatMap(({ server }) => [...server.connections])
+      .find((one) => coming.unansweredTopics(one).some(this.#counts))
+    return waiting && `a Produce request of client ${waiting.clientId} is not answered`
+  }
+
+  #writeSince(before: Quiet, ends: Quiet['ends']): string | undefined {
     const grown = [...ends.keys()].find((name) => ends.get(name) !== before.ends.get(name))
     if (grown !== undefined) return `went to ${grown}`
-    return groups || coming.attempts === before.attempts
-      ? undefined
-      : `attempt was that of client ${coming.lastClientId}`
+    const [attempt] = this.#named ? [] : this.#attemptsSince(before.attempts)
+    return attempt && `attempt was that of client ${attempt.clientId}`
   }
-  const obstacle = async (): Promise<string | undefined> => {
-    if (quiet !== undefined && !hasPassed(quiet, clock.monotonicMs())) return notQuiet()
-    const before = quiet
-    quiet = undefined
-    const topics = await finishedTopics(view, groups)
-    unfinished = topics instanceof Set ? undefined : topics
-    if (!(topics instanceof Set)) return withRefusal(view, topics.cause)
-    const ends = (groups ? undefined : comingWrite(view, coming, quietMs)) ?? endsOf(view, topics)
-    if (typeof ends === 'string') return ends
-    const write = before && writeSince(before, ends)
-    if (write !== undefined) lastWrite = `; the last ${write}`
-    else if (before !== undefined) return undefined
-    quiet = { ends, attempts: coming.attempts, lookedMs: clock.monotonicMs(), leftMs: quietMs }
-    return notQuiet()
+
+  #steadyWrites(): string {
+    const { clock, known } = this.#sources
+    const isRead = (topic: string): boolean => this.#named?.some((id) => known.find(id)?.inputs.has(topic)) ?? true
+    const steady = this.#attemptsSince(this.#attemptsBefore).find(
+      ({ topic, count, acceptedMs }) =>
+        count >= STEADY_WRITES && clock.monotonicMs() - acceptedMs < STEADY_WITHIN_MS && isRead(topic),
+    )
+    return steady
+      ? `; client ${steady.clientId} keeps writing to ${steady.topic}: if it never stops, list that topic in ignoreTopics`
+      : ''
   }
-  await view.waits.untilNo(obstacle, 'the application is not idle', options, undefined, () => unfinished?.subject)
+
+  #attemptsSince(before: Quiet['attempts']): (Attempts & { readonly topic: string })[] {
+    return [...this.#sources.coming.attempts].flatMap(([topic, attempts]) => {
+      const count = attempts.count - (before.get(topic)?.count ?? 0)
+      return count !== 0 && this.#counts(topic) ? { ...attempts, topic, count } : []
+    })
+  }
 }
+
+interface Unfinished {
+  readonly cause: Cause
+  readonly subject?: Subject
+}
+
+const behind = (groupId: string, cause: Cause): Unfinished => ({
+  cause: () => `group ${groupId} has not caught up: ${wordsOf(cause)}`,
+  subject: { groupId },
+})
 
 function hasPassed(quiet: Quiet, nowMs: number): boolean {
   quiet.leftMs -= Math.min(MAX_STEP_MS, nowMs - quiet.lookedMs)
   quiet.lookedMs = nowMs
   return quiet.leftMs <= 0
-}
-
-function comingWrite(view: ClusterView, coming: ComingWrites, quietMs: number): string | undefined {
-  const starting = coming.startingClient(Math.min(START_FACTOR * quietMs, Math.max(MAX_START_MS, quietMs)))
-  if (starting !== undefined) return `client ${starting} has just connected, and may be about to write`
-  const waiting = view.brokers.flatMap(({ server }) => [...server.connections]).find((one) => coming.awaitsAnswer(one))
-  return waiting && `a Produce request of client ${waiting.clientId} is not answered`
-}
-
-/** Returns the topics whose writes matter, or what a group or a transaction has not finished. */
-async function finishedTopics(
-  view: ClusterView,
-  named: readonly string[] | undefined,
-): Promise<Set<string> | Unfinished> {
-  const missing = missingCoordinator(view)
-  if (missing !== undefined) return { cause: missing }
-  const groupIds = named ?? (await groupsWithMembers(view))
-  if (groupIds === undefined) return { cause: 'a coordinator is loading its groups' }
-  const topics = new Set(named ? [] : view.topics.map(({ name }) => name))
-  for (const groupId of groupIds) {
-    const group = await findGroup(view, groupId)
-    // Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet.
-    if (group?.state === 'Stable' && !group.topics.some((name) => view.findTopic(name))) continue
-    const offsets = await offsetsOrLag(view, groupId, group)
-    if (typeof offsets === 'string')
-      return { cause: `group ${groupId} has not caught up: ${offsets}`, subject: { groupId } }
-    for (const name of [...group!.topics, ...offsets.map(({ topic }) => topic)]) topics.add(name)
-  }
-  const open = view.connectedBrokers
-    .flatMap((broker) => transactionsOf(broker, UNFINISHED))
-    .find(({ partitions }) => named === undefined || partitions.some(({ topic }) => topics.has(topic)))
-  return open === undefined ? topics : { cause: `transaction ${open.transactionalId} is open` }
 }
 
 /** Returns the log end of each partition, or why consumers cannot read that far. */

@@ -22,6 +22,9 @@ import {
 } from '../initial-data/local-cluster/readiness.ts'
 import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
+import { goneServices } from './application/departed-groups.ts'
+import { IdleWarnings } from './application/idle-warnings.ts'
+import { KnownGroups } from './application/known-groups.ts'
 import type { HttpChaos } from './chaos-routes.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type { ClearOptions, ResetOptions, RunningNode, TestControls } from './controls.ts'
@@ -80,6 +83,8 @@ export class Instruments {
   readonly #positions: Positions
   readonly #cleared: ClearedOffsets
   readonly #comingWrites: ComingWrites
+  readonly #known: KnownGroups
+  readonly #idleWarnings: IdleWarnings
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
@@ -94,7 +99,11 @@ export class Instruments {
     })
     this.#view = new ClusterView(nodes, waits, options.faultyNodes)
     this.#positions = new Positions(system.clock)
-    this.#comingWrites = new ComingWrites(system.clock)
+    this.#comingWrites = new ComingWrites(system.clock, (topicId) =>
+      this.#view.hasBroker ? this.#view.image.topics.byId.get(topicId)?.name : undefined,
+    )
+    this.#known = new KnownGroups(this.#view)
+    this.#idleWarnings = new IdleWarnings(this.#known, system.clock, logger)
     this.#cleared = new ClearedOffsets(this.#view)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
@@ -105,7 +114,10 @@ export class Instruments {
     })
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
-    waits.historyOf = this.#activity.historyOf
+    waits.historyOf = async (subject) => [
+      ...('topic' in subject ? goneServices(this.#known, subject.topic) : []),
+      ...(await this.#activity.historyOf(subject)),
+    ]
     this.observed = {
       view: this.#view,
       system,
@@ -140,7 +152,7 @@ export class Instruments {
       earlyAcks: this.#earlyAcks,
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
       clearedOffsetOf: this.#cleared.of,
-      listeners: [this.#positions, this.#comingWrites],
+      listeners: [this.#positions, this.#comingWrites, this.#known, this.#idleWarnings],
       listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
       onJournal: this.#activity.journals.add,
@@ -182,6 +194,8 @@ export class Instruments {
     const view = this.#view
     const { clock } = this.#system
     const snapshots = new Snapshots(view, this.#shift)
+    const warnings = this.#idleWarnings
+    const sources = { view, known: this.#known, journals: this.#activity.journals }
     return {
       faults: this.#faults,
       clock: testClock(view, this.#options.logger, {
@@ -198,13 +212,18 @@ export class Instruments {
           options,
         )
       },
-      produce: (name, records) => produce(view, name, records, clock.wallMs(), this.#wallMs),
+      produce: async (name, records) => {
+        warnings.expectWrites()
+        const written = await produce(view, name, records, clock.wallMs(), this.#wallMs)
+        warnings.testWrote(name)
+        return written
+      },
       messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
         waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
-      waitForGroup: (...args) => waitForGroup(view, this.#positions, ...args),
-      waitForIdle: (options = {}) => waitForIdle(view, clock, this.#comingWrites, options),
-      waitForNoLag: (...args) => waitForNoLag(view, ...args),
+      waitForGroup: (...args) => waitForGroup(sources, this.#positions, ...args),
+      waitForIdle: (options = {}) => waitForIdle({ ...sources, clock, coming: this.#comingWrites, warnings }, options),
+      waitForNoLag: (...args) => waitForNoLag(sources, ...args),
       waitForPartition: (...args) => waitForPartition(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),
       clear: (options = {}) => this.#inTurn(() => this.#clear(isTestContext(options) ? {} : options)),
@@ -223,6 +242,7 @@ export class Instruments {
   async #advance(ms: number, keepSessions: boolean): Promise<void> {
     const { clock, timers } = this.#system
     const realMs = clock.wallMs()
+    this.#idleWarnings.expectWrites()
     this.#shift.add(ms, realMs, keepSessions)
     for (const [system, times] of this.#times) if (system.alive !== false) for (const time of times) time.runDue()
     // Only its timestamp shows whether a record was written before or after the jump. Wait for the next millisecond, so
@@ -235,6 +255,8 @@ export class Instruments {
     await this.#endDisruptions()
     await this.#cleared.clear(topics, options)
     this.#activity.beginAfter('clear')
+    this.#known.markResidents()
+    this.#idleWarnings.beginTest()
   }
 
   async #reset(withNodes: boolean): Promise<void> {
@@ -265,6 +287,9 @@ export class Instruments {
         await view.waits.atMost(CREATED_WITHIN_MS, () => !pause.mayCreateTopics)
         const { aheadMs } = this.#shift
         await replace().finally(() => {
+          this.#known.reset()
+          this.#idleWarnings.beginTest()
+          this.#idleWarnings.expectWrites()
           if (this.#shift.aheadMs < aheadMs) this.#activity.clockSetBack()
         })
       })

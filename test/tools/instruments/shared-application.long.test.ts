@@ -208,7 +208,7 @@ t.test('waitForIdle follows a loop, outlasts a write after the commit, and names
   billing.consumer.pause([{ topic: 'orders' }])
   await broker.produce('orders', ['1'])
   await t.rejects(broker.waitForIdle(SOON), {
-    message: /group billing .* offset 6 in orders-0, which ends at 7\n.*billing committed/s,
+    message: /group billing .* offset 6 in orders-0, which ends at 7; .*billing committed/s,
   })
   await t.rejects(broker.waitForIdle({ ...SOON, groups: ['biling'] }), { message: /no consumer has joined it/ })
   await t.rejects(broker.waitForIdle({ quietMs: -1 }), { message: /^quietMs must be/ })

@@ -39,6 +39,11 @@ const SLOW = { afterLooks: 50, lookAgainMs: 20 }
  */
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
+/** Says why a wait goes on. It is a function if the words cost too much for each look. */
+export type Cause = string | (() => string)
+
+export const wordsOf = (cause: Cause): string => (typeof cause === 'string' ? cause : cause())
+
 export type Subject = { readonly topic: string } | { readonly groupId: string }
 /** A wait for several groups knows only as it goes which of them it is about. */
 type SubjectOf = Subject | (() => Subject | undefined)
@@ -101,18 +106,18 @@ export class Waits {
 
   /** Waits until `obstacle` returns undefined. A warning or a timeout has `state` and the last obstacle. */
   async untilNo(
-    obstacle: () => string | undefined | Promise<string | undefined>,
+    obstacle: () => Cause | undefined | Promise<Cause | undefined>,
     state: string,
     options: WaitOptions = {},
     defaultMs = this.#untilMs,
     subject?: SubjectOf,
   ): Promise<void> {
-    let cause: string | undefined
+    let cause: Cause | undefined
     const look = async (): Promise<true | undefined> => {
       cause = await obstacle()
       return cause === undefined || undefined
     }
-    await this.until(look, () => [state, cause], options, subject, defaultMs)
+    await this.until(look, () => [state, cause && wordsOf(cause)], options, subject, defaultMs)
   }
 
   /** Like `untilNo`, for a cluster that a test may keep from settling on purpose: it warns, but does not time out. */

@@ -90,6 +90,7 @@ class ControlsTest {
             assertEquals("join", broker.groupEvents("billing/eu $1").get(0).get("event"));
             assertEquals(List.of(), broker.findings("twin-topic"));
             broker.produce("orders", "unread");
+            broker.ignoringTopics("orders").waitForIdle("billing/eu $1");
             broker.clear("orders");
             broker.waitForIdle(Duration.ofMillis(1), "billing/eu $1");
             assertEquals(List.of(), broker.messages("orders"));

@@ -28,16 +28,18 @@ public final class Broker implements AutoCloseable {
     private final OwnedProcess process;
     private final Http http;
     private final Duration timeout;
+    private final String ignoredTopics;
 
-    private Broker(OwnedProcess process, Duration timeout) {
+    private Broker(OwnedProcess process, Duration timeout, String ignoredTopics) {
         this.process = process;
         this.http = new Http(process.ready.text("controls"));
         this.timeout = timeout;
+        this.ignoredTopics = ignoredTopics;
     }
 
     /** Starts a broker on a free port without {@link Odradek}. The flags are those of {@code odradek start}. */
     public static Broker start(String... flags) {
-        return new Broker(new OwnedProcess(List.of(flags)), Duration.ofSeconds(10));
+        return new Broker(new OwnedProcess(List.of(flags)), Duration.ofSeconds(10), null);
     }
 
     /** Returns when the process has ended and its temporary data is deleted. */
@@ -49,7 +51,12 @@ public final class Broker implements AutoCloseable {
 
     /** Returns the same broker with another limit for its waits. The default is 10 seconds. */
     public Broker withTimeout(Duration timeout) {
-        return new Broker(process, timeout);
+        return new Broker(process, timeout, ignoredTopics);
+    }
+
+    /** Returns the same broker, whose {@code waitForIdle} leaves out the lag and the writes of these topics. */
+    public Broker ignoringTopics(String... topics) {
+        return new Broker(process, timeout, joined(topics));
     }
 
     public String bootstrapServers() {
@@ -122,15 +129,16 @@ public final class Broker implements AutoCloseable {
 
     /**
      * Returns when these groups, or else all groups with members, have committed all records, no transaction is open, and
-     * nothing has been written for 100 ms.
+     * nothing has been written for 100 ms. A group of {@link #waitForGroup} that has left work unfinished is not idle.
      */
     public void waitForIdle(String... groups) {
-        waiting(http.route("GET /idle").with("groups", joined(groups)));
+        waiting(http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics));
     }
 
     /** Like {@link #waitForIdle(String...)}, with another time without writes. */
     public void waitForIdle(Duration quiet, String... groups) {
-        waiting(http.route("GET /idle").with("groups", joined(groups)).with("quietMs", quiet.toMillis()));
+        waiting(http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics)
+                .with("quietMs", quiet.toMillis()));
     }
 
     /** The leader of a partition, or -1 if it has none, and its replicas. */

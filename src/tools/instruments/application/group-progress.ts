@@ -1,0 +1,221 @@
+import type { Offsets } from '../../../../protocol/offsets.ts'
+import { GROUP_METADATA_TOPIC } from '../../../api/internal-topics.ts'
+import type { GroupInfo } from '../../client/group-types.ts'
+import type { ClusterView } from '../../initial-data/local-cluster/cluster-view.ts'
+import { findGroups, findOffsets } from '../../initial-data/local-cluster/groups.ts'
+import type { Cause } from '../../initial-data/local-cluster/waits.ts'
+import type { CommittedOffset } from '../controls.ts'
+import type { Journals } from '../journals.ts'
+import { isShareGroup, shareOffsets } from '../share-groups.ts'
+import { commitAdvice } from './commit-advice.ts'
+import type { Deliveries } from './deliveries.ts'
+import type { Input, KnownGroups } from './known-groups.ts'
+import { describeRecord, firstUnread, type Unread, unreadFrom } from './unread.ts'
+
+export const NO_COORDINATOR = 'it has no coordinator'
+/** A client fetches a record once more after a pause or a rebalance. */
+const USUAL_DELIVERIES = 2
+
+/** What the waits know of the groups. */
+export interface GroupSources {
+  readonly view: ClusterView
+  readonly known: KnownGroups
+  readonly journals: Journals
+}
+
+/** Until the first group joins, no coordinator exists, and none is missing. */
+export const lacksCoordinator = (view: ClusterView, answer: object | undefined): boolean =>
+  answer === undefined && view.findTopic(GROUP_METADATA_TOPIC) !== undefined
+
+/** If a streams group is waiting for a topic that does not exist, returns a message that says so. */
+export function missingInput(view: ClusterView, group: GroupInfo | undefined): string | undefined {
+  const missing = group?.state === 'NotReady' && group.topics.find((name) => view.findTopic(name) === undefined)
+  return missing ? view.describeMissing(missing) : undefined
+}
+
+export const leftWith = (record: string): string => `it left with ${record} received and not committed`
+
+/** How far one group has come, at one look of a wait. */
+export class GroupProgress {
+  readonly offsets: readonly CommittedOffset[]
+  readonly #sources: GroupSources
+  readonly #groupId: string
+  readonly #group: GroupInfo | undefined
+
+  /** Returns undefined if the group has no coordinator. */
+  static async of(sources: GroupSources, groupId: string, group: GroupInfo | undefined) {
+    const { view } = sources
+    const found = await (isShareGroup(view, groupId) ? shareOffsets : findOffsets)(view, groupId)
+    return lacksCoordinator(view, group && found) ? undefined : new GroupProgress(sources, groupId, group, found ?? [])
+  }
+
+  private constructor(
+    sources: GroupSources,
+    groupId: string,
+    group: GroupInfo | undefined,
+    offsets: readonly CommittedOffset[],
+  ) {
+    this.#sources = sources
+    this.#groupId = groupId
+    this.#group = group
+    this.offsets = offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset }))
+  }
+
+  /** The topics of its members. Without members, those in which it has commits, and those that it had last. */
+  get topics(): string[] {
+    const { view, known } = this.#sources
+    const subscribed = (this.#group?.topics ?? []).filter((name) => view.findTopic(name) !== undefined)
+    if (subscribed.length > 0) return subscribed.filter((name) => !this.#isOwnChangelog(name))
+    const last = this.formerInputs.filter(({ changedAt }) => changedAt >= known.find(this.#groupId)!.assignedAt)
+    return [...new Set([...this.offsets, ...last].map(({ topic }) => topic))]
+  }
+
+  /** The topics that it had, and that none of its members reads any more. */
+  get formerInputs(): Input[] {
+    if (this.#isRebalancing) return []
+    const current = new Set(this.#group?.members.flatMap(({ topics }) => topics))
+    return this.#sources.known
+      .inputsOf(this.#groupId)
+      .filter(({ topic }) => !current.has(topic) && !this.#isOwnChangelog(topic))
+  }
+
+  /** Says why the group's topics are not known, if they are not. */
+  async unknownTopics(): Promise<string | undefined> {
+    const { view } = this.#sources
+    const group = this.#group
+    if (this.#isRebalancing) return missingInput(view, group) ?? `it is ${group!.state}`
+    if (this.topics.length > 0) return undefined
+    if (!group?.members.length) return this.absence()
+    const [missing] = group.topics
+    return `it subscribes to no existing topic${missing === undefined ? '' : `: ${view.describeMissing(missing)}`}`
+  }
+
+  /** Says why the group has no members. */
+  async absence(): Promise<string> {
+    const { view, known } = this.#sources
+    const crash = await this.crash(this.formerInputs)
+    if (crash !== undefined) return crash
+    const others = ((await findGroups(view)) ?? []).flatMap(({ groupId }) => (groupId === this.#groupId ? [] : groupId))
+    const causes = known.find(this.#groupId)?.joinedAt
+      ? ['its members have left, and none has joined again']
+      : ['no consumer has joined it', others.length > 0 && `the groups are ${others.join(', ')}`]
+    return [...causes, known.describeMissingTopic()].filter(Boolean).join('; ')
+  }
+
+  /** Names the first record of these topics that the group has not committed, and says why. */
+  async lag(topics: readonly string[]): Promise<Cause | undefined> {
+    const former = new Set(this.formerInputs.map(({ topic }) => topic))
+    for (const topic of topics) {
+      const unread = await this.unread(topic)
+      if (unread === undefined) continue
+      if (typeof unread === 'string') return unread
+      const commit = this.#commitIn(topic, unread.partition)
+      const done = commit < 0 ? 'no offset' : `offset ${commit}`
+      const lag = `it has committed ${done} in ${topic}-${unread.partition}, which ends at ${unread.end}`
+      if (former.has(topic)) return () => `${lag}; its members have left, and ${describeRecord(unread)} waits for them`
+      // The member of a process that has died stays in its group for a while.
+      const input = this.#sources.known.inputsOf(this.#groupId).find((one) => one.topic === topic)
+      if (input?.members.size === 0)
+        return (
+          (await this.crash([input])) ??
+          (() => `${lag}; its client has disconnected, and ${describeRecord(unread)} waits for it`)
+        )
+      const { deliveriesOf } = await import('./deliveries.ts')
+      return () => `${lag}; ${this.#explain(unread, deliveriesOf(this.#sources.journals, this.#groupId, topic))}`
+    }
+    return undefined
+  }
+
+  /** In a topic that the group has left without a commit, the records from before its start do not count. */
+  unread(topic: string): Promise<Unread | string | undefined> {
+    const { view, known } = this.#sources
+    const { isClean, deliveries } = known.find(this.#groupId)?.inputs.get(topic)?.departure ?? {}
+    const skipsOld = isClean && this.offsets.length > 0 && this.offsets.every((one) => one.topic !== topic)
+    return firstUnread(view, topic, (leader) =>
+      unreadFrom(leader, skipsOld ? (deliveries?.starts[leader.index] ?? 0) : this.#commitIn(topic, leader.index)),
+    )
+  }
+
+  /** Names the work that the group has left unfinished in its former topics, or that has waited for it since. */
+  async crash(inputs: readonly Input[]): Promise<string | undefined> {
+    for (const input of inputs) {
+      const { departure } = input
+      const record = await this.unfinished(input)
+      if (typeof record === 'string') return record
+      if (record === undefined) continue
+      departure.unfinished ??= describeRecord(record)
+      return `${leftWith(departure.unfinished)}, and has not come back: see the log of the service`
+    }
+    const earlier = this.#sources.known.inputsOf(this.#groupId).find(({ departure }) => departure.unfinished)
+      ?.departure.unfinished
+    for (const { topic } of earlier === undefined ? [] : inputs) {
+      const unread = await this.unread(topic)
+      if (typeof unread === 'string') return unread
+      if (unread) return `it is still gone since ${leftWith(earlier!)}, and ${describeRecord(unread)} waits for it`
+    }
+    return undefined
+  }
+
+  /** Returns the first record that the group had received and not committed when it left, if the log still has it. */
+  async unfinished({ topic, departure, commits }: Input): Promise<Unread | string | undefined> {
+    if (departure.isClean) return undefined
+    const found = await firstUnread(this.#sources.view, topic, async (leader) => {
+      const { index } = leader
+      const from = Math.max(this.#commitIn(topic, index), commits[index] ?? 0, leader.log.logStartOffset)
+      const upTo = departure.ends ? (departure.ends[index] ?? 0) : leader.log.logEndOffset
+      if (from >= upTo) return undefined
+      const { deliveriesOf } = await import('./deliveries.ts')
+      departure.deliveries ??= deliveriesOf(this.#sources.journals, this.#groupId, topic)
+      for (const { start, end } of possiblyReceived(departure.deliveries, index)) {
+        const unread = end > from ? await unreadFrom(leader, Math.max(start, from)) : undefined
+        if (unread !== undefined && unread.offset < Math.min(end, upTo)) return unread
+      }
+      return undefined
+    })
+    departure.isClean = found === undefined
+    return found
+  }
+
+  #explain(unread: Unread, { received, starts, isWhole }: Deliveries): string {
+    const { topic, partition, offset } = unread
+    const input = this.#sources.known.find(this.#groupId)?.inputs.get(topic)
+    const start = starts[partition] ?? 0
+    const reads = (received[partition] ?? []).filter(({ end }) => end > offset)
+    const isReceived = reads.some((read) => read.start <= offset)
+    const record = describeRecord(unread)
+    if (start > offset && reads.every(({ end }) => end <= start))
+      return isReceived
+        ? `it received ${record}, did not commit it, and began again at ${start}: see the log of the service`
+        : `it began at ${start}, after these records, and clear() removes them`
+    const advice = `For a commit right after the handler: ${commitAdvice(input?.client)}`
+    if (reads.length === 0 && !this.#group?.members.length) return `it has no members, and ${record} is next`
+    if (reads.length === 0)
+      return isWhole ? `it has not fetched ${record}, so it may be paused or busy` : `${record} is next. ${advice}`
+    const first = isReceived ? record : `offset ${reads[0]!.start}`
+    if (this.#group?.type === 'share') return `${first} is received, not yet acknowledged`
+    const state = `${first} is received, not yet committed`
+    if (reads.filter((read) => read.start <= offset).length > USUAL_DELIVERIES)
+      return `${state}, and fetched again and again, as when the handler fails: see the log of the service`
+    return `${state}: the handler still runs or has failed, or the client commits later. ${advice}`
+  }
+
+  /** The members' subscriptions are known only once the rebalance has ended. */
+  get #isRebalancing(): boolean {
+    return Boolean(this.#group?.members.length) && this.#group!.state !== 'Stable'
+  }
+
+  /** Quix Streams subscribes to the changelogs that it writes, reads them only to recover, and never commits there. */
+  #isOwnChangelog(topic: string): boolean {
+    return topic.startsWith(`changelog__${this.#groupId}--`)
+  }
+
+  #commitIn(topic: string, partition: number): number {
+    return this.offsets.find((one) => one.topic === topic && one.partition === partition)?.offset ?? -1
+  }
+}
+
+/** Where the journals have a gap, the group may have received everything since its start. */
+const possiblyReceived = ({ received, starts, isWhole }: Deliveries, partition: number): readonly Offsets[] => [
+  ...(received[partition] ?? []),
+  ...(isWhole ? [] : [{ start: starts[partition] ?? 0, end: Infinity }]),
+]

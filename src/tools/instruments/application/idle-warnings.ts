@@ -1,0 +1,148 @@
+import type { Facts, Link } from '../../../api/witness/facts.ts'
+import { BoundedMap } from '../../../base/bounded.ts'
+import type { Logger } from '../../../base/logger.ts'
+import type { Clock } from '../../../base/time.ts'
+import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
+import { type Client, earlyCommitAdvice } from './commit-advice.ts'
+import type { Doubt } from './departed-groups.ts'
+import type { KnownGroups } from './known-groups.ts'
+
+const MAX_TRACKED = 10_000
+/** A write that follows a wait by more than this is not taken for the work of that wait. */
+const LATE_WITHIN_MS = 5000
+
+/** What a waitForIdle has found when it resolves. */
+export interface Checked {
+  /** The topics of each group that it has waited for. */
+  readonly groups: ReadonlyMap<string, readonly string[]>
+  readonly ignored: ReadonlySet<string>
+  readonly doubts: readonly Doubt[]
+  /** What the option `groups` has left out, and may go on writing. */
+  readonly omits: 'nothing' | 'producers' | 'groups'
+}
+
+/** A wait that has resolved, and after which no input has come. */
+interface Rest {
+  readonly sinceMs: number
+  /** The groups that had input. */
+  readonly busy: readonly { readonly groupId: string; readonly client: Client | undefined }[]
+  isInput(topic: string): boolean
+  isUnrelated(topic: string): boolean
+}
+
+/** Warns of a waitForIdle that has resolved, but has not covered the work of the application. */
+export class IdleWarnings implements Facts {
+  readonly #known: KnownGroups
+  readonly #clock: Clock
+  readonly #logger: Logger
+  /** The topics that `produce` has written. */
+  readonly #ofTest = new BoundedMap<string, true>(MAX_TRACKED)
+  /** The topics that were written since the last wait, each with whether `produce` did so. */
+  #written = new BoundedMap<string, boolean>(MAX_TRACKED)
+  readonly #toldInTest = new BoundedMap<string, true>(MAX_TRACKED)
+  readonly #toldLate = new BoundedMap<string, true>(MAX_TRACKED)
+  #rest: Rest | undefined
+
+  constructor(known: KnownGroups, clock: Clock, logger: Logger) {
+    this.#known = known
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  readonly isWrittenByTest = (topic: string): boolean => this.#ofTest.has(topic)
+
+  testWrote(topic: string): void {
+    this.#ofTest.set(topic, true)
+    this.#written.set(topic, true)
+    this.expectWrites()
+  }
+
+  /** To be called when the application gets a reason to write. */
+  expectWrites(): void {
+    this.#rest = undefined
+  }
+
+  beginTest(): void {
+    this.#written.clear()
+    this.#toldInTest.clear()
+  }
+
+  assigned(): void {
+    this.expectWrites()
+  }
+
+  producedTo({ role, clientId }: Link, topic: string): void {
+    if (role !== 'application') return
+    const rest = this.#rest
+    if (clientId === CLI_CLIENT_ID) this.testWrote(topic)
+    else if (rest === undefined || rest.isUnrelated(topic)) this.#noteWrite(topic)
+    else if (rest.isInput(topic) || this.#clock.monotonicMs() - rest.sinceMs > LATE_WITHIN_MS) {
+      this.expectWrites()
+      this.#noteWrite(topic)
+    } else this.#tellLate(rest, clientId, topic)
+  }
+
+  resolved(checked: Checked): void {
+    const { groups, ignored, doubts, omits } = checked
+    const written = this.#written
+    this.#written = new BoundedMap(MAX_TRACKED)
+    for (const topic of ignored) written.delete(topic)
+    const read = new Set([...groups.values()].flat())
+    for (const text of [...doubts.map(({ text }) => text), ...this.#unchecked(checked, read, written)]) {
+      if (!this.#toldInTest.has(text)) this.#logger.warn(text)
+      this.#toldInTest.set(text, true)
+    }
+    for (const { input, isLasting } of doubts) input.departure.isDismissed = !isLasting
+    const busy = [...groups].flatMap(([groupId, topics]) => {
+      const topic = topics.find((name) => written.has(name))
+      return topic === undefined ? [] : { groupId, client: this.#known.find(groupId)?.inputs.get(topic)?.client }
+    })
+    if (busy.length === 0 || omits === 'groups') return
+    const usesProduce = [...written.values()].includes(true)
+    this.#rest = {
+      sinceMs: this.#clock.monotonicMs(),
+      busy,
+      // A test with its own producer may write to any topic that is read.
+      isInput: (topic) => this.#ofTest.has(topic) || (!usesProduce && read.has(topic)),
+      isUnrelated: (topic) => ignored.has(topic) || (omits === 'producers' && written.has(topic) && !read.has(topic)),
+    }
+  }
+
+  #noteWrite(topic: string): void {
+    if (!this.#written.has(topic)) this.#written.set(topic, false)
+  }
+
+  #unchecked({ groups, doubts, omits }: Checked, read: ReadonlySet<string>, written: Map<string, boolean>): string[] {
+    const remedy = (usual: string): string => this.#known.describeMissingTopic() ?? usual
+    if (groups.size === 0) {
+      const usual = 'call waitForGroup after the start of a service, and waitForMessages for one without a group'
+      return doubts.length > 0 ? [] : [`waitForIdle has checked no group, since none reads a topic: ${remedy(usual)}`]
+    }
+    // What a client writes is usually output. But if no group had any input, it was the input.
+    const hadNoInput = omits === 'nothing' && [...written].every(([topic, isOfTest]) => !isOfTest && !read.has(topic))
+    const [topic] =
+      [...written].find(
+        ([name, isOfTest]) =>
+          (isOfTest || hadNoInput) && !read.has(name) && !doubts.some(({ input }) => input.topic === name),
+      ) ?? []
+    const usual =
+      'its consumer may be gone, have no group, or have a pattern that has not found the topic yet. Use waitForMessages, or list the topic in ignoreTopics'
+    return topic === undefined ? [] : [`waitForIdle has checked no group that reads ${topic}: ${remedy(usual)}`]
+  }
+
+  #tellLate({ sinceMs, busy }: Rest, clientId: string, topic: string): void {
+    this.expectWrites()
+    const own = busy.filter(({ client }) => client?.clientId === clientId)
+    const suspects = own.length > 0 ? own : busy
+    const names = suspects.map(({ groupId }) => groupId).join(' or ')
+    if (this.#toldLate.has(names)) return
+    this.#toldLate.set(names, true)
+    const afterMs = Math.round(this.#clock.monotonicMs() - sinceMs)
+    const remedies = new Set(suspects.flatMap(({ client }) => earlyCommitAdvice(client) ?? []))
+    this.#logger.warn(
+      `waitForIdle may have resolved early: client ${clientId} wrote to ${topic} ${afterMs} ms later, with no new input. ` +
+        `If that is the work of group ${names}, it commits too soon: ` +
+        [...remedies, 'let the handler wait for its writes, or raise quietMs'].join('; '),
+    )
+  }
+}

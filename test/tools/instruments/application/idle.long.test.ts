@@ -1,0 +1,144 @@
+import t from 'tap'
+import { API_KEY } from '../../../../protocol/api/index.ts'
+import { Wire } from '../../../api/harness.ts'
+import { runCommand } from '../../../entry/cli/command.ts'
+import { until } from '../../../until.ts'
+import { valuesOf } from '../setup.ts'
+import { IN_VAIN, PATIENT, SOON, startShop } from './shop.ts'
+
+t.test('a wait warns if it has checked no group, or none that reads the input', async (t) => {
+  const { broker, service, send, order, warnings } = await startShop(t)
+  await order()
+  t.match(warnings(), /^waitForIdle has checked no group, since none reads a topic.*$/)
+  await service('billing', { topics: ['refunds'] })
+  for (const topic of ['orders', 'invoices']) {
+    const write = () => (topic === 'orders' ? send(topic, 'paid') : broker.produce(topic, ['paid']))
+    await broker.clear()
+    await write()
+    await broker.waitForIdle({ ignoreTopics: [topic] })
+    t.equal(warnings(), '')
+    await write()
+    await broker.waitForIdle()
+    t.match(warnings(), new RegExp(`^waitForIdle has checked no group that reads ${topic}.*$`))
+  }
+})
+
+t.test('a write after a wait causes one warning, unless new input explains it', async (t) => {
+  const { broker, service, send, order, warnings } = await startShop(t)
+  await service('billing')
+  for (let round = 0; round < 2; round++) {
+    await send('orders', 'paid')
+    await broker.waitForIdle()
+    await order()
+  }
+  await broker.clock.advance(1000, { keepSessions: true })
+  await send('invoices', 'reminder')
+  t.equal(warnings(), '')
+  for (let round = 0; round < 2; round++) {
+    await order()
+    await send('invoices', 'late')
+  }
+  t.match(warnings(), /^waitForIdle may have resolved early: client kafkajs wrote to invoices .* group billing, .*$/)
+})
+
+t.test('a wait outlasts the retries of a write that the handler has not awaited', async (t) => {
+  const { broker, service, send, order } = await startShop(t)
+  const { faults } = broker
+  await service('billing', { handle: (value) => void send('invoices', value).catch(() => {}) })
+  await order()
+  for (const [inject, orders, groups] of [
+    [() => faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { times: 1 }), ['refused', 'second'], undefined],
+    [() => faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { times: 4 }), ['paid'], ['billing']],
+    [() => faults.disconnect('Produce', { times: 1 }), ['paid'], undefined],
+  ] as const) {
+    await broker.clear()
+    inject()
+    await broker.produce('orders', orders)
+    await broker.waitForIdle({ groups, ...PATIENT })
+    t.same(valuesOf(await broker.messages('invoices')).sort(), orders)
+  }
+})
+
+t.test('a wait expects a retry only after a retriable error, and not for ever', async (t) => {
+  const { broker, kafka } = await startShop(t)
+  const producer = kafka.producer({ retry: { retries: 0 } })
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  const send = () => producer.send({ topic: 'orders', messages: [{ value: 'a' }] })
+  const look = () => broker.waitForIdle({ ...SOON, quietMs: 60_000 })
+  const refuse = (error: 'MESSAGE_TOO_LARGE' | 'NOT_ENOUGH_REPLICAS') => {
+    broker.faults.error('Produce', error, { times: 1 })
+    return t.rejects(send())
+  }
+  await refuse('MESSAGE_TOO_LARGE')
+  await t.rejects(look(), /there were no 60000 ms without writes/)
+  await refuse('NOT_ENOUGH_REPLICAS')
+  await t.rejects(look(), /client kafkajs may retry its write to orders, which failed with NOT_ENOUGH_REPLICAS/)
+  await t.resolves(broker.waitForIdle())
+})
+
+t.test('ignoreTopics leaves out a heartbeat that a group also reads', async (t) => {
+  const { broker, service, send, warnings } = await startShop(t, { controls: 0 })
+  await service('billing', { topics: ['orders', 'beats'], handle: (value) => value && send('invoices', value) })
+  broker.faults.delay('Produce', 20, { topic: 'beats' })
+  let isBeating = true
+  const beating = (async () => {
+    while (isBeating) await send('beats', '')
+  })()
+  t.teardown(() => {
+    isBeating = false
+    return beating
+  })
+  await t.rejects(broker.waitForIdle({ quietMs: 60_000, timeoutMs: 2000 }), /keeps writing to beats: .* ignoreTopics/)
+  await broker.produce('orders', ['paid'])
+  await broker.waitForIdle({ ignoreTopics: ['beats'] })
+  t.same(valuesOf(await broker.messages('invoices')), ['paid'])
+  const url = 'controlsUrl' in broker && broker.controlsUrl
+  const { stderr } = await runCommand(['control', 'wait-for-idle', '--ignore-topics', 'beats,other', '--at', `${url}`])
+  t.same([stderr, warnings()], ['', ''])
+  await t.rejects(broker.waitForIdle({ ignoreTopics: 'beats' as never }), /ignoreTopics must be a list of names/)
+})
+
+t.test("a paused topic counts, unless it is the group's own changelog of Quix Streams", async (t) => {
+  const { broker, service, order } = await startShop(t)
+  const paused = ['changelog__billing--orders--default', 'refunds']
+  const { consumer } = await service('billing', { topics: ['orders', ...paused] })
+  consumer.pause(paused.map((topic) => ({ topic })))
+  await order()
+  await broker.produce(paused[0]!, ['state'])
+  await order()
+  await broker.produce('refunds', ['later'])
+  await t.rejects(broker.waitForIdle(IN_VAIN), /it has not fetched offset 0 of refunds-0 \(no key\)/)
+})
+
+t.test('a timeout names a record that is received and not committed, with the setting of the library', async (t) => {
+  const { broker, service } = await startShop(t)
+  const { handled } = await service('billing', { autoCommit: false })
+  await broker.produce('orders', [{ key: `\n${'k'.repeat(1000)}`, value: 'paid' }])
+  await handled
+  for (const wait of [() => broker.waitForIdle(SOON), () => broker.waitForNoLag('billing', SOON)]) {
+    const message = await wait().catch(String)
+    t.match(message, /\(key "\\nk{99}"…\) is received, not yet committed: .* in kafkajs, leave autoCommit on/)
+    t.notMatch(message, /clear\(\)/)
+  }
+})
+
+t.test('a timeout blames the handler, and no setting, for a record that is fetched again and again', async (t) => {
+  const { broker, service } = await startShop(t)
+  let attempts = 0
+  await service('billing', { handle: () => Promise.reject(new Error(`attempt ${++attempts}`)) })
+  await broker.produce('orders', ['paid'])
+  await until(() => attempts >= 3)
+  await t.rejects(broker.waitForIdle(SOON), /not yet committed, and fetched again and again/)
+  await broker.clear()
+})
+
+t.test('a timeout names the missing topic of a client that has not joined', async (t) => {
+  const { broker } = await startShop(t)
+  const wire = await Wire.open(Number(broker.bootstrapServers.split(':')[1]))
+  t.teardown(() => wire.close())
+  await wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'ordres' }], allowAutoTopicCreation: false })
+  await t.rejects(broker.waitForGroup('billing', SOON), /joined it; client .* no topic ordres; did you mean orders\?/)
+  await broker.produce('ordres', ['a'])
+  await t.rejects(broker.waitForGroup('billing', SOON), /no consumer has joined it$/)
+})
