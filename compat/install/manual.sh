@@ -12,11 +12,16 @@ offline() {
 # examples PAGE...: runs the examples of these pages of the clone in the current project.
 examples() { CLONE=$clone offline node "$repository/compat/install/transcript.js" "${@/#/$clone/}"; }
 
-# first_pages NAME: follows the pages that a newcomer reads, in a new project of that name.
+# empty_project NAME: enters a project as `npm init` makes it.
+empty_project() { new_project "$1" && rm package.json && npm init -y >/dev/null || exit 1; }
+
+# first_pages NAME: follows the pages that a newcomer reads. README gets a project of its own, which tests its install.
 first_pages() {
-  new_project "$1" && rm package.json && npm init -y >/dev/null && npm cache add kafkajs || exit 1
+  empty_project "$1-readme" && npm cache add kafkajs || exit 1
   npm pkg set scripts.test='echo order | odradek produce tested && odradek consume tested --exit | grep order'
-  check "Node $(node --version): Getting started, Troubleshooting and README" examples docs/{getting-started,troubleshooting}.md README.md
+  check "Node $(node --version): README" examples README.md
+  empty_project "$1"
+  check "Node $(node --version): Getting started and Troubleshooting" examples docs/{getting-started,troubleshooting}.md
 }
 
 # first_pages_on MAJOR: the same with that version of Node and its npm.

@@ -85,8 +85,8 @@ function type(command, expected) {
 
 async function run(command, expected) {
   console.log(`$ ${command}`)
-  // run.sh has made the release, and CI runs all tests in a step of its own.
-  if (command.startsWith('npm run release')) return
+  // run.sh has made the clone and the release, and CI runs all tests in a step of its own.
+  if (/^(git clone|npm run release)/.test(command)) return
   if (command.startsWith('npm test')) return ALL_EXAMPLES && type('cd CLONE && npm test -- test/docs.test.ts')
   if (command.startsWith('export ')) return exports.push(command)
   if (STARTS_BROKER.test(command) || command.startsWith('npx odradek run')) await stopAll()

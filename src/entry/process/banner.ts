@@ -61,7 +61,7 @@ const dataLine = ({ temporary, dataDirs }: DataDirs): string =>
   `data: ${temporary ? 'a temporary directory, removed at exit (keep it with --data-dir)' : dataDirs.join(', ')}`
 
 const profileLine = ({ profile }: Node): string =>
-  `profile: ${profile}${profile === 'development' ? ' (for real use, give --profile production)' : ''}`
+  `profile: ${profile}${profile === 'development' ? ' (for a deployment, give --profile production)' : ''}`
 
 const clientLines = ({ clientDir }: DataDirs): string[] =>
   clientDir === undefined
