@@ -42,11 +42,14 @@ export async function judgeDepartures(
     const cause = await progress.crash(inputs.filter((input) => roles.get(input) === 'service'))
     if (cause !== undefined) return { groupId, cause }
     for (const [input, role] of roles) {
+      const { topic, departure } = input
+      departure.isSudden ||= scope.seen.has(groupId)
       const text = await doubtOf(progress, input, role, scope.seen.has(groupId))
-      const isLasting = role === 'service' && (scope.isWrittenByTest(input.topic) || 'unfinished' in input.departure)
+      const isLasting =
+        role === 'service' && (departure.isSudden || 'unfinished' in departure || scope.isWrittenByTest(topic))
       if (text !== undefined)
         doubts.push({ input, isLasting, text: `waitForIdle has not waited for group ${groupId}: ${text}` })
-      else if (role !== 'service') input.departure.isDismissed = true
+      else if (role !== 'service') departure.isDismissed = true
     }
   }
   return doubts
@@ -81,7 +84,12 @@ const IF_CRASHED = {
   'perhaps of the test': 'If it is a service, and no consumer of the test, name it in the option groups',
 }
 
-async function doubtOf(progress: GroupProgress, input: Input, role: Role, wasSeen: boolean) {
+async function doubtOf(
+  progress: GroupProgress,
+  input: Input,
+  role: Role,
+  wasSeen: boolean,
+): Promise<string | undefined> {
   if (role === 'of the test') return undefined
   if (role !== 'service') {
     const record = await progress.unfinished(input)

@@ -43,7 +43,11 @@ export class GroupProgress {
   readonly #group: GroupInfo | undefined
 
   /** Returns undefined if the group has no coordinator. */
-  static async of(sources: GroupSources, groupId: string, group: GroupInfo | undefined) {
+  static async of(
+    sources: GroupSources,
+    groupId: string,
+    group: GroupInfo | undefined,
+  ): Promise<GroupProgress | undefined> {
     const { view } = sources
     const found = await (isShareGroup(view, groupId) ? shareOffsets : findOffsets)(view, groupId)
     return lacksCoordinator(view, group && found) ? undefined : new GroupProgress(sources, groupId, group, found ?? [])

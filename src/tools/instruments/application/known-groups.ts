@@ -18,6 +18,8 @@ export interface Departure {
   unfinished?: string
   /** Set once the group is known to have left no work behind. */
   isClean?: boolean
+  /** Whether the group has left during a `waitForIdle`, when a test is unlikely to stop it. */
+  isSudden?: boolean
   /** Set once `waitForIdle` has nothing more to say about it. */
   isDismissed?: boolean
 }
@@ -121,8 +123,10 @@ export class KnownGroups implements Facts {
     this.heard(link, member, 'heartbeat', true)
   }
 
-  heard(link: Link, member: Member, _step: 'join' | 'heartbeat', isAccepted: boolean): void {
+  heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
     const inputs = isAccepted && this.find(member.groupId)?.members.get(member.memberId)
+    // Its assignment may be older than this process, or than a reset.
+    if (inputs === undefined && step === 'heartbeat') this.assigned(link, member)
     if (!inputs) return
     const ofLink = this.#ofLink.get(link) ?? new BoundedMap<string, Member>(MAX_MEMBERS_OF_CONNECTION)
     this.#ofLink.set(link, ofLink.set(member.memberId, member))

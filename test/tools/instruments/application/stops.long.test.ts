@@ -38,8 +38,9 @@ t.test('a test stops its service, and rewinds or deletes its group', async (t) =
   t.teardown(() => admin.disconnect())
   const services = await Promise.all([service('billing'), service('audit')])
   await order()
+  // The admin client of kafkajs also rewinds as a member.
+  await services[0].consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0' }])
   for (const { consumer } of services) await consumer.disconnect()
-  await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '0' }] })
   await admin.deleteGroups(['audit'])
   await t.resolves(broker.waitForIdle())
 })
