@@ -53,6 +53,13 @@ const STOP_WITHIN_MS = 2000
 /** The time limit for a controlled shutdown, in which a node hands its leaderships to other nodes. */
 const HAND_OVER_WITHIN_MS = 35_000
 
+/** The packages for other languages ask for errors only. Their tests still get the warnings of the controls. */
+const controlsLoggerOf = (
+  { owned, isBesideCommand }: ProcessOptions,
+  { logLevel, logFormat }: Pick<SetupWithBackup, 'logLevel' | 'logFormat'>,
+): Logger | undefined =>
+  owned && !isBesideCommand && logLevel === 'error' ? createLogger({ level: 'warn', format: logFormat }) : undefined
+
 /** Runs one node as this process. Writes the banner to standard output and the log to standard error. */
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
@@ -63,7 +70,13 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const { node, openConsole } = await runNode(setup, logger, end, completed.extraPorts)
+  const { node, openConsole } = await runNode(
+    setup,
+    logger,
+    end,
+    completed.extraPorts,
+    controlsLoggerOf(options, setup),
+  )
   if (setup.loadsWhileServing) await loadWhileServing(node, setup, logger, end)
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
@@ -97,6 +110,7 @@ export async function runNode(
   logger: Logger,
   end: ProcessShutdown,
   extraPorts: readonly number[] = [],
+  warnings: Logger = logger,
 ): Promise<RunningNode> {
   limitYoungGeneration()
   allowFreeingBuffers()
@@ -110,7 +124,7 @@ export async function runNode(
     logger,
   )
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
-    ? instrumentedNode(system, setup, { logger, onFatal: fail })
+    ? instrumentedNode(system, setup, { logger, warnings, onFatal: fail })
     : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
@@ -212,6 +226,7 @@ export async function prepareCluster(
     port,
     dataDir,
     logLevel,
+    controlsLogger: controlsLoggerOf(options, { logLevel, logFormat }),
     clusterId,
     schemas: options.schemas,
     backup: options.backup,

@@ -2,7 +2,6 @@ import type { Facts, Link } from '../../../api/witness/facts.ts'
 import { BoundedMap } from '../../../base/bounded.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Clock } from '../../../base/time.ts'
-import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
 import { type Client, earlyCommitAdvice } from './commit-advice.ts'
 import type { Doubt } from './departed-groups.ts'
 import type { KnownGroups } from './known-groups.ts'
@@ -74,8 +73,7 @@ export class IdleWarnings implements Facts {
   producedTo({ role, clientId }: Link, topic: string): void {
     if (role !== 'application') return
     const rest = this.#rest
-    if (clientId === CLI_CLIENT_ID) this.testWrote(topic)
-    else if (rest === undefined || rest.isUnrelated(topic)) this.#noteWrite(topic)
+    if (rest === undefined || rest.isUnrelated(topic)) this.#noteWrite(topic)
     else if (rest.isInput(topic) || this.#clock.monotonicMs() - rest.sinceMs > LATE_WITHIN_MS) {
       this.expectWrites()
       this.#noteWrite(topic)

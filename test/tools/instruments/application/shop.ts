@@ -23,7 +23,11 @@ export async function startShop(t: Test, options: Pick<BrokerOptions, 'config' |
   const config = { 'broker.session.timeout.ms': 60_000 }
   const broker = await (isCluster ? startCluster({ topics, config }) : startBroker({ topics, ...options }))
   t.teardown(() => broker.stop())
-  const kafka = new Kafka({ brokers: broker.bootstrapServers.split(','), logLevel: logLevel.NOTHING })
+  const kafka = new Kafka({
+    brokers: broker.bootstrapServers.split(','),
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: 30_000,
+  })
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
   await producer.connect()
   t.teardown(() => producer.disconnect())
