@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { Program, ROOT } from '../../test/node/broker-process.ts'
-import { apacheKafkaJars, SHORT_LIVED_JVM } from '../../test/soak/apache-kafka.ts'
+import { apacheKafkaJars } from '../../test/soak/apache-kafka.ts'
 import { expect } from '../../test/soak/content.ts'
 import { round } from '../numbers.ts'
 import type { Stage } from './stage.ts'
@@ -12,19 +12,9 @@ export const BACKFILL = 'backfill'
 const RECORD_BYTES = 8000
 const LINES_AT_ONCE = 8
 
-const kcat = (bootstrap: string, setting: string): string[] => [
-  'kcat',
-  '-P',
-  '-E',
-  '-b',
-  bootstrap,
-  '-t',
-  BACKFILL,
-  '-K',
-  ':',
-  '-X',
-  setting,
-]
+/** With its usual queue of 1 GB, kcat would go on for a minute after its input has ended. */
+const kcat = (bootstrap: string, setting: string): string[] =>
+  `kcat -P -E -b ${bootstrap} -t ${BACKFILL} -K : -X queue.buffering.max.kbytes=65536 -X ${setting}`.split(' ')
 
 /** Each sends the lines `KEY:VALUE` of its input, and exits with 0 if all were acknowledged. */
 const PRODUCERS = {
@@ -32,7 +22,7 @@ const PRODUCERS = {
   'librdkafka with acks=1': (bootstrap: string) => kcat(bootstrap, 'acks=1'),
   Java: (bootstrap: string) => [
     'java',
-    ...SHORT_LIVED_JVM,
+    '-XX:+UseSerialGC',
     '-cp',
     join(apacheKafkaJars(), '*'),
     join(ROOT, 'bench/disks/Lines.java'),
