@@ -45,6 +45,7 @@ interface Debt {
 interface Episode {
   readonly startMs: number
   readonly heldBeforeMs: number
+  writtenBytes: number
   readonly writers: RecentMap<string, { readonly name: string; bytes: number; lastMs: number }>
 }
 
@@ -125,6 +126,7 @@ export class Pacer {
   }
 
   wroteBack(bytes: number): void {
+    if (this.#episode !== undefined) this.#episode.writtenBytes += bytes
     this.#updateLimit(bytes)
     const excess = this.#excess
     // The share falls as the backlog grows, which leaves room for the writes that are not held. It begins above 1, so
@@ -185,6 +187,7 @@ export class Pacer {
     this.#episode = this.#currentEpisode ?? {
       startMs: nowMs,
       heldBeforeMs: this.#heldMs,
+      writtenBytes: 0,
       writers: new RecentMap(NAMED.kept),
     }
     const { writers } = this.#episode
@@ -197,10 +200,11 @@ export class Pacer {
     if (episode === undefined) return undefined
     const recent = episode.writers.values().filter(({ lastMs }) => lastMs > this.#changedMs - EPISODE_GAP_MS)
     const largest = recent.sort((one, other) => other.bytes - one.bytes).slice(0, NAMED.reported)
+    const forMs = Math.max(1, Math.round(this.#clock.monotonicMs() - episode.startMs))
     return {
-      forMs: Math.round(this.#clock.monotonicMs() - episode.startMs),
+      forMs,
       heldMs: Math.round(this.heldMs - episode.heldBeforeMs),
-      bytesPerSecond: Math.round(1000 * this.#volume.bytesPerMs),
+      bytesPerSecond: Math.round((1000 * episode.writtenBytes) / forMs),
       writers: largest.map(({ name }) => name),
     }
   }

@@ -2,6 +2,7 @@ import { DiskError } from '../../base/disk.ts'
 import type { System } from '../../base/ports.ts'
 import type { Timer } from '../../base/time.ts'
 import type { Segment } from '../segment.ts'
+import { DiskSpeed } from './disk-speed.ts'
 import { Pacer } from './pacer.ts'
 
 const MIB = 1024 * 1024
@@ -19,10 +20,6 @@ const DEFERRED = { workMs: 2000, delayMs: 5000 }
 /** The disk's queue gets this much work at a time. Every other sync waits behind it, up to three times. */
 const WINDOW_MS = 40
 const MAX_CALLS = 32
-/** The speed of the disk is averaged over about this much of its work. */
-const AVERAGE_MS = 500
-/** The disk's time is counted in timers of this length, so that a busy event loop does not pass for a slow disk. */
-const TICK_MS = 10
 
 /** The log of a segment. */
 interface Owner {
@@ -55,7 +52,6 @@ export class WriteBack {
   #wanted: Wanted[] = []
   #queuedBytes = 0
   #runningBytes = 0
-  #calls = 0
   readonly #maxBurstBytes: number
   #delayTimer: Timer | undefined
   /** True from the end of the delay until the backlog is gone. */
@@ -63,17 +59,13 @@ export class WriteBack {
   #deferredBytes = 0
   /** Such a sync fills the disk's queue with all that was deferred. */
   #syncsWholeFiles = false
-  #tickTimer: Timer | undefined
-  #tickedAtMs = 0
-  /** The disk's time since the last call has ended. */
-  #busyMs = 0
-  #average: { readonly bytes: number; readonly ms: number }
+  readonly #speed: DiskSpeed
 
   /** @param maxBurstBytes what the page cache takes for this volume before the kernel intervenes */
   constructor(system: Pick<System, 'clock' | 'timers' | 'limits'>, maxBurstBytes: number) {
     this.#system = system
     this.unitBytes = system.limits?.pacingUnitBytes ?? MIB
-    this.#average = { bytes: TICK_MS * SIZES.firstPerMs * this.unitBytes, ms: TICK_MS }
+    this.#speed = new DiskSpeed(system, SIZES.firstPerMs * this.unitBytes)
     this.#maxBurstBytes = system.limits?.pacingUnitBytes ?? maxBurstBytes
     this.pacer = new Pacer(this, system.clock, this.#maxBurstBytes)
   }
@@ -84,7 +76,7 @@ export class WriteBack {
   }
 
   get bytesPerMs(): number {
-    return this.#average.bytes / this.#average.ms
+    return this.#speed.bytesPerMs
   }
 
   get #windowBytes(): number {
@@ -136,7 +128,7 @@ export class WriteBack {
     this.#updateDeferral()
     // With two calls in the window, the disk has work while the event loop takes the end of one.
     const stepBytes = Math.ceil(this.#windowBytes / 2)
-    while (this.#runningBytes < 1.5 * stepBytes && this.#calls < MAX_CALLS) {
+    while (this.#runningBytes < 1.5 * stepBytes && this.#speed.calls < MAX_CALLS) {
       const segment = this.#next()
       if (segment === undefined) break
       const { log } = this.#queued.get(segment)!
@@ -144,7 +136,7 @@ export class WriteBack {
       this.#count(segment, log)
       if (this.#queued.has(segment)) this.#write(segment, log, stepBytes)
     }
-    if (this.#calls > 0) return
+    if (this.#speed.calls > 0) return
     this.pacer.wroteBack(0)
     if (this.#queued.size > 0) return
     this.#delayTimer?.cancel()
@@ -176,38 +168,16 @@ export class WriteBack {
     if (bytes > 0) this.#count(segment, log)
     this.#syncsWholeFiles ||= bytes > maxBytes
     this.#runningBytes += bytes
-    if (this.#calls++ === 0) this.#startTicks()
+    const call = this.#speed.begin()
     const { timers } = this.#system
     const ended = (error?: unknown): void =>
       timers.soon(() => {
         if (error !== undefined && !(log.fail(error) instanceof DiskError)) throw error
-        this.#ended(bytes)
+        this.#speed.end(call, bytes)
+        this.#runningBytes -= bytes
+        this.pacer.wroteBack(bytes)
+        this.#fillWindow()
       })
     writing.then(() => ended(), ended)
-  }
-
-  #ended(bytes: number): void {
-    this.#tick()
-    const weight = Math.exp(-this.#busyMs / AVERAGE_MS)
-    this.#average = { bytes: weight * this.#average.bytes + bytes, ms: weight * this.#average.ms + this.#busyMs }
-    this.#busyMs = 0
-    this.#runningBytes -= bytes
-    if (--this.#calls === 0) this.#tickTimer?.cancel()
-    this.pacer.wroteBack(bytes)
-    this.#fillWindow()
-  }
-
-  #startTicks(): void {
-    this.#tickedAtMs = this.#system.clock.monotonicMs()
-    this.#tickTimer = this.#system.timers.after(TICK_MS, () => {
-      this.#tick()
-      this.#startTicks()
-    })
-  }
-
-  #tick(): void {
-    const nowMs = this.#system.clock.monotonicMs()
-    this.#busyMs += Math.min(nowMs - this.#tickedAtMs, 1.5 * TICK_MS)
-    this.#tickedAtMs = nowMs
   }
 }

@@ -47,9 +47,10 @@ t.test('a stuck disk releases a writer that has nothing more to write there, and
   const [one, other] = [writer('one'), writer('other')]
   const holds = [pacer.charge(one, MIB), pacer.charge(other, 2 * MIB)]
   pacer.charge(writer('small'), 1000)
+  pacer.wroteBack(20_000)
   pacer.releaseUnwanted()
   await time.run(20_000)
-  t.same(pacer.evidence, { forMs: 20_000, heldMs: 20_000, bytesPerSecond: 100 * MIB, writers: ['other', 'one'] })
+  t.same(pacer.evidence, { forMs: 20_000, heldMs: 20_000, bytesPerSecond: 1000, writers: ['other', 'one'] })
   one.isWanted = other.isWanted = () => false
   pacer.releaseUnwanted()
   await Promise.all(holds)
