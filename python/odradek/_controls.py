@@ -197,11 +197,11 @@ class Controls:
     ) -> None:
         """Waits until all groups with members, or `groups`, have committed all records, and no transaction is open.
 
-        Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do not
-        count. A group of `wait_for_group` that has left work unfinished is not idle.
+        Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do
+        not count. A group of `wait_for_group` that has left work unfinished is not idle.
         """
-        ignored = _names(ignore_topics) or None
-        self._http.get("idle", groups=_names(groups), ignore_topics=ignored, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
+        names = {"groups": _names(groups), "ignore_topics": _names(ignore_topics) or None}
+        self._http.get("idle", **names, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
 
     def wait_for_partition(
         self,
