@@ -13,7 +13,7 @@ public class Billing {
         var config = new Properties();
         config.put("bootstrap.servers", args[1]);
         if (args[0].equals("streams")) streams(config, args[2]);
-        else consumer(config, args[2]);
+        else consumer(config, args[0].equals("KIP-848"), args[2]);
     }
 
     static boolean isBilled(String order) {
@@ -25,19 +25,22 @@ public class Billing {
         return !order.equals("cancelled");
     }
 
-    static void consumer(Properties config, String variant) throws Exception {
+    static void consumer(Properties config, boolean isKip848, String variant) throws Exception {
         var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         config.put("group.id", "billing");
-        config.put("auto.commit.interval.ms", 100);
-        if (variant.equals("KIP-848")) config.put("group.protocol", "consumer");
+        if (isKip848) config.putAll(Map.of("group.protocol", "consumer", "enable.auto.commit", false));
+        else config.put("auto.commit.interval.ms", 100);
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of("orders"));
         try {
-            while (true)
-                for (var order : consumer.poll(Duration.ofMillis(100)))
+            while (true) {
+                var orders = consumer.poll(Duration.ofMillis(100));
+                for (var order : orders)
                     if (isBilled(order.value())) producer.send(new ProducerRecord<>("invoices", order.value())).get();
+                if (isKip848 && !orders.isEmpty()) consumer.commitSync();
+            }
         } finally {
-            if (variant.equals("close")) consumer.close();
+            if (isKip848 || variant.equals("close")) consumer.close();
         }
     }
 

@@ -21,7 +21,7 @@ const STORE_AFTER = `${SHORT_INTERVAL} and enable.auto.offset.store=false, and s
 const OF_LIBRARY: Readonly<Partial<Record<Library, string>>> = {
   kafkajs: 'leave autoCommit on, without an interval or a threshold',
   Platformatic: 'set autocommit: false, and call message.commit() after the handler',
-  Java: `${SHORT_INTERVAL}, unless Spring commits for you`,
+  Java: `unless Spring commits for you, ${SHORT_INTERVAL}, or with group.protocol=consumer set enable.auto.commit=false and call commitSync() after the handler`,
   librdkafka: STORE_AFTER,
   aiokafka: 'set enable_auto_commit=False, and call commit() after the handler',
   'kafka-python': 'set auto_commit_interval_ms=100',
@@ -43,7 +43,7 @@ export function commitAdvice(client: Client | undefined): string {
 }
 
 /** These commit a record only after its handler has returned, whatever their interval. */
-const COMMIT_AFTER_HANDLER: readonly (Library | undefined)[] = ['kafkajs', 'Java', 'kafka-python']
+const COMMIT_AFTER_HANDLER: readonly (Library | undefined)[] = ['kafkajs', 'kafka-python']
 
 /** Returns undefined if no setting of the client's library can be the cause of an early commit. */
 export const earlyCommitAdvice = (client: Client | undefined): string | undefined =>
