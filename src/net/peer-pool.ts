@@ -12,8 +12,8 @@ const PING_MS = 250
 
 interface Pooled {
   readonly ready: Promise<Peer>
-  /** The idle connection that is tried until `ready` settles. */
-  readonly tried: Peer | undefined
+  /** Closes the connection, and fails the requests that still wait for it. */
+  drop(): void
   /** The result of `ready`. */
   peer?: Peer
 }
@@ -66,11 +66,10 @@ export class PeerPool {
   /** Closes the connections to all addresses that are not in `addresses`. */
   retainOnly(addresses: readonly NodeAddress[]): void {
     const retained = new Set(addresses.map(keyOf))
-    for (const [name, { ready, tried }] of this.#connections) {
+    for (const [name, pooled] of this.#connections) {
       if (retained.has(name)) continue
       this.#connections.delete(name)
-      tried?.close()
-      closeOnceOpen(ready)
+      pooled.drop()
     }
   }
 
@@ -91,9 +90,22 @@ export class PeerPool {
     const open = () =>
       this.#connector.connect(address, { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs, ...this.#options })
     const isPooled = (): boolean => this.#connections.get(name) === pooled
-    const reopen = () =>
-      isPooled() ? open() : Promise.reject(new PeerError('ECLOSED', `${formatHostPort(address)} is no longer needed`))
-    const pooled: Pooled = { ready: idle ? firstWorking(idle, reopen, timeoutMs) : open(), tried: idle }
+    const dropped = () => new PeerError('ECLOSED', `the connection to ${formatHostPort(address)} is no longer needed`)
+    const opening = idle
+      ? firstWorking(idle, () => (isPooled() ? open() : Promise.reject(dropped())), timeoutMs)
+      : open()
+    let fail = (_: PeerError) => {}
+    const pooled: Pooled = {
+      ready: new Promise((resolve, reject) => {
+        fail = reject
+        opening.then(resolve, reject)
+      }),
+      drop() {
+        fail(dropped())
+        idle?.close()
+        closeOnceOpen(opening)
+      },
+    }
     this.#connections.set(name, pooled)
     pooled.ready.then(
       (peer) => {

@@ -349,6 +349,13 @@ t.test('a closed pool of peers sends nothing', async (t) => {
   t.equal(server.connections.size, 0)
 })
 
+t.test('a request that waits for its connection fails as soon as the pool drops that node', async (t) => {
+  const pool = new PeerPool({ connect: () => new Promise(() => {}) }, { clientId: 'test' })
+  const sending = pool.send({ id: 1, host: 'localhost', port: 9092 }, API_KEY.METADATA, { topics: [] }, 30_000)
+  pool.retainOnly([])
+  await t.rejects(sending, { code: 'ECLOSED' })
+})
+
 t.test('a request beyond the limit of the queue is refused, and displaces none', async (t) => {
   const { open } = await world(() => new Promise(() => {}))
   const peer = await open()
