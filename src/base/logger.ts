@@ -14,6 +14,7 @@ export type LogEvent =
   | 'doubtful-gap'
   | 'compaction'
   | 'copy-anew'
+  | 'truncation'
   | 'truncation-given-up'
   | 'move-failed'
   | 'step-back'

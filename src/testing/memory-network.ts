@@ -56,6 +56,8 @@ export class MemoryNetwork {
   readonly #blocked = new Set<string>()
   /** The hosts to which `misdirect` makes names lead. */
   readonly #names = new Map<string, string>()
+  /** The error codes of `failNewConnections`, by host. */
+  readonly #failing = new Map<string, string>()
   /** Connection attempts that are stuck on a cut network link. Calling an entry retries the attempt. */
   #stalled: (() => void)[] = []
   readonly #connections = new Set<MemoryConnection>()
@@ -114,6 +116,19 @@ export class MemoryNetwork {
   /** Makes new connections from `from` to the host `name` reach the host `to`, as an outdated DNS answer does. */
   misdirect(from: string, name: string, to: string): void {
     this.#names.set(`${from} ${name}`, to)
+  }
+
+  /** Makes the look-ups or new connections of a host fail with `code`, while its open ones work. Undefined ends that. */
+  failNewConnections(from: string, code: string | undefined): void {
+    if (code === undefined) this.#failing.delete(from)
+    else this.#failing.set(from, code)
+    this.#flow()
+  }
+
+  /** True if each host reaches each other one under its name. */
+  get isWhole(): boolean {
+    const faults = [this.#down, this.#blocked, this.#names, this.#failing, ...this.#cut.values()]
+    return faults.every(({ size }) => size === 0)
   }
 
   correctNames(): void {
@@ -217,9 +232,16 @@ export class MemoryNetwork {
       })
       const arrive = () => {
         if (expired) return
+        const code = this.#failing.get(from)
+        const isDropped = code === 'ETIMEDOUT'
+        if (code !== undefined && !isDropped) {
+          deadline.cancel()
+          reject(new NetworkError(code, `cannot connect to ${address.host}:${address.port}: ${code}`))
+          return
+        }
         // A TCP handshake needs both directions of the link. While either is cut, the connection attempt is retried
         // until it times out.
-        if (this.#isCut(from, to) || this.#isCut(to, from) || this.#isBlocked(from, to, address.port)) {
+        if (isDropped || this.#isCut(from, to) || this.#isCut(to, from) || this.#isBlocked(from, to, address.port)) {
           this.#stalled.push(arrive)
           return
         }

@@ -1,4 +1,5 @@
 import { MISSING_NOTICES } from './fetch-notices.ts'
+import { UNDONE_FIXES } from './undone-fixes.ts'
 
 /** A bug that is inserted on purpose, to check that a test or the simulator fails. */
 export interface KnownBug {
@@ -15,6 +16,7 @@ export interface KnownBug {
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   ...MISSING_NOTICES,
+  ...UNDONE_FIXES,
   {
     name: 'shortcuts-for-all-clients',
     breaks: 'a shortcut of development is granted to a client library',

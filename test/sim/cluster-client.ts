@@ -5,6 +5,7 @@ import type { System } from '../../src/base/ports.ts'
 import { Peer, PeerError, type SendOptions } from '../../src/net/peer.ts'
 import type { SaslClientAuthenticator } from '../../src/net/sasl-client-authenticator.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+import type { ApiVersions } from './client-versions.ts'
 
 const METADATA_TIMEOUT_MS = 2000
 const REQUEST_TIMEOUT_MS = 4000
@@ -25,6 +26,7 @@ export class ClusterClient {
   readonly random: SeededRandom
   readonly #system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly #bootstrap: readonly HostPort[]
+  readonly #versions: ApiVersions
   readonly #connections = new Map<string, Promise<Peer>>()
   #metadata: MetadataResponse | undefined
   #login: SaslClientAuthenticator | undefined
@@ -40,7 +42,10 @@ export class ClusterClient {
     system: Pick<System, 'network' | 'timers' | 'clock'>
     bootstrap: readonly HostPort[]
     random: SeededRandom
+    /** These win over the version that a request asks for. */
+    versions?: ApiVersions
   }) {
+    this.#versions = options.versions ?? {}
     this.name = options.name
     this.random = options.random
     this.#system = options.system
@@ -119,18 +124,31 @@ export class ClusterClient {
   ): Promise<ApiOf<Key>['response']['T']> {
     const connecting = this.#connect(address)
     try {
-      return await (await connecting).send(key, body, options)
+      return await (await connecting).send(key, body, this.#withVersion(key, options))
     } catch (error) {
       this.#drop(address, connecting)
       throw error
     }
   }
 
+  /** Sends a request that has no response. @throws PeerError */
+  async sendOneWay<Key extends ApiKey>(
+    address: HostPort,
+    key: Key,
+    body: ApiOf<Key>['request']['Input'],
+  ): Promise<void> {
+    await (await this.#connect(address)).sendOneWay(key, body, this.#withVersion(key, {}))
+  }
+
+  #withVersion(key: ApiKey, options: SendOptions): SendOptions {
+    const version = this.#versions[key]
+    return version === undefined ? options : { ...options, version }
+  }
+
   /** Sets the SASL login for all new connections, and closes the current ones. */
   authenticate(login: SaslClientAuthenticator): void {
     this.#login = login
     this.close()
-    this.#connections.clear()
   }
 
   broker(id: number): HostPort | undefined {
@@ -152,6 +170,7 @@ export class ClusterClient {
         (peer) => peer.close(),
         () => {},
       )
+    this.#connections.clear()
   }
 
   #connect(address: HostPort): Promise<Peer> {

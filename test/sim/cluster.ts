@@ -1,9 +1,9 @@
 import { PROFILE_KEY, type Profile } from '../../src/node/config/profiles.ts'
 import { REPLICA_SELECTOR } from '../../src/replica/serve/preferred-replica.ts'
-import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { CLEANUP_FLAGS } from './cleanup.ts'
 import { DISK_CRASH_FLAGS } from './disk-crashes.ts'
 import { groupFlags } from './groups/plan.ts'
+import { flagsOf } from './traits.ts'
 import type { World } from './world.ts'
 
 const MAX_VOTERS = 3
@@ -39,12 +39,9 @@ export interface ClusterPlan {
   readonly flags: readonly Readonly<Record<string, string>>[]
 }
 
-/**
- * Chooses the nodes of a simulated cluster and their configuration at random. The timeouts are short, so that many
- * elections and other events fit into a simulated minute.
- */
+/** Chooses the nodes of a simulated cluster at random, and gives them the configs of the world's traits. */
 export function planCluster(
-  random: SeededRandom,
+  { random, traits }: World,
   brokers: number,
   {
     hasTransactions = false,
@@ -59,36 +56,21 @@ export function planCluster(
   const isDynamic = random.below(3) === 0
   const losesDisk = random.below(isDynamic ? 2 : 4) === 0 && !hasDiskCrashes
   const racks = random.below(2) === 0 || hasDiskCrashes ? [] : ['r0', 'r1', 'r2']
-  const hasTwoDirs = random.below(3) === 0
-  const pick = <T>(...values: T[]) => String(values[random.below(values.length)]!)
   const shared = {
     ...(isDynamic
       ? {
           'controller.quorum.bootstrap.servers': ids.map((id) => `n${id}:9093`).join(','),
-          'controller.quorum.auto.join.enable': pick(false, false, false, true),
+          'controller.quorum.auto.join.enable': String(random.below(4) === 0),
         }
       : { 'controller.quorum.voters': voters.map((id) => `${id}@n${id}:9093`).join(',') }),
     [PROFILE_KEY]: profile,
     'controller.listener.names': 'CONTROLLER',
-    'log.dirs': hasTwoDirs ? '/data,/more' : '/data',
-    'log.flush.offset.checkpoint.interval.ms': pick(60_000, 2000),
+    ...flagsOf(traits),
     'default.replication.factor': String(Math.min(3, brokers)),
     'min.insync.replicas': String(Math.min(2, brokers)),
     'offsets.topic.num.partitions': '2',
     'offsets.topic.replication.factor': String(Math.min(3, brokers)),
     'auto.create.topics.enable': 'false',
-    'broker.session.timeout.ms': pick(2000, 4000, 9000),
-    'broker.heartbeat.interval.ms': pick(300, 500, 1000),
-    'replica.lag.time.max.ms': pick(1500, 3000, 8000),
-    'replica.fetch.backoff.ms': pick(100, 500),
-    'metadata.log.max.record.bytes.between.snapshots': pick(20_971_520, 3000, 10_000),
-    'metadata.max.retention.ms': pick(604_800_000, 5000),
-    // With a limit of 1 byte, each fetch returns a single batch.
-    'controller.quorum.fetch.max.bytes': pick(1_048_576, 400, 1),
-    'controller.quorum.fetch.snapshot.max.bytes': pick(1_048_576, 700),
-    'metadata.max.idle.interval.ms': pick(500, 1000, 3000),
-    'odradek.fast.failover.enable': pick(true, true, true, false),
-    'num.replica.fetchers': pick(1, 2),
     ...(hasTransactions && {
       'transaction.state.log.num.partitions': '2',
       'transaction.state.log.replication.factor': String(Math.min(3, brokers)),

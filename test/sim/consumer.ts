@@ -22,7 +22,7 @@ const NEARBY_FETCHES = 20
 
 type Answer = FetchResponse['responses'][number]['partitions'][number]
 
-const RETRIABLE: readonly ErrorCode[] = [
+export const RETRIABLE: readonly ErrorCode[] = [
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,

@@ -103,6 +103,7 @@ export function crashAtDiskOperation(
     const event = crash === 'written' ? 'kills at disk operations' : 'power failures at disk operations'
     world.count(event)
     if (kind === 'remove' || kind === 'rename') world.count(`${event} that remove or rename`)
+    if (kind === 'truncate' && path.endsWith('.log')) world.count('crashes at the cut of a segment')
     world.trace.note('nemesis', `crashes ${node.host} before ${kind} ${path}`)
     onCrash()
     return crash

@@ -1,34 +1,8 @@
-import type { SimNode } from './sim-node.ts'
 import { Violation } from './violation.ts'
-import type { World } from './world.ts'
-
-/** Parts of the log lines that report damaged or lost records, or that ask for an operator. */
-export const ALARMS = [
-  'are damaged',
-  'is damaged',
-  'damaged record',
-  'damaged partition',
-  'damaged leader epoch',
-  'cannot repair a file',
-  'records are lost',
-  'records are missing',
-  'the directory of a log is missing',
-  'may have been committed',
-  'gave up records',
-  'no replica has the oldest',
-  'storage recover',
-  'rebuilt the metadata',
-  'no metadata is left',
-]
-
-interface Line {
-  readonly node: SimNode
-  readonly message: string
-  readonly fields: Readonly<Record<string, unknown>>
-}
+import type { NodeEvent, World } from './world.ts'
 
 /** The reports that a node cannot avoid, although no record of a partition is damaged. Other checkers prove that nothing is lost. */
-const LEGAL: Readonly<Record<string, (line: Line, withoutClean: ReadonlySet<string>) => boolean>> = {
+const LEGAL: Readonly<Record<string, (report: NodeEvent, withoutClean: ReadonlySet<string>) => boolean>> = {
   'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
     node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
   'uncommitted records set aside after an election without a clean replica': ({ fields }, withoutClean) =>
@@ -38,9 +12,10 @@ const LEGAL: Readonly<Record<string, (line: Line, withoutClean: ReadonlySet<stri
 /** Fails a run that damages no record if a node reports damage or loss. Counts the legal reports by kind. */
 export function forbidAlarms(world: World, isUndamaged = (): boolean => true): void {
   const withoutClean = watchCleanReplicas(world)
-  world.logReaders.push((node, message, fields) => {
-    if (!ALARMS.some((alarm) => message.includes(alarm)) || !isUndamaged()) return
-    const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!({ node, message, fields }, withoutClean))
+  world.eventReaders.push((report) => {
+    const { node, event, message, fields } = report
+    if ((event !== 'damage' && event !== 'loss-quarantined') || !isUndamaged()) return
+    const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!(report, withoutClean))
     if (kind !== undefined) world.count(`legal: ${kind}`)
     else world.fail(new Violation('false alarm', `${node.host}: ${message} ${JSON.stringify(fields)}`))
   })

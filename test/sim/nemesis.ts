@@ -1,4 +1,5 @@
 import { DiskError } from '../../src/base/disk.ts'
+import type { LogEvent } from '../../src/base/logger.ts'
 import type { CrashKind } from '../../src/testing/memory-disk.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { DIR_FAULTS, INJECTED, isEmptying } from './dir-fault.ts'
@@ -6,13 +7,12 @@ import { AIMS, crashAtDiskOperation, pickAim, RECOVERY } from './disk-crashes.ts
 import { isFullyReplicated } from './fully-replicated.ts'
 import { passForOtherProgram } from './other-program.ts'
 import { type SimNode, STOP_LIMIT_MS } from './sim-node.ts'
-import type { World } from './world.ts'
+import { type NodeEvent, USUAL_JITTER_MS, type World } from './world.ts'
 
-/**
- * Matches the log lines that report a vote, an election or an ISR change. A fault at such a moment is the most likely
- * to reveal a bug.
- */
-const CRITICAL_MOMENT = /^(ISR change proposed|the metadata quorum|is the active controller)/
+/** A fault at a vote, an election or an ISR change is the most likely to reveal a bug. */
+const CRITICAL_MOMENTS: readonly LogEvent[] = ['isr-proposal', 'quorum-change']
+const TRUNCATION_STALL_MS = 6000
+const CONNECT_ERRORS = ['EAI_AGAIN', 'ENOTFOUND', 'EMFILE', 'ETIMEDOUT']
 /** The simulation wipes a voter's disk only in quorums of at least this size. */
 const MIN_VOTERS = 3
 /** The mean time between faults, for the simulation mode in which nodes crash during disk I/O. */
@@ -69,25 +69,28 @@ export class Nemesis {
   }
 
   start(): void {
-    this.#world.onNodeLog = (node, what) => this.#onNodeLog(node, what)
+    this.#world.eventReaders.push((event) => this.#onEvent(event))
     this.resume()
     this.#next()
   }
 
   resume(): void {
     this.#isPaused = false
+    this.#world.mayStall = true
     this.#world.trace.note('nemesis', 'resumes')
   }
 
   /** Ends all faults at once, and injects none until `resume`. */
   pause(): void {
     this.#isPaused = true
+    this.#world.mayStall = false
     this.#world.trace.note('nemesis', 'pauses')
     for (const undo of [...this.#active]) undo()
     this.#world.network.healAll()
     this.#world.network.correctNames()
     this.#world.extraLatencyMs.clear()
     for (const node of this.#world.nodes) {
+      node.stallsMs.clear()
       node.repairDir()
       node.disk.hook = undefined
       node.crashBefore = undefined
@@ -111,18 +114,24 @@ export class Nemesis {
     })
   }
 
-  /**
-   * Handles a log line of a node. If the line reports a vote, an election or an ISR change, a fault is sometimes
-   * injected into that node, at once or shortly afterwards.
-   */
-  #onNodeLog(node: SimNode, what: string): void {
-    if (
-      this.#isPaused ||
-      this.#criticalMomentOdds === 0 ||
-      !CRITICAL_MOMENT.test(what) ||
-      this.#random.below(this.#criticalMomentOdds) > 0
-    )
-      return
+  /** At a critical moment, sometimes injects a fault into the node, at once or shortly afterwards. */
+  #onEvent({ node, event, fields }: NodeEvent): void {
+    if (this.#isPaused) return
+    const odds = this.#criticalMomentOdds
+    if (event === 'truncation') this.#disturbTruncation(node, String(fields.dir))
+    else if (CRITICAL_MOMENTS.includes(event) && odds > 0 && this.#random.below(odds) === 0) this.#strikeSoon(node)
+  }
+
+  /** The truncation of a small log ends before anything else can happen, unless the disk stalls. */
+  #disturbTruncation(node: SimNode, dir: string): void {
+    const replica = [...(node.components?.broker?.replicas.partitions() ?? [])].find(({ log }) => log.dir === dir)
+    if (replica === undefined || this.#random.below(2) === 0) return
+    node.stallsMs.set(dir, this.#random.below(TRUNCATION_STALL_MS))
+    const leader = this.#world.nodes[replica.leader - 1]
+    if (leader !== undefined && this.#random.below(2) === 0) this.#strikeSoon(leader)
+  }
+
+  #strikeSoon(node: SimNode): void {
     const faults = [this.#kill, this.#killAndRestart, this.#killAndRestart, this.#pause, this.#cutOff]
     const fault = faults[this.#random.below(faults.length)]!
     this.#world.time.after(this.#random.below([2, 20, 200][this.#random.below(3)]!), () => {
@@ -179,6 +188,7 @@ export class Nemesis {
       { weight: weight(), begin: () => this.#resetConnections() },
       { weight: weight(), begin: () => this.#misdirectNames() },
       { weight: weight(), begin: () => this.#slowNetwork() },
+      { weight: weight(), begin: () => this.#failNewConnections(this.#node()) },
       { weight: skipsFaults ? random.below(2) : 1, begin: () => this.#failWrites(this.#node()) },
       { weight: weight(), begin: () => this.#breakDir(this.#node()) },
       { weight: weight(), begin: () => this.#runOtherProgram(this.#node()) },
@@ -405,6 +415,7 @@ export class Nemesis {
   /** Makes the names of the nodes lead to each other's addresses, and breaks the connections so that this matters. */
   #misdirectNames(): () => void {
     const { nodes, network } = this.#world
+    this.#world.count('misdirected names')
     for (const { host: name } of nodes) {
       const { host: to } = this.#node()
       this.#note(`leads the name ${name} to ${to}`)
@@ -419,12 +430,21 @@ export class Nemesis {
     }
   }
 
+  #failNewConnections({ host }: SimNode): () => void {
+    const { network } = this.#world
+    const code = this.#random.pick(CONNECT_ERRORS)
+    this.#note(`makes new connections of ${host} fail with ${code}`)
+    this.#world.count('failures of new connections')
+    network.failNewConnections(host, code)
+    return () => network.failNewConnections(host, undefined)
+  }
+
   #slowNetwork(): () => void {
     const before = this.#world.jitterMs
     this.#world.jitterMs = [20, 100, 400][this.#random.below(3)]!
     this.#note(`delays all messages by up to ${this.#world.jitterMs} ms`)
     return () => {
-      this.#world.jitterMs = 2
+      this.#world.jitterMs = USUAL_JITTER_MS
       this.#note(`ends the delay of all messages (${before})`)
     }
   }
@@ -439,6 +459,7 @@ export class Nemesis {
     this.#note(`makes writes of ${node.host} fail with ${code}`)
     node.disk.hook = ({ kind, path, bytes }) => {
       if (kind !== 'write') return undefined
+      this.#world.count('failed writes')
       const error = new DiskError(code, `cannot write ${path}: ${code}`, INJECTED)
       return this.#random.below(2) === 0 ? error : { written: this.#random.below(bytes + 1), error }
     }

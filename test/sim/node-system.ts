@@ -3,14 +3,15 @@ import type { Disk, DiskFile } from '../../src/base/disk.ts'
 import type { Listening, Network, Socket, SocketHandlers } from '../../src/base/network.ts'
 import type { System } from '../../src/base/ports.ts'
 import type { Clock, Timers } from '../../src/base/time.ts'
-import type { ManualTime } from '../../src/testing/manual-time.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import type { MemoryBucket } from '../../src/testing/memory-object-store.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+import type { ProcessTime } from './busy-time.ts'
 import type { PausableCalls } from './pausable-calls.ts'
 
 export interface NodeSystemOptions {
-  time: ManualTime
+  time: ProcessTime
+  limits: System['limits']
   network: Network
   disk: MemoryDisk
   bucket: MemoryBucket
@@ -21,13 +22,17 @@ export interface NodeSystemOptions {
   firstCorrelationId: number
   /** Speed of the machine's clock, relative to simulated time. */
   clockRate: number
-  /** The amount by which the machine's wall clock initially differs from simulated time. */
-  wallOffsetMs: number
+  /** What the machine's wall clock showed when the simulation began. */
+  startMs: number
   /** Duration of the next asynchronous disk operation, such as an fsync or a read that is not cached. */
-  diskMs(): number
+  diskMs(path: string): number
+  /** Whether the next such operation takes effect at its start, and not at its end. */
+  actsEarly(): boolean
   delivered(bytes: number): void
   /** Called before a file or directory is renamed. */
   renaming(from: string, to: string): void
+  /** Called before a directory is created or renamed. */
+  changingFolder?(): void
   written(path: string, buffers: readonly Uint8Array[]): void
 }
 
@@ -49,10 +54,10 @@ export class NodeSystem implements System {
   readonly network: Network
   readonly openObjectStore: System['openObjectStore']
   readonly firstCorrelationId: number
+  readonly limits: System['limits']
 
   constructor(options: NodeSystemOptions) {
-    const { time, network, random, calls, clockRate, wallOffsetMs, diskMs, delivered } = options
-    const startMs = time.wallMs() - time.monotonicMs() + wallOffsetMs
+    const { time, network, random, calls, clockRate, startMs, delivered } = options
     this.clock = {
       wallMs: () => Math.floor(startMs + time.monotonicMs() * clockRate),
       monotonicMs: () => time.monotonicMs() * clockRate,
@@ -62,10 +67,11 @@ export class NodeSystem implements System {
       soon: (task) => time.soon(() => calls.run(task)),
     }
     this.random = random
+    this.limits = options.limits
     this.firstCorrelationId = options.firstCorrelationId
     this.openObjectStore = async () => options.bucket.open(this.timers, options.host)
     this.network = pausableNetwork(network, calls, delivered)
-    this.disk = slowDisk(options, () => new Promise((done) => this.timers.after(diskMs(), done)))
+    this.disk = slowDisk(options, delayedBy(this.timers, options))
   }
 }
 
@@ -111,15 +117,23 @@ class PausableSocket implements Socket {
     return this.#socket.queuedBytes
   }
 
-  handle({ onData, onDrain, onClose }: SocketHandlers): void {
+  handle({ onData, onDrain, onClose, space }: SocketHandlers): void {
     const calls = this.#calls
+    let into: Buffer | undefined
+    const deliver = (bytes: Buffer) => {
+      for (let at = 0; at < bytes.length; into = space?.()) {
+        const part = into?.subarray(0, bytes.copy(into, 0, at)) ?? bytes.subarray(at)
+        at += part.length
+        onData(part)
+      }
+    }
     this.#socket.handle({
       onData: (chunk) => {
         this.#delivered(chunk.length)
         // The chunk is valid only until this callback returns, but `calls.run` may queue the call of `onData` for
         // later. So `onData` gets a copy.
         const copy = Buffer.from(chunk)
-        calls.run(() => onData(copy))
+        calls.run(() => deliver(copy))
       },
       onDrain: () => calls.run(onDrain),
       onClose: (error) => calls.run(() => onClose(error)),
@@ -147,23 +161,54 @@ class PausableSocket implements Socket {
   }
 }
 
+type Delayed = <T>(path: string, operation: () => T) => Promise<T>
+
 /**
- * Returns a disk that delays its asynchronous operations. An operation takes effect only after the delay, and is lost
- * if the node crashes before then.
+ * An operation that acts at its end is lost if the node crashes meanwhile. One that acts at its start misses what is
+ * written meanwhile. A disk promises neither.
  */
-function slowDisk({ disk, host, renaming, written }: NodeSystemOptions, wait: () => Promise<void>): Disk {
+export function delayedBy(
+  timers: Timers,
+  { diskMs, actsEarly }: Pick<NodeSystemOptions, 'diskMs' | 'actsEarly'>,
+): Delayed {
+  return async (path, operation) => {
+    const wait = () => new Promise<void>((done) => timers.after(diskMs(path), done))
+    if (!actsEarly()) {
+      await wait()
+      return operation()
+    }
+    try {
+      return operation()
+    } finally {
+      await wait()
+    }
+  }
+}
+
+/** Returns a disk that delays its asynchronous operations. */
+export function slowDisk(
+  {
+    disk,
+    host,
+    renaming,
+    changingFolder,
+    written,
+  }: Pick<NodeSystemOptions, 'disk' | 'host' | 'renaming' | 'changingFolder' | 'written'>,
+  delayed: Delayed,
+): Disk {
   return {
-    open: (path, options) => slowFile(disk.open(path, options), wait, written),
+    open: (path, options) => slowFile(disk.open(path, options), delayed, written),
     exists: (path) => disk.exists(path),
     stat: (path) => disk.stat(path),
-    makeDir: (path) => disk.makeDir(path),
-    list: (path) => disk.list(path),
-    listAsync: async (path) => {
-      await wait()
-      return disk.list(path)
+    makeDir: (path) => {
+      if (!disk.exists(path)) changingFolder?.()
+      disk.makeDir(path)
     },
+    list: (path) => disk.list(path),
+    listAsync: (path) => delayed(path, () => disk.list(path)),
     rename: (from, to) => {
       renaming(from, to)
+      if (disk.stat(from)?.isDirectory) changingFolder?.()
       disk.rename(from, to)
     },
     remove: (path) => disk.remove(path),
@@ -172,16 +217,13 @@ function slowDisk({ disk, host, renaming, written }: NodeSystemOptions, wait: ()
     readFile: (path) => disk.readFile(path),
     replaceFile: (path, data, options) => disk.replaceFile(path, data, options),
     syncDir: (path) => disk.syncDir(path),
-    syncDirAsync: async (path) => {
-      await wait()
-      disk.syncDir(path)
-    },
+    syncDirAsync: (path) => delayed(path, () => disk.syncDir(path)),
     space: (path) => disk.space(path),
     lock: (path) => disk.lock(path, host),
   }
 }
 
-function slowFile(file: DiskFile, wait: () => Promise<void>, written: NodeSystemOptions['written']): DiskFile {
+function slowFile(file: DiskFile, delayed: Delayed, written: NodeSystemOptions['written']): DiskFile {
   return {
     path: file.path,
     underlying: file.underlying,
@@ -191,16 +233,10 @@ function slowFile(file: DiskFile, wait: () => Promise<void>, written: NodeSystem
       written(file.path, buffers)
     },
     read: (position, into) => file.read(position, into),
-    readAsync: async (position, into) => {
-      await wait()
-      return file.read(position, into)
-    },
+    readAsync: (position, into) => delayed(file.path, () => file.read(position, into)),
     truncate: (size) => file.truncate(size),
     sync: () => file.sync(),
-    syncAsync: async () => {
-      await wait()
-      file.sync()
-    },
+    syncAsync: () => delayed(file.path, () => file.sync()),
     close: () => file.close(),
   }
 }

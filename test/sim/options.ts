@@ -36,8 +36,8 @@ const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--reaches EVE
   --brokers B   number of nodes, 1 to 7 (default: 3 to 5, chosen by the seed)
   --transactions  transactional producers and read_committed consumers in every seed (default: in half of them)
   --cleanup     topics with retention and compaction in every seed (default: in half of them)
-  --groups      a consumer group, a share group and a streams group on three nodes, with few other clients
-                (default: these groups in a third of the seeds, beside all other clients)
+  --groups      a classic, a consumer, a share and a streams group on three nodes, with few other clients
+                (default: the last three in a third of the seeds, beside all other clients)
   --disk-crashes  kills and power failures before single disk operations, on three nodes with transactions and
                 compaction whose replicas often copy a log anew (default: one of many faults)
   --disk-damage   flipped bits, zeros, read errors, and cut, lost or outdated files and disks, on three nodes;

@@ -36,11 +36,8 @@ export interface PoolOptions {
   report(report: SeedReport): boolean
 }
 
-/**
- * The time limit for the simulation run of one seed, in real seconds. The pool counts the ticks of a one-second timer
- * instead of reading a clock, so the time during which the simulator is suspended does not count.
- */
-const HUNG_SECONDS = 120
+/** The worker kills itself when one seed has taken this much CPU time. A busy machine therefore fails no seed. */
+export const MAX_CPU_SECONDS = 120
 
 /**
  * The Node.js flags for the worker processes. Stack traces are off, since faults cause thousands of errors. To get
@@ -82,7 +79,6 @@ export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOpti
 function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
   return new Promise((resolve) => {
     const settle = (report: SeedReport) => {
-      clearInterval(limit)
       child.removeAllListeners()
       resolve(report)
     }
@@ -96,11 +92,13 @@ function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
         counts: {},
         violation: { kind: 'crash', message },
       })
-    let seconds = 0
-    const limit = setInterval(() => {
-      if (++seconds === HUNG_SECONDS) lost(`the worker has not finished after ${HUNG_SECONDS} s`)
-    }, 1000)
-    child.once('exit', (code) => lost(`the worker exited with code ${code}`))
+    child.once('exit', (code, signal) =>
+      lost(
+        signal === 'SIGKILL'
+          ? `the worker was killed, as it is after ${MAX_CPU_SECONDS} s of CPU time`
+          : `the worker exited with code ${code ?? signal}`,
+      ),
+    )
     child.once('message', settle)
     child.send(task)
   })

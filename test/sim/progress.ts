@@ -1,5 +1,5 @@
 import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
-import type { World } from './world.ts'
+import { USUAL_JITTER_MS, type World } from './world.ts'
 
 /**
  * Describes what is still wrong with the cluster, such as a node that is down. The list is empty if the cluster is
@@ -18,6 +18,14 @@ export function findUnhealthy(world: World): string[] {
   }
   missing.push(...partitionsMissing(image))
   return missing
+}
+
+/** Returns whether no fault is in effect, and the cluster is healthy. */
+export function isCalm(world: World): boolean {
+  const { nodes, network, extraLatencyMs, jitterMs, stalledUntilMs, time } = world
+  const isSlow = extraLatencyMs.size > 0 || jitterMs > USUAL_JITTER_MS || stalledUntilMs > time.monotonicMs()
+  const hasSickNode = nodes.some(({ isPaused, hasBrokenDir }) => isPaused || hasBrokenDir)
+  return network.isWhole && !isSlow && !hasSickNode && findUnhealthy(world).length === 0
 }
 
 function partitionsMissing(image: MetadataImage): string[] {

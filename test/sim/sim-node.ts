@@ -1,7 +1,7 @@
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { decodeMetaProperties } from '../../protocol/checkpoint/meta-properties.ts'
 import { DiskError } from '../../src/base/disk.ts'
-import type { Logger } from '../../src/base/logger.ts'
+import type { LogEvent, Logger } from '../../src/base/logger.ts'
 import type { System } from '../../src/base/ports.ts'
 import { KillableSystem } from '../../src/entry/library/killable-system.ts'
 import { SUPPORTED_FEATURES } from '../../src/metadata/features.ts'
@@ -12,12 +12,16 @@ import { Node } from '../../src/node/node.ts'
 import type { NodeComponents } from '../../src/node/node-components.ts'
 import { type FirstVoters, formatStorage } from '../../src/node/storage/format-storage.ts'
 import { type CrashKind, type DiskOperation, MemoryDisk } from '../../src/testing/memory-disk.ts'
+import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { BusyTime } from './busy-time.ts'
 import { breakDir, type DirFault } from './dir-fault.ts'
 import { NodeSystem } from './node-system.ts'
 import { PausableCalls } from './pausable-calls.ts'
 import { Violation } from './violation.ts'
 import type { World } from './world.ts'
 
+/** Each stall of a disk lasts up to one of these times. */
+const STALLS_MS = [50, 50, 300, 300, 300, 1500, 1500, 6000]
 const META_FILE = 'meta.properties'
 /**
  * The delay between attempts to restore a broken log directory. The node may have created a new directory at the same
@@ -99,6 +103,8 @@ export class SimNode {
   bootCount = 0
   /** Added to the time of each sync and each read that is not cached. */
   diskDelayMs = 0
+  /** The next sync or read in each of these folders stalls for the given time. */
+  readonly stallsMs = new Map<string, number>()
   /**
    * Called before each operation that changes the disk. To crash the node before that operation, the callback returns
    * the kind of crash.
@@ -457,10 +463,13 @@ export class SimNode {
   }
 
   #system(host: string): NodeSystem {
-    const { time, network, random, trace } = this.#world
+    const { time, network, random, trace, traits } = this.#world
+    const { workOdds, folderMs, actsEarly } = traits.machines
     const diskRandom = random.fork()
+    const busy = workOdds > 0 ? new BusyTime(time, random.fork(), workOdds) : undefined
     return new NodeSystem({
-      time,
+      time: busy ?? time,
+      limits: traits.limits,
       network: network.host(host),
       disk: this.disk,
       host,
@@ -469,8 +478,12 @@ export class SimNode {
       bucket: this.#world.bucket,
       firstCorrelationId: this.#world.firstCorrelationId,
       clockRate: this.#clockRate,
-      wallOffsetMs: this.#wallOffsetMs,
-      diskMs: () => this.diskDelayMs + (diskRandom.below(50) === 0 ? 100 : 0.2 + diskRandom.below(30) / 10),
+      startMs: time.wallMs() - time.monotonicMs() + this.#wallOffsetMs,
+      actsEarly: () => actsEarly && diskRandom.below(2) === 0,
+      diskMs: (path) =>
+        this.diskDelayMs +
+        this.#stallMs(path, diskRandom) +
+        (diskRandom.below(50) === 0 ? 100 : 0.2 + diskRandom.below(30) / 10),
       delivered: (bytes) => {
         trace.mix(this.id)
         trace.mix(bytes)
@@ -478,10 +491,26 @@ export class SimNode {
       written: (path, buffers) => {
         if (!this.#calls.isHalted) this.#world.onWrite(this, path, buffers)
       },
+      changingFolder: () => busy?.spend(diskRandom.below(folderMs + 1)),
       renaming: (from, to) => {
         if (!this.#calls.isHalted) this.#world.onRename(this, from, to)
       },
     })
+  }
+
+  #stallMs(path: string, random: SeededRandom): number {
+    const world = this.#world
+    if (!world.mayStall) return 0
+    const { stallOdds } = world.traits.machines
+    const isUnlucky = stallOdds > 0 && random.below(stallOdds) === 0
+    const stallMs = this.stallsMs.get(dirname(path)) ?? (isUnlucky ? random.below(random.pick(STALLS_MS)) : 0)
+    this.stallsMs.delete(dirname(path))
+    if (stallMs >= 1000) {
+      world.count('stalls of a disk for seconds')
+      world.trace.note(this.host, `stalls on ${path} for ${stallMs} ms`)
+    }
+    world.stalledUntilMs = Math.max(world.stalledUntilMs, world.time.monotonicMs() + stallMs)
+    return stallMs
   }
 
   #note(what: string, fields?: object): void {
@@ -490,10 +519,12 @@ export class SimNode {
   }
 
   #logger(base: object): Logger {
-    const log = (message: string, fields?: object) => {
+    const log = (message: string, own?: object, event?: LogEvent) => {
       if (this.#calls.isHalted) return
-      this.#note(message, { ...base, ...fields })
-      this.#world.readLogLine(this, message, { ...base, ...fields })
+      const fields = { ...base, ...own }
+      this.#note(message, fields)
+      this.#world.readLogLine(this, message, fields)
+      if (event !== undefined) this.#world.report({ node: this, event, message, fields })
     }
     return {
       error: log,

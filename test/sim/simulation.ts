@@ -1,5 +1,8 @@
 import type { Profile } from '../../src/node/config/profiles.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { CoordinatorChecker } from './checkers/coordinator-checker.ts'
+import { DeadlineChecker, findUnfinished } from './checkers/deadline-checker.ts'
+import { DeletedTopicChecker } from './checkers/deleted-topic-checker.ts'
 import { FetchChecker } from './checkers/fetch-checker.ts'
 import { ImageChecker } from './checkers/image-checker.ts'
 import { PartitionChecker } from './checkers/partition-checker.ts'
@@ -13,6 +16,7 @@ import { runDiskDamage } from './disk-damage/run.ts'
 import { forbidAlarms } from './false-alarms.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
 import type { History } from './history.ts'
+import { MixedWorkload } from './mixed/mixed-workload.ts'
 import { Nemesis } from './nemesis.ts'
 import { finished, until } from './phases.ts'
 import { findUnhealthy } from './progress.ts'
@@ -85,7 +89,8 @@ export interface Outcome {
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const { seed, keepAll = false } = options
-  const world = new World(seed, { keepAll })
+  const world = new World(seed, { keepAll, hasTraits: true })
+  world.trace.note('simulation', 'traits', world.traits)
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)
   const { partitions } = await run(world, options)
@@ -116,7 +121,7 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
   const { random } = world
   const transactions = (random.below(2) === 0 && !isLight) || options.transactions === true || diskCrashes
   const cleanup = (random.below(2) === 0 && !isLight) || options.cleanup === true || diskCrashes
-  const plan = planCluster(random, brokers ?? (isLight || diskCrashes ? 3 : 3 + random.below(3)), {
+  const plan = planCluster(world, brokers ?? (isLight || diskCrashes ? 3 : 3 + random.below(3)), {
     hasTransactions: transactions,
     hasCleanup: cleanup,
     hasGroups: isLight || (seed % 3 === 0 && !diskCrashes),
@@ -130,6 +135,9 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
     new PartitionChecker(world),
     new ImageChecker(),
     new PlacementChecker(world),
+    new DeletedTopicChecker(world),
+    new CoordinatorChecker(world),
+    new DeadlineChecker(world),
   )
   const topics = planTopics(random, plan)
   if (hasQuietTopic(seed) && !isLight && !diskCrashes)
@@ -162,11 +170,14 @@ async function runPhases(
   for (const node of world.nodes) world.time.after(world.random.below(300), () => node.boot())
   await until(world, 'start', () => findUnhealthy(world))
   if (!(await finished(world, 'topic creation', workload.start()))) return
+  const mixed = new MixedWorkload(world, workload)
+  if (!options.groups && !(await finished(world, 'mixed topics', mixed.start()))) return
   nemesis.start()
   if (!options.groups) scripts.start()
   await world.run(options.minutes * 60_000)
   if (world.violation) return
   workload.stopOperating()
+  const stopping = mixed.stop()
   scripts.end()
   nemesis.pause()
   await until(world, 'recovery', () => {
@@ -183,7 +194,15 @@ async function runPhases(
   if (world.violation) return
   if (workload.transactions) await finishTransactions(world, workload.transactions)
   if (world.violation) return
-  await until(world, 'groups', () => workload.groups?.unsettled() ?? [])
+  await until(world, 'groups', () =>
+    [workload.groups, workload.classicGroup].flatMap((each) => each?.unsettled() ?? []),
+  )
+  await finished(
+    world,
+    'mixed clients',
+    stopping.then(() => mixed.verify()),
+  )
+  await until(world, 'moves', () => findUnfinished(world))
   await finished(world, 'verification', workload.verify(), VERIFIED_WITHIN_MS)
 }
 

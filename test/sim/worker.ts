@@ -1,6 +1,11 @@
+import { Worker } from 'node:worker_threads'
+import { cpuMs } from '../planted/watchdog.ts'
 import { runCrashPoints } from './crash-points/crash-points.ts'
-import type { SeedReport, SeedTask } from './pool.ts'
+import { MAX_CPU_SECONDS, type SeedReport, type SeedTask } from './pool.ts'
 import { simulate } from './simulation.ts'
+
+const watchdog = new Worker(new URL('../planted/watchdog.js', import.meta.url), { execArgv: [] })
+watchdog.unref()
 
 /**
  * This file runs as a worker process of the simulator. For each seed that the parent process sends, it runs a
@@ -8,6 +13,9 @@ import { simulate } from './simulation.ts'
  */
 process.on('message', async (task: SeedTask) => {
   const { seed } = task
+  watchdog.postMessage(cpuMs() + 1000 * MAX_CPU_SECONDS)
+  // A run that waits for a promise which nothing settles takes no CPU time. Without the channel, it ends the process.
+  process.channel!.unref()
   const outcome = task.crashPoints
     ? { hash: 0, simulatedMs: 0, acknowledged: 0, counts: {}, ...(await runCrashPoints(seed)) }
     : { crashPoints: 0, ...(await simulate(task)) }
@@ -21,5 +29,6 @@ process.on('message', async (task: SeedTask) => {
     counts,
     ...(violation && { violation: { kind: violation.kind, message: violation.message } }),
   }
+  process.channel!.ref()
   process.send!(report)
 })

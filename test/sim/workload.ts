@@ -4,9 +4,12 @@ import { GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from
 import type { HostPort } from '../../src/base/network.ts'
 import { Admin } from './admin.ts'
 import { checkExpired, checkNewest, isCleaned, isCompacted } from './cleanup.ts'
+import { type ApiVersions, KAFKAJS_VERSIONS } from './client-versions.ts'
 import type { ClusterPlan } from './cluster.ts'
 import { attempt, ClusterClient } from './cluster-client.ts'
 import { Consumer } from './consumer.ts'
+import { classicGroup } from './groups/classic-member.ts'
+import type { SimulatedGroup } from './groups/group.ts'
 import { GroupWorkload } from './groups/group-workload.ts'
 import { GROUP_TOPICS } from './groups/plan.ts'
 import { History, type PartitionHistory } from './history.ts'
@@ -40,6 +43,7 @@ export class Workload {
   readonly consumers: Consumer[] = []
   readonly transactions: TransactionWorkload | undefined
   readonly groups: GroupWorkload | undefined
+  readonly classicGroup: SimulatedGroup | undefined
   readonly #world: World
   readonly #bootstrap: readonly HostPort[]
   readonly #topics: readonly TopicPlan[]
@@ -64,6 +68,8 @@ export class Workload {
     this.#plan = { isDynamic, losesDisk, racks, isLight, hasDiskCrashes }
     this.#topics = topics
     this.#bootstrap = world.nodes.map(({ host }) => ({ host, port: 9092 }))
+    if (topics.length > 0 && (world.traits.clients.hasClassicGroup || isLight))
+      this.classicGroup = classicGroup(world, topics.slice(0, 2), (name) => this.drawnClient(name))
     if (hasGroups) {
       this.groups = new GroupWorkload(world, {
         history: this.history,
@@ -84,10 +90,16 @@ export class Workload {
     })
   }
 
-  client(name: string): ClusterClient {
+  /** Returns a client that has the versions of kafkajs if the seed says so. */
+  drawnClient(name: string): ClusterClient {
+    const { traits, random } = this.#world
+    return this.client(name, traits.clients.hasKafkajsVersions && random.below(4) > 0 ? KAFKAJS_VERSIONS : {})
+  }
+
+  client(name: string, versions: ApiVersions = {}): ClusterClient {
     const { time, network, random, firstCorrelationId } = this.#world
     const system = { timers: time, clock: time, network: network.host(name), firstCorrelationId }
-    const client = new ClusterClient({ name, system, bootstrap: this.#bootstrap, random: random.fork() })
+    const client = new ClusterClient({ name, system, bootstrap: this.#bootstrap, random: random.fork(), versions })
     this.#clients.push(client)
     return client
   }
@@ -102,12 +114,13 @@ export class Workload {
     }
     await this.transactions?.start(admin)
     await this.groups?.start(admin)
+    this.classicGroup?.start()
     const operator = this.client('operator')
     const { isDynamic, losesDisk } = this.#plan
     this.#operator = new Admin(this.#world, operator, {
       topics: [
         ...this.#topics.map(({ name }) => name),
-        ...(this.transactions || this.groups ? [GROUP_METADATA_TOPIC] : []),
+        ...(this.transactions || this.groups || this.classicGroup ? [GROUP_METADATA_TOPIC] : []),
         ...(this.transactions ? [TRANSACTION_STATE_TOPIC] : []),
         ...(this.groups ? [SHARE_STATE_TOPIC] : []),
       ],
@@ -125,6 +138,7 @@ export class Workload {
    */
   stopOperating(): void {
     this.groups?.calm()
+    this.classicGroup?.calm()
     this.#operator?.stop()
   }
 

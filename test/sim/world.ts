@@ -1,4 +1,5 @@
 import { DiskError } from '../../src/base/disk.ts'
+import type { LogEvent, LogFields } from '../../src/base/logger.ts'
 import { loopTurn } from '../../src/base/system/time.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
@@ -9,6 +10,7 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { INJECTED } from './dir-fault.ts'
 import { SimNode, type SimNodeOptions } from './sim-node.ts'
 import { Trace } from './trace.ts'
+import { drawTraits, NO_TRAITS, type Traits } from './traits.ts'
 import { Violation } from './violation.ts'
 
 /**
@@ -17,18 +19,29 @@ import { Violation } from './violation.ts'
  */
 const MIN_RANGE_BYTES = 512
 
+export const USUAL_JITTER_MS = 2
+
 /** The simulator yields to the real event loop of Node.js each time it has simulated this many milliseconds. */
 const SLICE_MS = 250
 
-/** The simulator counts how often the nodes log a line that starts with one of these texts. */
-const COUNTED_LINES = [
-  ['copying a compacted log anew', 'copies anew'],
-  ['quarantined records that may', 'losses set aside'],
-  ['quarantined records as a', 'precautions set aside'],
-  ['this broker hands its partitions over', 'step-backs'],
-  ['compacted a log', 'compactions'],
-  ['a log has a gap that compaction or retention', 'doubtful gaps'],
-] as const
+/** The events of nodes that the simulator counts, with the names of their counts. */
+const COUNTED_EVENTS: Partial<Record<LogEvent, string>> = {
+  'copy-anew': 'copies anew',
+  'loss-quarantined': 'losses set aside',
+  'precaution-quarantined': 'precautions set aside',
+  'step-back': 'step-backs',
+  compaction: 'compactions',
+  'doubtful-gap': 'doubtful gaps',
+  truncation: 'truncations',
+  'truncation-given-up': 'truncations that are given up',
+}
+
+export interface NodeEvent {
+  readonly node: SimNode
+  readonly event: LogEvent
+  readonly message: string
+  readonly fields: LogFields
+}
 
 /** Verifies invariants of the cluster each time the simulation has advanced. */
 export interface Checker {
@@ -46,6 +59,7 @@ export interface Checker {
 export class World {
   readonly time = new ManualTime()
   readonly random: SeededRandom
+  readonly traits: Traits
   /** In a third of the seeds, the ids of each connection wrap within its first 20 requests. */
   readonly firstCorrelationId: number
   readonly network: MemoryNetwork
@@ -61,7 +75,7 @@ export class World {
    */
   readonly #linkMs = new Map<string, number>()
   /** Maximum random latency added to each delivery. */
-  jitterMs = 2
+  jitterMs = USUAL_JITTER_MS
   /**
    * Additional latency for one direction of a link. The key is the sender's host name, a space, and the receiver's host
    * name.
@@ -79,6 +93,10 @@ export class World {
   explainsExit: (node: SimNode, error: Error) => boolean = () => false
   /** Called for each log line of a node. */
   readonly logReaders: ((node: SimNode, message: string, fields: Readonly<Record<string, unknown>>) => void)[] = []
+  /** Checkers go by these, so that the wording of a line is free to change. */
+  readonly eventReaders: ((event: NodeEvent) => void)[] = []
+  mayStall = false
+  stalledUntilMs = 0
   /** While true, producers send no new batches. */
   producersPaused = false
   /** The newest metadata image that any node has had, even if that node is down now. */
@@ -90,14 +108,17 @@ export class World {
    */
   readonly counts: Record<string, number> = {}
 
-  constructor(seed: number, { keepAll = false } = {}) {
+  constructor(seed: number, { keepAll = false, hasTraits = false } = {}) {
     this.random = new SeededRandom(seed)
+    this.traits = hasTraits ? drawTraits(this.random.fork()) : NO_TRAITS
     this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })
     this.network = new MemoryNetwork({
       timers: this.time,
       latencyMs: (from, to) => this.#latencyMs(from, to),
+      chunkBytes: (bytes) =>
+        this.traits.machines.splitsInput && this.#latency.below(16) === 0 ? 1 + this.#latency.below(bytes) : bytes,
       acceptsRange: (bytes) => bytes >= MIN_RANGE_BYTES,
     })
   }
@@ -112,9 +133,14 @@ export class World {
     this.counts[event] = (this.counts[event] ?? 0) + 1
   }
 
-  readLogLine(node: SimNode, message: string, fields: Readonly<Record<string, unknown>>): void {
+  readLogLine(node: SimNode, message: string, fields: LogFields): void {
     for (const read of this.logReaders) read(node, message, fields)
-    for (const [beginning, event] of COUNTED_LINES) if (message.startsWith(beginning)) this.count(event)
+  }
+
+  report(reported: NodeEvent): void {
+    for (const read of this.eventReaders) read(reported)
+    const name = COUNTED_EVENTS[reported.event]
+    if (name !== undefined) this.count(name)
   }
 
   /** Fails the simulation run with this error, which stops the run. Only the first error is kept. */

@@ -137,6 +137,7 @@ export class LogTruncation {
     const { environment, dir, logEndOffset: end } = this.#log
     const { keepAs: reason } = this.#options
     this.#log.layoutVersion++
+    environment.logger.debug('a truncation begins', { dir, start, end }, 'truncation')
     if (reason !== undefined && start < end) this.#aside = environment.setAside.open(dir, { start, end, reason })
   }
 

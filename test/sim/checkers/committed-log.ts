@@ -17,6 +17,8 @@ export class CommittedLog {
   readonly name: string
   /** End of the committed part of the log. */
   end = 0
+  /** The highest log start of any replica. A replica that ends below it empties its log, in several cuts. */
+  #start = 0
   readonly #batches = new Map<number, CommittedBatch>()
   /** For each leader epoch, the offset up to which the leader of that epoch has committed records. */
   readonly #endOfEpoch = new Map<number, number>()
@@ -54,6 +56,9 @@ export class CommittedLog {
 
   /** Checks that a replica has all batches below `committed`, and that they equal those of the other replicas. */
   verify(replica: string, log: Log, committed: number): void {
+    this.#start = Math.max(this.#start, log.logStartOffset)
+    const agreed = this.#agreed.get(log) ?? 0
+    if (log.logEndOffset < agreed && agreed <= this.#start) this.#agreed.delete(log)
     const from = Math.max(this.#agreed.get(log) ?? 0, log.logStartOffset)
     must(
       log.logEndOffset >= from,
@@ -77,7 +82,7 @@ export class CommittedLog {
       for (const batch of batches(bytes)) {
         if (batch.baseOffset >= committed) break
         next = batch.lastOffset + 1
-        this.#checkEpoch(replica, log, batch.baseOffset, batch.partitionLeaderEpoch)
+        this.#checkEpoch(replica, log, Math.max(batch.baseOffset, log.logStartOffset), batch.partitionLeaderEpoch)
         this.#compare(replica, batch.baseOffset, batch.lastOffset, batch.partitionLeaderEpoch, batch.crc)
       }
       if (next >= committed) break

@@ -107,8 +107,8 @@ function* batchesIn(log: Log, from: number, to: number): Generator<BatchView> {
 const writesIn = (batch: BatchView): Write[] =>
   Array.from(readRecords(batch), ({ offset, key, value }) => ({
     offset,
-    key: String(key),
-    value: value?.toString() ?? null,
+    key: key?.toString('latin1') ?? '',
+    value: value?.toString('latin1') ?? null,
     isAborted: false,
   }))
 

@@ -1,10 +1,13 @@
+import { isCompacted } from '../../../src/log/topic-config.ts'
 import type { Partition } from '../../../src/replica/partition.ts'
-import { isCompacted } from '../cleanup.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 import { CommittedLog } from './committed-log.ts'
 import { Leaders } from './leaders.ts'
+
+/** A compacted log that never rolls keeps all its batches, and is compared batch by batch. */
+const LONGEST_RUN_MS = 3_600_000
 
 /** The state of a replica at its last check. The replica is checked again only when this state has changed. */
 interface Seen {
@@ -12,12 +15,14 @@ interface Seen {
   leaderEpoch: number
   isLeader: boolean
   highWatermark: number
+  logStartOffset: number
   /** The ISR as the checker last saw it. An ISR change triggers a new check of the leader, but not of the followers. */
   isr: readonly number[]
 }
 
 const isUnchanged = (seen: Seen | undefined, now: Seen): boolean =>
   seen?.highWatermark === now.highWatermark &&
+  seen.logStartOffset === now.logStartOffset &&
   seen.leaderEpoch === now.leaderEpoch &&
   seen.isLeader === now.isLeader &&
   seen.bootCount === now.bootCount &&
@@ -58,8 +63,8 @@ export class PartitionChecker implements Checker {
   }
 
   #checkReplica(node: SimNode, partition: Partition): void {
-    const { leaderEpoch, highWatermark, isr, isLeader } = partition
-    const now: Seen = { bootCount: node.bootCount, leaderEpoch, isLeader, highWatermark, isr }
+    const { leaderEpoch, highWatermark, logStartOffset, isr, isLeader } = partition
+    const now: Seen = { bootCount: node.bootCount, leaderEpoch, isLeader, highWatermark, logStartOffset, isr }
     if (isUnchanged(this.#latest.get(partition), now)) return
     this.#latest.set(partition, now)
     const key = `${node.host} ${partition.topicId}-${partition.index}`
@@ -140,11 +145,11 @@ export class PartitionChecker implements Checker {
     return undefined
   }
 
-  #logOf({ topic, topicId, index }: Partition): CommittedLog {
+  #logOf({ topic, topicId, index, config }: Partition): CommittedLog {
     const key = `${topicId}-${index}`
     let log = this.#logs.get(key)
     if (log === undefined) {
-      log = new CommittedLog(`${topic}-${index}`, isCompacted(topic))
+      log = new CommittedLog(`${topic}-${index}`, isCompacted(config) && config['segment.ms'] < LONGEST_RUN_MS)
       this.#logs.set(key, log)
     }
     return log

@@ -1,6 +1,8 @@
 import path from 'node:path'
 import { parseDirName } from '../../../src/log/file-names.ts'
 import { DIRECTORY } from '../../../src/metadata/directory-id.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { REUSED } from '../mixed/topics.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
@@ -8,7 +10,7 @@ import type { Checker, World } from '../world.ts'
 /**
  * Checks that a node never keeps a partition in two log directories. Also checks that a node never discards a valid
  * replica by renaming its folder with the suffix `-stray`. Valid means that the metadata assigns the replica to that
- * log directory. The checks assume that topic names are not reused.
+ * log directory.
  */
 export class PlacementChecker implements Checker {
   /** For each node, how many times it had booted when its log directories were last checked. */
@@ -51,7 +53,9 @@ export class PlacementChecker implements Checker {
     // It is not a bug if a node renames an empty log to `-stray`. A power loss can erase the topic id of a brand-new
     // log, and the restarted node then cannot tell which topic the log belongs to.
     if (name?.kind !== 'stray' || !holdsRecords(node, from)) return
-    const partition = node.components?.loader.image.topics.byName.get(name.topic)?.partitions.get(name.partition)
+    const topic = node.components?.loader.image.topics.byName.get(name.topic)
+    if (topic === undefined || !mayBelongTo(topic, node, from)) return
+    const partition = topic.partitions.get(name.partition)
     const home = partition?.directories[partition.replicas.indexOf(node.id)]
     if (home === undefined) return
     const isAssignedDirectory =
@@ -67,4 +71,10 @@ export class PlacementChecker implements Checker {
 /** Returns whether the log in the folder `dir` has records. */
 function holdsRecords({ disk }: SimNode, dir: string): boolean {
   return disk.list(dir).some(({ name }) => name.endsWith('.log') && disk.stat(`${dir}/${name}`)!.size > 0)
+}
+
+/** A log under the name that is used again may be that of a deleted topic. */
+function mayBelongTo({ name, id }: TopicImage, { disk }: SimNode, dir: string): boolean {
+  const file = `${dir}/partition.metadata`
+  return name !== REUSED || (disk.exists(file) && disk.peek(file).includes(id))
 }

@@ -49,6 +49,6 @@ t.test('the last copy may be set aside only in an undecidable case, and with a r
   undecidable.add(log.records, 'the replica was away')
   t.ok(undecidable.excuses(log, 0))
   t.throws(() => checker.check(), violation('the last intact copy is set aside without a report'))
-  world.onNodeLog(node, 'quarantined records that may have been committed', { dir: DIR })
+  world.report({ node, event: 'loss-quarantined', message: '', fields: { dir: DIR } })
   t.doesNotThrow(() => checker.check())
 })

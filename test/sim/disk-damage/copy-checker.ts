@@ -8,7 +8,6 @@ import type { Undecidable } from './undecidable.ts'
 
 const HOLDS_RECORDS = /(\.log(\.swap|\.salvaged)?|\d\.checkpoint|-\d+)$/
 const ABSTAIN_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-abstain`
-const REPORT = /\bquarantine/
 
 /**
  * Checks, whenever a node has cut, removed or renamed a file, that each committed record is still intact in the log of
@@ -32,9 +31,10 @@ export class CopyChecker implements Checker {
       if ((kind !== 'truncate' && kind !== 'remove' && kind !== 'rename') || !HOLDS_RECORDS.test(path)) return
       for (const log of logs.values()) if (path.includes(log.name)) this.#changed.set(log, `${kind} ${host}:${path}`)
     }
-    world.onNodeLog = (node, what, fields) => {
-      if (REPORT.test(what)) this.#reports.push({ node, line: [what, ...Object.values(fields ?? {})].join(' ') })
-    }
+    world.eventReaders.push(({ node, event, fields }) => {
+      if (event === 'loss-quarantined' || event === 'precaution-quarantined')
+        this.#reports.push({ node, line: Object.values(fields).join(' ') })
+    })
   }
 
   check(): void {

@@ -141,7 +141,12 @@ export class Operator {
     const { disk, bootCount } = node
     this.#note('moves a metadata log away')
     this.#exits.delete(node)
-    this.#world.onNodeLog(node, `the operator quarantines ${METADATA_LOG}`)
+    this.#world.report({
+      node,
+      event: 'precaution-quarantined',
+      message: 'by the operator',
+      fields: { dir: METADATA_LOG },
+    })
     disk.mount(`/moved-${bootCount}/${METADATA_LOG}`, disk.unmount(`${DATA_DIR}/${METADATA_LOG}`))
     disk.lose(`${DATA_DIR}/${METADATA_LOG}`)
   }

@@ -1,9 +1,9 @@
 import type { Profile } from '../../../src/node/config/profiles.ts'
-import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { CLEANUP_TOPICS, isCompacted } from '../cleanup.ts'
 import { type ClusterPlan, planCluster } from '../cluster.ts'
 import { DISK_CRASH_FLAGS } from '../disk-crashes.ts'
 import type { TopicPlan } from '../workload.ts'
+import type { World } from '../world.ts'
 import { DATA_DIR } from './stored-records.ts'
 
 export const PLAIN_TOPIC = 'events'
@@ -44,10 +44,10 @@ export const QUICK_FLAGS = {
   'odradek.unclean.recovery.timeout.ms': String(2 * ELECTION_WAIT_MS),
 }
 
-export function planDamage(random: SeededRandom, profile: Profile): DamagePlan {
-  const cluster = planCluster(random, NODES, { hasTransactions: random.below(3) === 0, profile })
+export function planDamage(world: World, profile: Profile): DamagePlan {
+  const { random } = world
+  const cluster = planCluster(world, NODES, { hasTransactions: random.below(3) === 0, profile })
   const compacted = random.below(3) === 0 ? CLEANUP_TOPICS.filter(({ name }) => isCompacted(name)) : []
-  const flushing = random.below(3) === 0 && { 'log.flush.interval.messages': '1' }
   // Without frequent rounds, damage stays hidden and meets the next incident.
   const scrubbing = random.below(3) === 0 && { 'odradek.scrub.interval.ms': '3000' }
   const joining = cluster.isDynamic && { 'controller.quorum.auto.join.enable': 'true' }
@@ -56,7 +56,6 @@ export function planDamage(random: SeededRandom, profile: Profile): DamagePlan {
     flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }) => ({
       ...flags,
       ...QUICK_FLAGS,
-      ...flushing,
       ...scrubbing,
       ...joining,
     })),

@@ -58,7 +58,7 @@ class DamageRun {
   readonly #kind: Kind
 
   constructor(world: World, profile: Profile) {
-    const plan = planDamage(world.random, profile)
+    const plan = planDamage(world, profile)
     addNodes(world, plan)
     world.trace.note('simulation', 'plan', { isDynamic: plan.isDynamic, hasTransactions: plan.hasTransactions })
     this.#world = world

@@ -7,6 +7,7 @@ import type { History } from '../history.ts'
 import type { World } from '../world.ts'
 import { Deliveries } from './deliveries.ts'
 import { SimulatedGroup } from './group.ts'
+import { Member } from './member.ts'
 import { consumerProtocol, SHARE_PROTOCOL, STREAMS_PROTOCOL } from './protocols.ts'
 import { ShareConsumer } from './share-consumer.ts'
 
@@ -35,6 +36,7 @@ export class GroupWorkload {
           protocol,
           items: protocol.topics.reduce((sum, topic) => sum + options.partitionsOf(topic), 0),
           newClient: options.newClient,
+          newMember: (seat) => new Member(world, { ...seat, protocol }),
           ...(protocol === SHARE_PROTOCOL && {
             work: (member) => new ShareConsumer(world, member, this.#deliveries).run(),
           }),

@@ -2,20 +2,37 @@ import { ClientProcess, KilledError } from '../client-process.ts'
 import type { ClusterClient } from '../cluster-client.ts'
 import { must } from '../violation.ts'
 import type { World } from '../world.ts'
-import { Member } from './member.ts'
-import type { GroupProtocol } from './protocols.ts'
+import type { GroupProtocol, Items } from './protocols.ts'
 
 const MEMBERS = 3
 
+/** What a group gives to each of its members. */
+export interface Seat {
+  readonly process: ClientProcess
+  readonly instanceId: string | null
+  /** Called when the member has begun to use a partition or task. */
+  onChange(): void
+}
+
+export interface GroupMember {
+  readonly process: ClientProcess
+  /** The partitions or active tasks that the member uses. */
+  readonly active: Items
+  /** Resolves when the member has left. @throws KilledError */
+  run(): Promise<void>
+  leave(): void
+}
+
 export interface GroupOptions {
-  readonly protocol: GroupProtocol
+  readonly protocol: Omit<GroupProtocol, 'heartbeat'>
+  newMember(seat: Seat): GroupMember
   /** The number of partitions or tasks that the group distributes among its members. */
   readonly items: number
   newClient(name: string): ClusterClient
   /**
    * Runs whatever a member does besides sending heartbeats. The work continues until the member's process is killed.
    */
-  work?(member: Member): Promise<void>
+  work?(member: GroupMember): Promise<void>
 }
 
 /** A group whose members join, leave and are killed. Checks that no partition or task has two owners. */
@@ -26,7 +43,7 @@ export class SimulatedGroup {
    * The current members of the group. When a member leaves the group or is killed, a new member with a new client
    * process takes its place in this array.
    */
-  readonly #members: Member[] = []
+  readonly #members: GroupMember[] = []
   #isCalm = false
 
   constructor(world: World, options: GroupOptions) {
@@ -64,13 +81,13 @@ export class SimulatedGroup {
    * takes over.
    */
   async #occupy(place: number): Promise<void> {
-    const { protocol, newClient, work } = this.#options
+    const { protocol, newClient, newMember, work } = this.#options
     const random = this.#world.random.fork()
     const name = `${protocol.groupId}-${place}`
     const instanceId = protocol.isExclusive && random.below(3) === 0 ? name : null
     for (let count = 1; ; count++) {
       const process = new ClientProcess(newClient(`${name}.${count}`), this.#world.trace)
-      const member = new Member(this.#world, process, { protocol, instanceId, onChange: () => this.#check() })
+      const member = newMember({ process, instanceId, onChange: () => this.#check() })
       this.#members[place] = member
       this.#world.time.after(random.below(20_000), () => {
         if (this.#isCalm) return

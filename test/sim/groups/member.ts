@@ -4,14 +4,10 @@ import type { HostPort } from '../../../src/base/network.ts'
 import type { ClientProcess } from '../client-process.ts'
 import { must } from '../violation.ts'
 import type { World } from '../world.ts'
-import { GROUP_TOPICS, SESSION_MS } from './plan.ts'
+import type { GroupMember, Seat } from './group.ts'
+import { GROUP_TOPICS, LEASE_MS } from './plan.ts'
 import type { Assignment, GroupProtocol, Items } from './protocols.ts'
 
-/**
- * How long a member may assume that its session is still valid. This period is shorter than the session timeout, to
- * allow for clock drift.
- */
-const LEASE_MS = 0.9 * SESSION_MS
 const NOTHING: Assignment = { active: [], standby: [] }
 const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
 
@@ -28,15 +24,12 @@ const REMOVED: readonly number[] = [
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]
 
-export interface MemberOptions {
+export interface MemberOptions extends Seat {
   readonly protocol: GroupProtocol
-  readonly instanceId: string | null
-  /** Called when the member has begun to use a partition or task. */
-  onChange(): void
 }
 
 /** Simulates a client process that joins a group, and stays a member until it leaves or is killed. */
-export class Member {
+export class Member implements GroupMember {
   readonly process: ClientProcess
   readonly #world: World
   readonly #options: MemberOptions
@@ -52,13 +45,12 @@ export class Member {
   #leaseEndMs = 0
   #isLeaving = false
 
-  constructor(world: World, process: ClientProcess, options: MemberOptions) {
+  constructor(world: World, options: MemberOptions) {
     this.#world = world
-    this.process = process
+    this.process = options.process
     this.#options = options
   }
 
-  /** The partitions or active tasks that the member uses. */
   get active(): Items {
     const isValid = !this.#options.protocol.isExclusive || this.#world.time.monotonicMs() < this.#leaseEndMs
     return isValid && !this.process.isKilled ? this.#owned.active : []

@@ -3,6 +3,16 @@ import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 /** The topics that the consumer groups and streams groups subscribe to. Share groups read only the first topic. */
 export const GROUP_TOPICS = ['orders', 'events'] as const
 export const SESSION_MS = 6000
+/**
+ * How long a member may assume that its session is still valid. This period is shorter than the session timeout, to
+ * allow for clock drift.
+ */
+export const LEASE_MS = 0.9 * SESSION_MS
+/**
+ * The rebalance timeout is longer than a whole simulation run, so that no member is removed for being slow. A member
+ * that was removed for that reason would not notice, and would keep using its partitions.
+ */
+export const REBALANCE_TIMEOUT_MS = 3_600_000
 export const DELIVERY_LIMIT = 10
 
 /** Returns the broker configs for a simulation run that includes consumer, share and streams groups. */

@@ -1,13 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { HostPort } from '../../../src/base/network.ts'
 import type { ClusterClient } from '../cluster-client.ts'
-import { GROUP_TOPICS } from './plan.ts'
-
-/**
- * The rebalance timeout is longer than a whole simulation run, so that no member is removed for being slow. A member
- * that was removed for that reason would not notice, and would keep using its partitions.
- */
-const REBALANCE_TIMEOUT_MS = 3_600_000
+import { GROUP_TOPICS, REBALANCE_TIMEOUT_MS } from './plan.ts'
 
 /** Partitions or tasks, each as `topic id:partition` or `subtopology id:partition`. */
 export type Items = readonly string[]
@@ -57,7 +51,7 @@ export const splitItem = (item: string): [id: string, partition: number] => {
   return [id!, Number(partition)]
 }
 
-function byId(items: Items): [id: string, partitions: number[]][] {
+export function byId(items: Items): [id: string, partitions: number[]][] {
   const parts = items.map(splitItem)
   return [...new Set(parts.map(([id]) => id))].map((id) => [
     id,

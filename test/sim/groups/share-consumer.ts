@@ -4,7 +4,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Leader } from '../cluster-client.ts'
 import type { World } from '../world.ts'
 import { ACKNOWLEDGEMENT, type Deliveries, type Delivery } from './deliveries.ts'
-import type { Member } from './member.ts'
+import type { GroupMember } from './group.ts'
 import { SHARE_PROTOCOL, splitItem } from './protocols.ts'
 
 const { ACCEPT, RELEASE, REJECT } = ACKNOWLEDGEMENT
@@ -31,12 +31,12 @@ interface Session {
  */
 export class ShareConsumer {
   readonly #world: World
-  readonly #member: Member
+  readonly #member: GroupMember
   readonly #deliveries: Deliveries
   /** The share sessions, by broker id. */
   readonly #sessions = new Map<number, Session>()
 
-  constructor(world: World, member: Member, deliveries: Deliveries) {
+  constructor(world: World, member: GroupMember, deliveries: Deliveries) {
     this.#world = world
     this.#member = member
     this.#deliveries = deliveries

@@ -26,9 +26,9 @@ const TOPICS = [
  */
 export async function runLosses(world: World): Promise<History> {
   const { random } = world
-  let plan = planTiered(random)
+  let plan = planTiered(world)
   // The nodes of a dynamic quorum would have to be formatted anew.
-  while (plan.isDynamic) plan = planTiered(random)
+  while (plan.isDynamic) plan = planTiered(world)
   addNodes(world, plan)
   const run = new Losses(world)
   await finished(world, 'topic creation', run.begin())

@@ -1,6 +1,6 @@
-import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { planCluster } from '../cluster.ts'
 import { type DamagePlan, PLAIN_TOPIC, QUICK_FLAGS } from '../disk-damage/plan.ts'
+import type { World } from '../world.ts'
 
 const NODES = 3
 const RETENTION_BYTES = 3000
@@ -14,8 +14,9 @@ export interface TieredPlan extends DamagePlan {
   readonly isTrimmed: boolean
 }
 
-export function planTiered(random: SeededRandom): TieredPlan {
-  const cluster = planCluster(random, NODES, { hasTransactions: random.below(2) === 0, hasDiskCrashes: true })
+export function planTiered(world: World): TieredPlan {
+  const { random } = world
+  const cluster = planCluster(world, NODES, { hasTransactions: random.below(2) === 0, hasDiskCrashes: true })
   const isTrimmed = random.below(2) === 0
   const flags = {
     ...QUICK_FLAGS,
@@ -23,7 +24,7 @@ export function planTiered(random: SeededRandom): TieredPlan {
     'log.cleaner.enable': 'false',
     'log.roll.ms': '600000',
     'metadata.log.max.record.bytes.between.snapshots': '20971520',
-    'log.dirs': random.pick(['/data', '/data,/more']),
+    'log.dirs': world.traits.configs['log.dirs'],
     'log.retention.check.interval.ms': '300',
     'odradek.tiered.unknown.topic.delay.ms': '0',
     'odradek.tiered.storage': '/store',

@@ -25,7 +25,7 @@ const WARM_UP_MS = 1500
 export async function runTiered(world: World, minutes: number): Promise<History> {
   const { random, time } = world
   if (random.below(2) === 0) return runLosses(world)
-  const plan = planTiered(random)
+  const plan = planTiered(world)
   addNodes(world, plan)
   const commits = new CommitChecker(world, { hasHappened: false, excuses: () => false })
   const checker = new StoreChecker(world, commits, plan.isTrimmed)

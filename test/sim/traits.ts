@@ -1,0 +1,83 @@
+// Everything that a seed switches on or sizes. A run with only some traits finds faults that all of them together hide.
+import type { WorkLimits } from '../../src/base/work-limits.ts'
+import type { SeededRandom } from '../../src/testing/seeded-random.ts'
+
+const HALF = [false, true]
+const MOSTLY = [false, true, true]
+const USUAL = undefined
+
+/** A seed picks one value of each row. The first one is that of a world without traits, which scenario tests use. */
+const TRAITS = {
+  machines: {
+    /** One in this many readings of the clock finds that work has taken time. */
+    workOdds: [0, 4, 12, 40],
+    /** Creating or renaming the folder of a log blocks for up to this long, if work takes time at all. */
+    folderMs: [0, 20, 150],
+    /** One in this many syncs and reads stalls, while faults are injected. */
+    stallOdds: [0, 0, 15, 100],
+    /** Half of the syncs and reads act at their start, so that a sync misses what is written while it runs. */
+    actsEarly: MOSTLY,
+    splitsInput: HALF,
+  },
+  limits: {
+    segmentsPerCut: [USUAL, 1, 1],
+    partitionsPerStep: [USUAL, 1, 1],
+    tailBytes: [USUAL, USUAL, 0, 20_000],
+    undoChanges: [USUAL, 0, 3],
+    pacingUnitBytes: [USUAL, USUAL, 256, 2048],
+  } satisfies Record<keyof WorkLimits, unknown>,
+  clients: {
+    hasKafkajsVersions: MOSTLY,
+    hasClassicGroup: MOSTLY,
+    compresses: MOSTLY,
+    hasLargeBatches: HALF,
+    hasOddTimestamps: MOSTLY,
+    closesAfterSending: HALF,
+    deletesRecords: MOSTLY,
+    movesReplicas: MOSTLY,
+    addsPartitions: HALF,
+    createsAgain: MOSTLY,
+    electsOften: HALF,
+  },
+  /** The timeouts are short, so that many elections fit into a simulated minute. A kind of run may override a key. */
+  configs: {
+    'log.dirs': ['/data', '/data,/more'],
+    'broker.session.timeout.ms': [9000, 4000, 2000],
+    'broker.heartbeat.interval.ms': [1000, 500, 300],
+    'replica.lag.time.max.ms': [8000, 3000, 1500],
+    'replica.fetch.backoff.ms': [500, 100],
+    // With one batch in each fetch, a follower on a slow disk would never catch up.
+    'replica.fetch.max.bytes': [USUAL, USUAL, USUAL, 2000, 600],
+    'replica.fetch.response.max.bytes': [USUAL, USUAL, USUAL, 3000],
+    'replica.high.watermark.checkpoint.interval.ms': [USUAL, USUAL, 500],
+    'num.replica.fetchers': [1, 2],
+    'max.incremental.fetch.session.cache.slots': [USUAL, USUAL, USUAL, USUAL, 2, 0],
+    'metadata.log.max.record.bytes.between.snapshots': [USUAL, 3000, 10_000],
+    'metadata.max.retention.ms': [USUAL, 5000],
+    'metadata.max.idle.interval.ms': [500, 1000, 3000],
+    'controller.quorum.fetch.max.bytes': [USUAL, 400, 1],
+    'controller.quorum.fetch.snapshot.max.bytes': [USUAL, 700],
+    'log.flush.interval.messages': [USUAL, USUAL, USUAL, 1, 1, 3],
+    'log.flush.offset.checkpoint.interval.ms': [USUAL, 2000],
+    'log.index.interval.bytes': [USUAL, USUAL, 200, 1],
+    'log.roll.ms': [USUAL, USUAL, USUAL, 5000],
+    'odradek.fast.failover.enable': [true, true, true, false],
+  },
+}
+
+type Table = typeof TRAITS
+type Picked<Rows> = { readonly [Name in keyof Rows]: Rows[Name] extends readonly (infer Value)[] ? Value : never }
+export type Traits = { readonly [Section in keyof Table]: Picked<Table[Section]> }
+
+function choose(pick: (values: readonly unknown[]) => unknown): Traits {
+  const picked = (rows: Record<string, readonly unknown[]>) =>
+    Object.fromEntries(Object.entries(rows).map(([name, values]) => [name, pick(values)]))
+  return Object.fromEntries(Object.entries(TRAITS).map(([section, rows]) => [section, picked(rows)])) as Traits
+}
+
+export const NO_TRAITS: Traits = choose(([first]) => first)
+
+export const drawTraits = (random: SeededRandom): Traits => choose((values) => random.pick(values))
+
+export const flagsOf = ({ configs }: Traits): Record<string, string> =>
+  Object.fromEntries(Object.entries(configs).flatMap(([key, value]) => (value === USUAL ? [] : [[key, String(value)]])))
