@@ -59,7 +59,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
-  --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 70)
+  --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 60)
   --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
   --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
   --trial              compare: skip the warm-up and write no table, to try the rows
@@ -111,7 +111,7 @@ const VERBS = {
   waits,
 }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks']
-const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 70 }
+const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 60 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({

@@ -59,7 +59,7 @@ async function killController({ nodes, client, seconds }: Stage): Promise<object
   return { electionMs: round(performance.now() - startMs, 0) }
 }
 
-/** Node 3 copies from the page cache of node 1, so only its own disk limits it. */
+/** Node 3 copies what a backfill has written to nodes 1 and 2. */
 async function newReplica(stage: Stage): Promise<object> {
   const { nodes, client } = stage
   await createTopic(nodes.bootstrap[0]!, BACKFILL, PARTITIONS, [1, 2])
