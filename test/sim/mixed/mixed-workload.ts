@@ -11,7 +11,7 @@ import { MAX_VALUE_BYTES, MixedWriter } from './writer.ts'
 type Step = (client: ClusterClient) => Promise<boolean>
 
 const RETRY_WITHIN_MS = 1000
-const WRITES_BESIDE = { count: 25, withinMs: 500 }
+const WRITES_BESIDE = { count: 20, withinMs: 250 }
 
 /** The clients whose habits the seed draws from the table of traits. */
 export class MixedWorkload {
@@ -67,18 +67,21 @@ export class MixedWorkload {
 
   /** Resets a topic a few times, as a test suite does. The application goes on writing, and waits for no response. */
   async #createAgain(client: ClusterClient, application: ClusterClient, writer: MixedWriter): Promise<boolean> {
-    await application.refresh()
-    const writes = Array.from({ length: WRITES_BESIDE.count }, async () => {
+    const writeLater = async () => {
       await application.sleep(application.random.below(WRITES_BESIDE.withinMs))
-      if (!(await attempt(() => writer.write(REUSED)))) await application.refresh()
-    })
-    const reset = async () => {
-      for (let left = 1 + client.random.below(3); left > 0; left--) {
-        await attempt(() => deleteReused(this.#world, client))
-        await this.#workload.createTopic(client, this.#plan(REUSED, 1 + client.random.below(3)))
-      }
+      await attempt(() => writer.write(REUSED))
     }
-    await Promise.all([reset(), ...writes])
+    const create = () => this.#workload.createTopic(client, this.#plan(REUSED, 1 + client.random.below(4)))
+    const reset = async () => {
+      // Another service creates the topic if it is missing, and may do so before the deletion is answered.
+      const racing = client.sleep(client.random.below(20)).then(create)
+      await Promise.all([attempt(() => deleteReused(this.#world, client)), racing])
+      await create()
+    }
+    for (let left = 1 + client.random.below(3); left > 0; left--) {
+      await application.refresh()
+      await Promise.all([reset(), ...Array.from({ length: WRITES_BESIDE.count }, writeLater)])
+    }
     return true
   }
 
