@@ -215,3 +215,11 @@ t.test('the bytes that Log.batches returns can be parsed as the batch that was a
     [1],
   )
 })
+
+t.test('a search by time passes over a segment whose records have no timestamps', async (t) => {
+  const world = new LogWorld()
+  world.append(batch({ timestamp: -1 }))
+  world.log.roll()
+  world.append(batch())
+  t.has(await world.log.offsetForTimestamp(0), { offset: 1 })
+})

@@ -322,6 +322,8 @@ export class LogReader {
       if (found !== undefined) return found
       // The largest timestamp of this segment may be that of a deleted record.
       if (segment.baseOffset < from) continue
+      // A segment without timestamps was chosen by the time of its last write.
+      if (segment.maxTimestamp.timestamp < 0) continue
       // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
       // rounded when the segment is chosen, so the record may be in a later segment.
       if (typeof timestamp === 'number' && !segment.damage.hasOffsets && (await isStored(segment))) break
