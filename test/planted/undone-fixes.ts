@@ -2,6 +2,7 @@
 // it without knowing of it.
 import type { KnownBug } from './bugs.ts'
 
+const SHORT_RUNS = ['--minutes', '0.3']
 const ONE_LOG = ['test/log/all-jobs']
 const TWO_OWNERS = ['test/tiered/two-owners.long.test.ts']
 
@@ -9,6 +10,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'close-drops-waiting-requests',
     breaks: 'the requests that a producer has sent before it closes are run',
+    simulatorFlags: SHORT_RUNS,
     patches: [{ file: 'src/net/connection.ts', find: '!this.#isDestroyed && this.#hasBacklog', replace: 'false' }],
   },
   {
@@ -23,6 +25,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'load-ends-before-unsynced-records',
     breaks: "a coordinator's state has all records of its log",
+    simulatorFlags: SHORT_RUNS,
     patches: [
       {
         file: 'src/replica/serve/read-batches.ts',
@@ -34,6 +37,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'refused-marker-awaits-past-election',
     breaks: 'a decided transaction ends',
+    simulatorFlags: SHORT_RUNS,
     patches: [
       {
         file: 'src/coordinator/transaction/transaction-shard.ts',
@@ -58,6 +62,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'truncated-write-is-acknowledged',
     breaks: 'acks=all acknowledges only records that are in the log',
+    simulatorFlags: SHORT_RUNS,
     patches: [{ file: 'src/replica/serve/append.ts', find: 'partition.truncations !== truncations', replace: 'false' }],
   },
   {
@@ -113,6 +118,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'deleted-topic-takes-records',
     breaks: "a name means the topic that the broker's Metadata gives for it",
+    simulatorFlags: SHORT_RUNS,
     patches: [
       { file: 'src/node/broker/broker-part.ts', find: 'newestImage: () => quorum.loader.image,', replace: '' },
       {

@@ -129,7 +129,8 @@ export class Producer {
   async #sendAll(leader: Leader): Promise<boolean> {
     const batches = this.#pending
     const outcomes = await Promise.all(batches.map((batch) => this.#send(leader, batch)))
-    for (const [index, code] of outcomes.entries()) this.#checkResult(batches[index]!, code, outcomes.slice(0, index))
+    for (const [index, code] of outcomes.entries())
+      this.#checkResult(leader, batches[index]!, code, outcomes.slice(0, index))
     if (outcomes.some((code, index) => this.#isOutcomeUnknown(batches[index]!, code))) this.#resetProducerId()
     else
       this.#pending = batches.filter((batch, index) => {
@@ -217,12 +218,23 @@ export class Producer {
     }
   }
 
-  #checkResult(batch: Batch, code: ErrorCode | undefined, before: readonly (ErrorCode | undefined)[]): void {
+  #checkResult(
+    leader: Leader,
+    batch: Batch,
+    code: ErrorCode | undefined,
+    before: readonly (ErrorCode | undefined)[],
+  ): void {
     if (code === undefined || code === ErrorCode.NONE || RETRIABLE.includes(code)) return
-    // OUT_OF_ORDER_SEQUENCE_NUMBER is expected only if an earlier batch in flight has failed.
+    // OUT_OF_ORDER_SEQUENCE_NUMBER is expected if an earlier batch in flight has failed.
     const isBehindFailure = before.some((other) => other !== ErrorCode.NONE)
     if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && isBehindFailure) return
     if (this.#isOutcomeUnknown(batch, code)) return
+    // A leader that was replaced unawares lacks the batches that its successor has taken, in Apache Kafka too.
+    const current = this.#world.newestImage?.topics.byId.get(leader.topicId)?.partitions.get(this.options.partition)
+    if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && current?.leader !== leader.id) {
+      this.#world.count('legal: a replaced leader finds a batch out of order')
+      return
+    }
     must(
       false,
       'unexpected error for a producer',
