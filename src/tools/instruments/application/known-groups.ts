@@ -10,7 +10,7 @@ const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_MISSING_TOPICS = 16
 
 /** The end of a group's reading of a topic, and what the waits have found out about it. */
-export interface Departure {
+interface Departure {
   /** The log end of each partition at that time. Undefined if the coordinator has removed a connected member. */
   readonly ends?: readonly number[]
   deliveries?: Deliveries
