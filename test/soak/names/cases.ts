@@ -10,7 +10,7 @@ import type { Probe } from '../probe.ts'
 import { sleep, until } from '../waiting.ts'
 import { IDS, nameOf, type Site } from './site.ts'
 
-export interface Stage {
+interface Stage {
   readonly site: Site
   readonly nodes: Nodes
   readonly client: ClusterClient
