@@ -8,6 +8,7 @@ import type { Dispatch } from '../base/request.ts'
 import type { Timer } from '../base/time.ts'
 import { freshFeatureRecords } from '../controller/features.ts'
 import { LogManager } from '../log/dirs/log-manager.ts'
+import { DiskWorker } from '../log/disk-work.ts'
 import type { Volumes } from '../log/space/volumes.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
@@ -532,6 +533,8 @@ export class Node {
     return MetadataQuorum.open({
       environment: {
         ...logs.environment,
+        // A truncation of the metadata log must not queue behind the syncs of partitions.
+        worker: new DiskWorker(this.#system.clock, this.#system.timers),
         clock: this.#system.clock,
         timers: this.#system.timers,
         logger: this.#logger.child({}, 'odradek.quorum'),

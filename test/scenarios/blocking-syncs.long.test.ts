@@ -135,3 +135,20 @@ t.test('a voter answers clients while its vote is synced, and sends the vote onl
   resume!()
   await c.waitForController()
 })
+
+t.test('a former leader of the quorum cuts its log while the syncs of partitions hang', async (t) => {
+  const c = await scenario(t, { topics: {} })
+  const { id } = c.active
+  function* hangingSync() {
+    yield { isSync: true, now() {}, later: () => new Promise(() => {}) }
+  }
+  for (let i = 0; i < 8; i++) void c.components(id).logs.environment.worker.run(hangingSync())
+  c.cut(id, BROKERS)
+  await c.until(() => c.hasController && c.active.id !== id, 'another controller')
+  c.heal()
+  await c.allInSync()
+  t.ok(
+    [...c.node(id).disk.files()].some(([path]) => path.includes('set-aside')),
+    'its log was cut',
+  )
+})
