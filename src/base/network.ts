@@ -135,6 +135,8 @@ export interface Socket {
   acceptsRange?(bytes: number): boolean
   /** Queued bytes that the operating system has not taken yet. */
   readonly queuedBytes: number
+  /** Falls during a long write, which `queuedBytes` may count whole until its end. */
+  readonly restOfWrite?: number | undefined
   pause(): void
   resume(): void
   /** Sends queued bytes, then closes. */

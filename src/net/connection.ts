@@ -258,8 +258,8 @@ export class Connection implements ClientConnection {
     return this.#frames.bufferedBytes
   }
 
-  get sentBytes(): number {
-    return this.#outbox.addedBytes - this.#outbox.bytes
+  get sendProgress(): number {
+    return this.#outbox.addedBytes - this.#outbox.bytes - (this.#socket.restOfWrite ?? 0)
   }
 
   abandon(reason: string): void {

@@ -457,6 +457,7 @@ export class NetServer {
   #forget(connection: Connection): void {
     this.#connections.delete(connection)
     const { host } = connection.remote
+    if (connection.isOfNode) this.#reserve.noteNodeAt(host)
     const left = (this.#perAddress.get(host) ?? 1) - 1
     if (left === 0) this.#perAddress.delete(host)
     else this.#perAddress.set(host, left)

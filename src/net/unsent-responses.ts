@@ -5,8 +5,8 @@ import type { Timer, Timers } from '../base/time.ts'
 export const STALLED_MS = 5000
 
 export interface Receiver {
-  /** Grows whenever the operating system takes bytes for this client. */
-  readonly sentBytes: number
+  /** Changes whenever the operating system takes bytes for this client. */
+  readonly sendProgress: number
   /** Closes the connection at once, and drops its responses. */
   abandon(reason: string): void
 }
@@ -43,11 +43,11 @@ export class UnsentResponses {
 
   #maybeWatch(): void {
     if (this.#check !== undefined || this.#heldBytes <= this.#evictionBytes) return
-    const before = Array.from(this.#held.keys(), (client) => [client, client.sentBytes] as const)
+    const before = Array.from(this.#held.keys(), (client) => [client, client.sendProgress] as const)
     this.#check = this.#timers.after(STALLED_MS, () => {
       // After a pause of this process, the sockets first get a turn in which to send.
       this.#timers.soon(() =>
-        this.#evict(before.flatMap(([client, sent]) => (client.sentBytes === sent ? client : []))),
+        this.#evict(before.flatMap(([client, sent]) => (client.sendProgress === sent ? client : []))),
       )
     })
   }

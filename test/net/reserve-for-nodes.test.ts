@@ -20,3 +20,12 @@ t.test('only nodes keep a reserved descriptor, and few clients hold one at a tim
     [0, 29],
   )
 })
+
+t.test('a flood of clients does not displace a connection from the address of a node', async (t) => {
+  const reserve = new ReserveForNodes((await memoryServer()).time)
+  const closed = new Set<string>()
+  reserve.noteNodeAt('node')
+  for (const host of ['node', ...Array(100).fill('client')])
+    reserve.add({ remote: { host }, whenClosed() {}, destroy: () => closed.add(host) } as never)
+  t.same([...closed], ['client'])
+})

@@ -37,13 +37,13 @@ t.test('clients that read nothing are disconnected, the oldest first, and only w
   const time = new ManualTime()
   const unsent = new UnsentResponses(time, 100)
   const abandoned: number[] = []
-  const clients = Array.from({ length: 10 }, (_, i) => ({ sentBytes: 0, abandon: () => abandoned.push(i) }))
+  const clients = Array.from({ length: 10 }, (_, i) => ({ sendProgress: 0, abandon: () => abandoned.push(i) }))
   for (const client of clients.slice(0, 7)) unsent.hold(client, 10)
   await time.run(10 * STALLED_MS)
   for (const client of clients.slice(7)) unsent.hold(client, 10)
   await time.run(STALLED_MS - 1)
   t.same(abandoned, [])
-  clients[0]!.sentBytes++
+  clients[0]!.sendProgress++
   await time.run(10 * STALLED_MS)
   t.same([abandoned, unsent.heldBytes, time.pending], [[1, 2, 3], 70, 0])
 })

@@ -64,6 +64,16 @@ for (const [layout, spec] of Object.entries({ 'a voter': {}, 'no voter': { contr
     t.equal((await c.describePartition(id, 't', index))!.leaderEpoch, c.partition('t', index).leaderEpoch)
   })
 
+t.test('a replaced leader learns it although most of its partitions find no other leader', async (t) => {
+  const orphans = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`a${i}`, { replicas: [[1, 3]] }]))
+  const c = await scenario(t, { controllers: 1, topics: { ...orphans, t: { replicas: [[1, 2]] } } })
+  await c.stop(3)
+  c.cut(1, [101])
+  await c.until(() => c.partition().leader === 2, 'another leader')
+  await c.run(2500)
+  t.ok(isRefusing(c, 1))
+})
+
 t.test('leaders serve while the whole quorum is down', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: SPREAD })
   c.node(101).kill('written')

@@ -5,7 +5,12 @@ import { fstatSync, writeSync } from 'node:fs'
 import net from 'node:net'
 
 interface HandleHolder {
-  _handle?: { fd?: number; useUserBuffer?: unknown } | null
+  _handle?: {
+    fd?: number
+    useUserBuffer?: unknown
+    writeQueueSize?: number
+    _parent?: { writeQueueSize?: number }
+  } | null
 }
 
 /**
@@ -29,6 +34,12 @@ export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.So
   holder._handle = null
   accepted.destroy()
   return socket
+}
+
+/** Returns what the operating system has not taken of the running write, also under TLS; 0 if the runtime hides that. */
+export function restOfWrite(socket: net.Socket): number {
+  const handle = (socket as HandleHolder)._handle
+  return (handle?._parent ?? handle)?.writeQueueSize ?? 0
 }
 
 /**

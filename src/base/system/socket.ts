@@ -1,6 +1,7 @@
 import net from 'node:net'
 import type { Chunk } from '../chunks.ts'
 import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
+import { restOfWrite } from './socket-handle.ts'
 import { SocketWriter } from './socket-writer.ts'
 import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
 
@@ -99,6 +100,10 @@ export class SystemSocket implements Socket {
 
   acceptsRange(bytes: number): boolean {
     return this.#writer.acceptsRange(bytes)
+  }
+
+  get restOfWrite(): number {
+    return restOfWrite(this.#socket)
   }
 
   get queuedBytes(): number {

@@ -337,6 +337,10 @@ export class AcceptedTlsSocket implements Socket {
     return this.#secure?.write(chunks, onTaken) ?? true
   }
 
+  get restOfWrite(): number | undefined {
+    return this.#secure?.restOfWrite
+  }
+
   get queuedBytes(): number {
     return this.#secure?.queuedBytes ?? 0
   }

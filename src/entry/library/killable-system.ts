@@ -249,6 +249,10 @@ class KillableSocket implements Socket {
     return this.#socket.acceptsRange?.(bytes) ?? false
   }
 
+  get restOfWrite(): number | undefined {
+    return this.#socket.restOfWrite
+  }
+
   get queuedBytes(): number {
     return this.#socket.queuedBytes
   }

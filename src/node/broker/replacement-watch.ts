@@ -35,6 +35,8 @@ interface Leadership {
 export class ReplacementWatch {
   readonly #options: ReplacementWatchOptions
   readonly #asking = new Set<number>()
+  /** The topics take turns, since some may have found no other leader. */
+  #unasked: { name: string }[] = []
   #timer: Timer | undefined
   #isClosed = false
 
@@ -44,6 +46,7 @@ export class ReplacementWatch {
 
   contactChanged(hasController: boolean): void {
     this.#timer?.cancel()
+    this.#unasked = []
     if (!hasController && !this.#isClosed) this.#askLater()
   }
 
@@ -57,7 +60,9 @@ export class ReplacementWatch {
     const { timers, image, nodeId, server } = this.#options
     this.#timer = timers.after(ASK_EVERY_MS, () => {
       this.#askLater()
-      const topics = server.isRefusing ? [] : replaceableTopics(image(), nodeId)
+      if (server.isRefusing) return
+      if (this.#unasked.length === 0) this.#unasked = replaceableTopics(image(), nodeId)
+      const topics = this.#unasked.splice(0, ASKED_TOPICS)
       if (topics.length === 0) return
       for (const id of image().cluster.brokers.keys())
         if (id !== nodeId && !this.#asking.has(id)) void this.#ask(id, topics)
@@ -94,13 +99,8 @@ export class ReplacementWatch {
   }
 }
 
-/** Returns topics with a partition that this broker leads, and that another replica can take over. */
-function replaceableTopics({ topics }: MetadataImage, nodeId: number): { name: string }[] {
-  const found: { name: string }[] = []
-  for (const { name, partitions } of topics.byName.values()) {
-    if ([...partitions.values()].some(({ leader, replicas }) => leader === nodeId && replicas.length > 1))
-      found.push({ name })
-    if (found.length === ASKED_TOPICS) break
-  }
-  return found
-}
+/** Returns the topics with a partition that this broker leads, and that another replica may take over. */
+const replaceableTopics = ({ topics }: MetadataImage, nodeId: number): { name: string }[] =>
+  [...topics.byName.values()].flatMap(({ name, partitions }) =>
+    [...partitions.values()].some(({ leader, replicas }) => leader === nodeId && replicas.length > 1) ? { name } : [],
+  )

@@ -42,6 +42,7 @@ export class FetchMemory {
   readonly #unsentBytes: () => number
   readonly #heldBytes: () => number
   #reading = 0
+  #readingForConsumers = 0
   /** The consumers that have fetched since memory became scarce. */
   #returning: WeakSet<object> | undefined
 
@@ -77,7 +78,7 @@ export class FetchMemory {
    * consumer sends no second one, which leaves the rest of the memory to those that read.
    */
   allowanceOf(consumer: object): Allowance {
-    const usedBytes = this.#reading + this.#heldBytes()
+    const usedBytes = this.#readingForConsumers + this.#heldBytes()
     if (usedBytes < this.#limit * RESPONSE_LEVELS.proof) {
       this.#returning = undefined
       return 'usual'
@@ -88,11 +89,13 @@ export class FetchMemory {
     return 'nothing'
   }
 
-  take(bytes: number): void {
+  take(bytes: number, isFollower = false): void {
+    if (!isFollower) this.#readingForConsumers += bytes
     this.#reading += bytes
   }
 
-  release(bytes: number): void {
+  release(bytes: number, isFollower = false): void {
+    if (!isFollower) this.#readingForConsumers -= bytes
     this.#reading -= bytes
   }
 }

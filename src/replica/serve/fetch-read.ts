@@ -196,7 +196,9 @@ class ReadPass {
     }
     // Release the memory that was reserved for the disk reads. From now on, the records count against the broker's
     // memory limit as part of an unsent response.
-    return outcome.catch(releaseRecords).finally(() => this.#manager.fetchMemory.release(this.#takenBytes))
+    return outcome
+      .catch(releaseRecords)
+      .finally(() => this.#manager.fetchMemory.release(this.#takenBytes, isFollower(this.#request)))
   }
 
   #from(first: number): ReadOutcome | Promise<ReadOutcome> {
@@ -421,7 +423,7 @@ class ReadPass {
 
   #reserve(bytes: number): void {
     this.#takenBytes += bytes
-    this.#manager.fetchMemory.take(bytes)
+    this.#manager.fetchMemory.take(bytes, isFollower(this.#request))
   }
 
   /** The reads from tiered storage share one wait, which takes the place of the request's. */

@@ -102,7 +102,8 @@ t.test('when memory is scarce, a consumer gets a large batch only after it has s
   for (const from of ['memory', 'disk']) {
     if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
     const consumer = {}
-    t.equal(await bytes({ consumer }), 500_000, from)
+    fetchMemory.take(MAX_RESPONSE_MEMORY, true)
+    t.equal(await bytes({ consumer }), 500_000, `from ${from}, beside the reads of followers`)
     fetchMemory.take(MAX_RESPONSE_MEMORY / 2)
     t.same([await bytes({ consumer }), await bytes({ consumer })], [0, 500_000])
     fetchMemory.take(MAX_RESPONSE_MEMORY / 2)
