@@ -6,6 +6,7 @@ import type { Input, KnownGroup, KnownGroups } from './known-groups.ts'
 import { describeRecord } from './unread.ts'
 
 const MAX_GONE_LINES = 3
+const IF_STOPPED = 'If the test has stopped it on purpose, name the running services in the option groups'
 
 /** A warning that is due if the wait resolves. */
 export interface Doubt {
@@ -40,7 +41,7 @@ export async function judgeDepartures(
     const inputs = progress.formerInputs.filter(isOpen)
     const roles = new Map(inputs.map((input) => [input, roleOf(known, group, input, scope)]))
     const cause = await progress.crash(inputs.filter((input) => roles.get(input) === 'service'))
-    if (cause !== undefined) return { groupId, cause }
+    if (cause !== undefined) return { groupId, cause: `${cause}. ${IF_STOPPED}` }
     for (const [input, role] of roles) {
       const { topic, departure } = input
       departure.isSudden ||= scope.seen.has(groupId)
@@ -64,9 +65,14 @@ function hasNews(known: KnownGroups, { topic, departure }: Input): boolean {
 type Role = 'service' | 'unnamed' | 'replaced' | 'perhaps of the test' | 'of the test'
 
 function roleOf(known: KnownGroups, group: KnownGroup, input: Input, scope: DepartureScope): Role {
-  const mayHaveWritten = ({ isNamed, inputs, joinedAt }: KnownGroup): boolean =>
-    joinedAt < group.joinedAt &&
-    [...inputs.keys()].some((topic) => topic !== input.topic && (isNamed || scope.isWrittenByTest(topic)))
+  const readsInputOfTest = [...group.inputs.keys()].some(scope.isWrittenByTest)
+  const mayHaveWritten = (other: KnownGroup): boolean => {
+    const topics = [...other.inputs.keys()].filter((topic) => topic !== input.topic)
+    const isEarlier = other.joinedAt < group.joinedAt
+    // A test may open its consumer before the service. An unnamed group keeps its warning in that order.
+    if (topics.some(scope.isWrittenByTest)) return isEarlier || (group.isNamed && !readsInputOfTest)
+    return isEarlier && other.isNamed && topics.length > 0
+  }
   const mayReadOutput = !group.isResident && !scope.isWrittenByTest(input.topic) && known.all.some(mayHaveWritten)
   if (!group.isNamed) return mayReadOutput ? 'of the test' : 'unnamed'
   if (isReplaced(known, input)) return 'replaced'

@@ -73,6 +73,7 @@ t.test('a crash counts beside a healthy group with the same topic and client id'
   await broker.produce('orders', ['paid', ...BROKEN])
   await Promise.all([crashed, broker.waitForNoLag('audit')])
   await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(1))
+  await t.rejects(broker.waitForIdle(SOON), /stopped it on purpose, name the running services in the option groups/)
   await t.resolves(broker.waitForIdle({ groups: ['audit'] }))
 })
 
@@ -84,6 +85,27 @@ t.test('a crash of the second service of a chain fails the wait', async (t) => {
   await broker.produce('orders', BROKEN)
   await Promise.all([crashed, broker.waitForNoLag('billing')])
   await t.rejects(broker.waitForIdle(IN_VAIN), /group shipping .* it left with offset 0 of invoices-0/)
+})
+
+t.test('a crash counts although a transaction has sent its offset, whether that is open or aborted', async (t) => {
+  const { broker, kafka, service } = await startShop(t)
+  const producer = kafka.producer({ transactionalId: 'billing' })
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  const transaction = await producer.transaction()
+  const { crashed } = await service('billing', {
+    autoCommit: false,
+    async handle(value) {
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, offset: '1' }] }]
+      await transaction.sendOffsets({ consumerGroupId: 'billing', topics })
+      checked(value)
+    },
+  })
+  await broker.produce('orders', BROKEN)
+  await crashed
+  await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(0))
+  await transaction.abort()
+  await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(0))
 })
 
 t.test('a process that dies in its handler is gone before and after its session ends', async (t) => {

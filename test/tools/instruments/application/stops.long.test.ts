@@ -63,6 +63,16 @@ t.test('a test opens a consumer to look at the output, with or without commits a
   }
 })
 
+t.test('a test opens its consumer of the output before it starts the service', async (t) => {
+  const { broker, service } = await startShop(t)
+  const { consumer, handled } = await service('look', { topics: ['invoices'], autoCommit: false, handle() {} })
+  await service('billing')
+  await broker.produce('orders', ['first'])
+  await handled
+  await consumer.disconnect()
+  await t.resolves(broker.waitForIdle())
+})
+
 t.test('each test starts the service with a new group, and ends it before its commit', async (t) => {
   const { broker, service, order, warnings } = await startShop(t)
   const { consumer, handled } = await service('billing-1', { autoCommit: false })
