@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { createSystemDisk, type SystemFile } from '../../../src/base/system/disk.ts'
-import { needsSpareThread, setUrgent } from '../../../src/base/system/spare-thread.ts'
+import { needsSpareThread, onSpareThread, setUrgent } from '../../../src/base/system/spare-thread.ts'
 import { withoutProc } from '../../platform.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 
@@ -21,6 +21,8 @@ t.test("the quorum syncs and reads while all threads of Node's pool hang", { ski
   const pipe = fs.openSync(pipePath, 'r+')
   setUrgent(quorum, true)
   t.notOk(needsSpareThread(log.path), 'a free pool needs no other thread')
+  // Unlike the bundle, the unbundled thread is an ES module, which Node 20 loads through the pool.
+  await onSpareThread({ kind: 'fsync', fd: pipe })
   const threads = Number(process.env.UV_THREADPOOL_SIZE ?? 4)
   const hang = () => new Promise((resolve) => fs.read(pipe, Buffer.alloc(1), 0, 1, null, resolve))
   // Half of them stand for name look-ups, of which the disk knows nothing.
