@@ -2,7 +2,7 @@ import { MetadataResponse } from '../../protocol/api/03-metadata.ts'
 import { EncodedArray } from '../../protocol/schema/encoded-array.ts'
 import { RecentMap } from '../base/budgets/recent-map.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
-import type { Right } from './authorize.ts'
+import { EVERYTHING, type Right } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
 import type { ResponseTopic as Topic } from './topic-metadata.ts'
 
@@ -40,6 +40,7 @@ export class AllTopics {
       view = { brokers, entries: new WeakMap(), whole: new WeakMap() }
       this.#views.set(key, view)
     }
+    if (maySee === EVERYTHING && view.whole.has(topics)) return view.whole.get(topics)!
     const visible = [...topics.byName.values()].filter(({ name }) => maySee(name))
     if (visible.length < topics.byName.size) return this.#join(view, visible, context)
     if (!view.whole.has(topics)) view.whole.set(topics, this.#join(view, visible, context))
