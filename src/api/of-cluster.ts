@@ -1,5 +1,6 @@
 import { ANY_REPLICA_ID, type FetchRequest } from '../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ProtocolError } from '../../protocol/errors.ts'
 import { type ClientConnection, isFromNode } from '../base/request.ts'
 import { mayOnCluster } from './authorize.ts'
 import type { DecodedRequest } from './dispatch/respond.ts'
@@ -22,6 +23,16 @@ const OF_CLIENTS: readonly number[] = [API_KEY.ENVELOPE, API_KEY.CREATE_TOPICS]
 
 type Rights = Pick<Services, 'authorizer'>
 
+/** Until its ACLs are loaded, the authorizer throws for all but super users, as for a node that has yet to log in. */
+function mayActAsNode(services: Rights, context: RequestContext): boolean {
+  try {
+    return mayOnCluster(services, context, 'CLUSTER_ACTION')
+  } catch (error) {
+    if (error instanceof ProtocolError) return false
+    throw error
+  }
+}
+
 /**
  * Returns whether a request comes from another node of the cluster, without decoding the request's body. With ACLs
  * enabled, only a sender with the CLUSTER_ACTION permission is recognized as a node.
@@ -34,7 +45,7 @@ export function isOfCluster(services: Rights, handler: Handler, context: Request
     // to escape its quotas. So the name is trusted in just two cases: on a controller listener, and for a few APIs that
     // carry no records.
     (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
-  return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
+  return isForNodes && mayActAsNode(services, context)
 }
 
 /**
@@ -51,7 +62,7 @@ export function mayBeOfNode(
   if (!OF_FETCHERS.includes(handler.key))
     return !OF_CLIENTS.includes(handler.key) && isOfCluster(services, handler, context, kind)
   const isNamedClient = kind === 'broker' && connection.softwareName !== undefined && !isFromNode(connection)
-  return !isNamedClient && mayOnCluster(services, context, 'CLUSTER_ACTION')
+  return !isNamedClient && mayActAsNode(services, context)
 }
 
 /** Tells who a Fetch says that it is from. Its version has only one of the two replica ids. */
@@ -68,7 +79,7 @@ export function isOfFollower(
 ): boolean {
   if (handler.key !== API_KEY.FETCH) return false
   const { replicaId, replicaState } = request as FetchRequest
-  return Math.max(replicaId, replicaState.replicaId) >= 0 && mayOnCluster(services, context, 'CLUSTER_ACTION')
+  return Math.max(replicaId, replicaState.replicaId) >= 0 && mayActAsNode(services, context)
 }
 
 /** Returns whether a decoded request comes from another node. */
