@@ -269,6 +269,7 @@ function loseTopicIds(c: ScenarioCluster, id: number): void {
 async function createAnew(c: ScenarioCluster): Promise<void> {
   await c.ask(2, API_KEY.DELETE_TOPICS, { topicNames: ['t'], timeoutMs: 10_000 }, { version: 5 })
   await c.createTopic('t', { replicas: [[2, 3, 1]] }, 2)
+  await c.until(() => c.replica(2)?.topicId === c.topic().id, 'broker 2 has the new topic')
   await write(c, ['new'])
 }
 
