@@ -4,6 +4,8 @@ import type { System } from '../base/ports.ts'
 export const CLIENTS_MS = 10
 /** Node accepts one connection in each turn. So turns are shorter while connections arrive, among them those of nodes. */
 const ACCEPTING_MS = 1
+/** Beside other long work, such as a test in the same process, waiting clients get as much time, up to this. */
+const MAX_MATCHED_MS = 50
 /**
  * Most of a request's work runs in promise reactions. After a task has begun, this many rounds of them pass before the
  * clock is read. A longer chain overlaps with the next task, and counts a little later.
@@ -30,6 +32,8 @@ export class ClientTurns {
   /** When clients' work began in this turn. */
   #startMs: number | undefined
   #limitMs = CLIENTS_MS
+  /** Since when the queue has stood still. */
+  #waitingSinceMs = 0
   #woken = 0
   #hasAccepted = false
   #isInTask = false
@@ -53,6 +57,7 @@ export class ClientTurns {
       fresh: new Set(),
       usedMs: this.#next()?.[1].usedMs ?? 0,
     }
+    if (this.#lanes.size === 0) this.#waitingSinceMs = this.#system.clock.monotonicMs()
     this.#lanes.set(apiKey, lane)
     lane[kind].add(task)
     this.#begin()
@@ -89,9 +94,10 @@ export class ClientTurns {
   }
 
   readonly #endTurn = (): void => {
+    const othersMs = this.#lanes.size > 0 ? this.#system.clock.monotonicMs() - this.#waitingSinceMs : 0
     this.#startMs = undefined
     this.#woken = 0
-    this.#limitMs = this.#hasAccepted ? ACCEPTING_MS : CLIENTS_MS
+    this.#limitMs = Math.max(this.#hasAccepted ? ACCEPTING_MS : CLIENTS_MS, Math.min(othersMs, MAX_MATCHED_MS))
     this.#hasAccepted = false
     if (this.#lanes.size > 0 && !this.#isDraining) void this.#drain()
   }
@@ -101,6 +107,7 @@ export class ClientTurns {
     this.#isDraining = true
     // The other tasks of the turn's end, such as writes to the logs, come first and do not count.
     await undefined
+    if (this.#startMs !== undefined) this.#startMs = clock.monotonicMs()
     for (let next = this.#next(); next !== undefined && this.#hasTime(); next = this.#next()) {
       const [apiKey, lane] = next
       const tasks = lane.begun.size > 0 ? lane.begun : lane.fresh
@@ -114,6 +121,7 @@ export class ClientTurns {
       lane.usedMs += clock.monotonicMs() - startMs
       if (lane.begun.size + lane.fresh.size === 0) this.#lanes.delete(apiKey)
     }
+    this.#waitingSinceMs = clock.monotonicMs()
     this.#isDraining = false
   }
 

@@ -42,11 +42,22 @@ t.test('a turn begins requests only for its time, and a cheap API passes an expe
   t.ok(turns.admits())
 })
 
+t.test('waiting clients get as much time as other work has taken, up to a limit', async (t) => {
+  const { turns, work, turn } = loop()
+  for (let i = 0; i < 100; i++) turns.wait(METADATA, work('m', 1))
+  const served = []
+  for (const othersMs of [30, 1000, 0]) {
+    await work('other', othersMs)()
+    served.push((await turn()).length - 1)
+  }
+  t.same(served, [30, 50, CLIENTS_MS])
+})
+
 t.test('of many requests that one event wakes, most wait for their turn, and a close runs them', async (t) => {
   const { turns, work, turn } = loop()
   for (let i = 0; i < 1000; i++) turns.resume(FETCH, work('f', 1))
   const first = (await turn()).length
-  t.ok(first >= 32 && first <= 32 + CLIENTS_MS, `${first}`)
+  t.ok(first >= 32 && first <= 32 + 32, `${first}`)
   turns.close()
   t.equal((await turn()).length, 1000 - first)
 })
