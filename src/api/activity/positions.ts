@@ -140,15 +140,19 @@ export class Positions implements Facts {
   /**
    * Names a partition of `group` whose member has not fetched since its assignment, and may still do so.
    * @param others the other groups
+   * @param hasInput whether the group subscribes to a topic that exists
    */
-  missingIn(group: Group, others: readonly Group[]): string | undefined {
+  missingIn(group: Group, others: readonly Group[], hasInput = false): string | undefined {
     const claims = this.#claimsOf([group, ...others])
     const nowMs = this.#clock.monotonicMs()
+    // A leader that lacks the metadata assigns nothing, and soon joins again, as kafka-python does on a slow machine.
+    const awaitsRejoin = hasInput && group.members.every(({ partitions }) => partitions.length === 0)
     let first: string | undefined
     for (const { memberId, partitions } of group.members) {
       const assignment = this.#assignments.get(group.groupId)?.get(memberId)
       if (assignment === undefined) continue
       if (++assignment.looksSinceStep > STEP_WITHIN_LOOKS && nowMs - assignment.lastStepMs > STEP_WITHIN_MS) continue
+      if (awaitsRejoin) first ??= 'its leader has assigned no partition yet'
       const missing = partitions
         .map(partitionKey)
         .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)

@@ -52,7 +52,8 @@ export async function waitForGroup(
 /** The position of a share group is on the broker, and `shareGroupDelay` waits for it. */
 async function missingPosition(view: ClusterView, positions: Positions, group: GroupInfo): Promise<string | undefined> {
   if (group.type === 'share') return undefined
-  const missing = positions.missingIn(group, [])
+  const hasInput = group.topics.some((name) => view.findTopic(name) !== undefined)
+  const missing = positions.missingIn(group, [], hasInput)
   if (missing !== undefined) return missing
   const groupIds = await groupsWithMembers(view)
   if (groupIds === undefined) return 'a coordinator is loading its groups'
