@@ -13,6 +13,8 @@ const MAX_MATCHED_MS = 50
 const REACTION_ROUNDS = 16
 /** One event can wake many requests before any reaction has run. So only this many go on without the queue. */
 const MAX_WOKEN_A_TURN = 32
+/** The connections of an ended process must be seen to close together (ADR 29), but a crowd can close at once too. */
+const MAX_LAST_A_TURN = 16
 
 interface Lane {
   /** Requests that have begun go first. Otherwise all would begin, and hold their memory until the last has ended. */
@@ -35,6 +37,7 @@ export class ClientTurns {
   /** Since when the queue has stood still. */
   #waitingSinceMs = 0
   #woken = 0
+  #lastRequests = 0
   #hasAccepted = false
   #isInTask = false
   #isDraining = false
@@ -69,6 +72,12 @@ export class ClientTurns {
     else this.wait(apiKey, task, 'begun')
   }
 
+  /** Returns whether the last request of a closed connection may pass the queue. */
+  admitsLast(): boolean {
+    this.#begin()
+    return ++this.#lastRequests <= MAX_LAST_A_TURN
+  }
+
   noteAccepted(): void {
     this.#hasAccepted = this.#lanes.size > 0
   }
@@ -97,6 +106,7 @@ export class ClientTurns {
     const othersMs = this.#lanes.size > 0 ? this.#system.clock.monotonicMs() - this.#waitingSinceMs : 0
     this.#startMs = undefined
     this.#woken = 0
+    this.#lastRequests = 0
     this.#limitMs = Math.max(this.#hasAccepted ? ACCEPTING_MS : CLIENTS_MS, Math.min(othersMs, MAX_MATCHED_MS))
     this.#hasAccepted = false
     if (this.#lanes.size > 0 && !this.#isDraining) void this.#drain()

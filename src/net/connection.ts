@@ -187,6 +187,7 @@ export class Connection implements ClientConnection {
       onClose: (error) => {
         this.#isCloseDeferred = error === undefined && this.isOpen && !this.#isDestroyed && this.#hasBacklog
         if (!this.#isCloseDeferred) this.#closed()
+        else if (this.#turn === 'awaited' && this.#options.turns.admitsLast()) this.#grantTurn()
       },
     })
   }
@@ -282,12 +283,14 @@ export class Connection implements ClientConnection {
     if (this.#turn === 'awaited') return false
     const mayStart = this.#turn === 'granted' || this.#goesFirst(apiKey) || turns.admits()
     this.#turn = mayStart ? undefined : 'awaited'
-    if (!mayStart)
-      turns.wait(apiKey, () => {
-        this.#turn = 'granted'
-        this.advance()
-      })
+    if (!mayStart) turns.wait(apiKey, () => this.#grantTurn())
     return mayStart
+  }
+
+  #grantTurn(): void {
+    if (this.#turn !== 'awaited') return
+    this.#turn = 'granted'
+    this.advance()
   }
 
   evict(reason: string): void {

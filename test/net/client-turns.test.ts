@@ -84,7 +84,7 @@ t.test('a node goes before waiting clients, and a waiting request runs although 
     if (client === leaving) client.socket.end()
     await s.settle()
   }
-  t.same(started, [0, 3])
+  t.same([started, s.server.connections.size], [[0, 2, 3], 3])
   for (; ends.length > 0; await s.settle()) ends.shift()!()
-  t.same([started, consumer.answers, s.server.connections.size], [[0, 3, 1, 2], [1], 3])
+  t.same([started, consumer.answers, s.server.connections.size], [[0, 2, 3, 1], [1], 3])
 })
