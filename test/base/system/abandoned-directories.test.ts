@@ -19,6 +19,7 @@ import { createSystemDisk } from '../../../src/base/system/disk.ts'
 import { takeLock } from '../../../src/base/system/lock.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startBrokerProcess } from '../../node/broker-process.ts'
+import { until } from '../../until.ts'
 
 const unixOnly = { skip: process.platform === 'win32' && 'needs owners, modes and symbolic links' }
 
@@ -49,6 +50,8 @@ t.test('cleanup removes the temporary directories of killed processes, and no ot
   // This imitates a directory that another process has just created, and that has no marker file yet.
   mkdirSync(join(tmp, 'odradek-new'))
   await removeAbandoned(tmp)
+  // The running broker cleans up too, and may have locked the directory first.
+  await until(() => readdirSync(tmp).length <= 5)
   const left = readdirSync(tmp).filter(
     (name) => !['odradek-new', 'odradek-photos', 'odradek-file', 'other'].includes(name),
   )
