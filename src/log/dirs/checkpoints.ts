@@ -6,6 +6,7 @@ import type { TopicPartition } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import type { CheckpointEntry, LogDir } from './log-dir.ts'
 import type { Checkpoint } from './stored-dir.ts'
+import { syncedEpochEntry } from './synced-epochs.ts'
 import { topicIdEntry } from './topic-ids.ts'
 
 /**
@@ -133,6 +134,8 @@ export class Checkpoints {
       if (log.failure !== undefined || log.parentDir !== dir.path) continue
       const offset = checkpoint === 'topicId' ? undefined : OFFSETS[checkpoint](log)
       if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })
+      const epoch = checkpoint === 'recoveryPoint' ? (log.epochs.epochAt(offset! - 1) ?? 0) : 0
+      if (epoch > 0) entries.push(syncedEpochEntry(log.topic, log.partition, epoch))
       const needsId = checkpoint === 'topicId' || (checkpoint === 'logStart' && (offset ?? 0) > 0)
       if (needsId && log.topicId !== ZERO_UUID) entries.push(topicIdEntry(log))
     }

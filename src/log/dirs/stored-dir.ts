@@ -18,7 +18,7 @@ export const CHECKPOINTS = {
 } as const
 export type Checkpoint = keyof typeof CHECKPOINTS
 
-/** Enough for 200,000 partitions with the longest names. */
+/** Enough for 100,000 partitions with the longest names, and two entries for each. */
 export const MAX_CHECKPOINT_BYTES = 64 * 1024 ** 2
 
 /** Reads the checkpoint files of a log directory. It takes no lock, and changes nothing. */

@@ -9,6 +9,7 @@ import { isLogFolder } from './holds-logs.ts'
 import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
 import { CHECKPOINTS, type StoredDir } from './stored-dir.ts'
+import { syncedEpochsIn } from './synced-epochs.ts'
 import { isOfOtherTopic, recordedTopicIds } from './topic-ids.ts'
 
 /** Apache Kafka creates this in one log directory if it runs with tiered storage. */
@@ -127,6 +128,7 @@ export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false):
 /** Reads the checkpoint files of a log directory. `factsOf` returns what they say about a `topic-partition`. */
 export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { clean: boolean; hadTiering: boolean }) {
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
+  const syncedEpochs = syncedEpochsIn(recoveryPoints)
   const logStarts = readLogStarts(dir, disk)
   const highWatermarks = dir.readCheckpoint('highWatermark')
   const compactions = dir.readCheckpoint('compaction')
@@ -137,6 +139,7 @@ export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { c
     clean,
     lastWriter: isFromOthers ? 'others' : hasCheckpoints ? 'us' : 'unknown',
     recoveryPoint: recoveryPoints.get(key) ?? 0,
+    syncedEpoch: syncedEpochs.get(key),
     logStartOffset: logStarts.get(key) ?? 0,
     // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
     // below the first segment that nothing explains is taken for a hole, which gives no records up either.

@@ -6,6 +6,7 @@ import type { LeaderEpochs } from '../leader-epochs.ts'
 import { type FilesReading, inFile, runFilesSync } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
+import type { LogFacts } from './log-facts.ts'
 import type { Survey } from './survey.ts'
 
 /** Rebuilds the leader epoch cache if it lacks epochs of the segments that recovery will not read. */
@@ -16,7 +17,7 @@ export function restoreEpochs({ parts, facts, unflushed, epochsProblem, home }: 
   // A log whose records were all deleted keeps its last segment, but no epoch.
   if (facts.clean && facts.logStartOffset > 0 && facts.logStartOffset === facts.recoveryPoint && hasNoEpoch) return
   const lacksOldest = lacksEpochs(epochs, segments, { from: facts.logStartOffset, to: unread })
-  if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return
+  if (!lacksOldest && !lacksLatestEpochs(parts, unread) && !isOutvoted(parts, facts)) return
   epochs.clear()
   for (const { epoch, startOffset } of runFilesSync(environment.files, readEpochs(parts)))
     epochs.assign(epoch, startOffset)
@@ -74,6 +75,13 @@ function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: numbe
   lastTwo = []
   for (const segment of filled) read(segment, 0)
   return lastTwo.length === 2 && !lastTwo.includes(false)
+}
+
+/** Returns whether the batches and the checkpoint of the recovery point agree on an epoch, and the cache has another. */
+function isOutvoted(parts: LogParts, { recoveryPoint, syncedEpoch }: LogFacts): boolean {
+  if (syncedEpoch === undefined || parts.epochs.agrees(syncedEpoch, recoveryPoint - 1)) return false
+  const stored = runFilesSync(parts.environment.files, readEpochs(parts))
+  return stored.findLast(({ startOffset }) => startOffset < recoveryPoint)?.epoch === syncedEpoch
 }
 
 /**

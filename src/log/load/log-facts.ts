@@ -9,6 +9,8 @@ export interface LogFacts {
   readonly logStartOffset: number
   readonly highWatermark: number
   readonly compactedTo: number
+  /** The leader epoch of the record before the recovery point, if the checkpoint names it. */
+  readonly syncedEpoch: number | undefined
   /** True if the last compaction may have been another program's, which leaves the list of gaps outdated. */
   readonly isCompactedByOthers: boolean
   /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
@@ -24,6 +26,7 @@ export const NO_FACTS: LogFacts = {
   logStartOffset: 0,
   highWatermark: 0,
   compactedTo: 0,
+  syncedEpoch: undefined,
   isCompactedByOthers: false,
   mayBeTiered: false,
   isMetadataLog: false,

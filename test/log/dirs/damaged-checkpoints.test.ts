@@ -1,4 +1,5 @@
 import t from 'tap'
+import { BatchField } from '../../../protocol/records/batch.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { LogManager } from '../../../src/log/dirs/log-manager.ts'
@@ -101,3 +102,35 @@ t.test('a bad block in a file without records costs neither the start nor a reco
     t.match((await start(disk)).get('t', 0), { logEndOffset: 6, topicId: TOPIC_ID }, path)
   }
 })
+
+for (const end of ['shutdown', 'crash', 'roll and shutdown']) {
+  t.test(`after a ${end}, the recovery point decides between the last batch and the list of epochs`, async (t) => {
+    const [segment, list] = [`/a/t-0/${'0'.repeat(20)}.log`, '/a/t-0/leader-epoch-checkpoint']
+    const written = async (lastEpoch: number): Promise<MemoryDisk> => {
+      const disk = new MemoryDisk()
+      const manager = await start(disk)
+      const log = manager.getOrCreate('t', 0, TOPIC_ID, configWith())
+      for (const leaderEpoch of [2, lastEpoch]) {
+        log.assignEpoch(leaderEpoch, log.logEndOffset)
+        log.appendAsLeader(batch({ count: 3 }), { leaderEpoch, origin: 'client', nowMs: NOW_MS })
+        log.write()
+      }
+      if (end === 'roll and shutdown') log.roll()
+      await log.flush()
+      await (end === 'crash' ? manager.checkpoints.write('recoveryPoint') : manager.shutdown(7n))
+      return disk.copy()
+    }
+    const epochsAfterRead = async (disk: MemoryDisk): Promise<number[]> => {
+      const log = (await start(disk)).get('t', 0)!
+      await log.repair.checkEpochsAt(3)
+      const bytes = disk.peek(segment)
+      return [log.epochs.latest, bytes.readInt32BE(bytes.length / 2 + BatchField.PARTITION_LEADER_EPOCH)]
+    }
+    // Both logs get the same segment and the same list.
+    const [flipped, outdated] = [await written(2), await written(3)]
+    flipped.tamper(segment, outdated.peek(segment))
+    outdated.tamper(list, flipped.peek(list))
+    t.strictSame(await epochsAfterRead(flipped), [2, 2], 'a flipped bit in the batch')
+    t.strictSame(await epochsAfterRead(outdated), [3, 3], 'an earlier copy of the list')
+  })
+}
