@@ -101,9 +101,9 @@ export class LeaderState {
    * down, and does not advance while the ISR is smaller than min.insync.replicas.
    */
   advanceHighWatermark(): boolean {
-    const { log, writtenEnd, hasEnoughInSync } = this.#partition
+    const { log, ackableEnd, hasEnoughInSync } = this.#partition
     if (!hasEnoughInSync) return false
-    let end = writtenEnd
+    let end = ackableEnd
     if (this.#remotes.size > 0) end = this.#replicatedEnd(end)
     if (end <= log.highWatermark) return false
     log.highWatermark = end

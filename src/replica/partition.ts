@@ -94,9 +94,10 @@ export interface WriteWaiter {
  * This broker's replica of a partition. The class holds the log, tracks which broker is the leader according to the
  * metadata, and decides how far the log may be read.
  *
- * The "written end" is the offset up to which the log has been written to its file. Records beyond that offset are not
- * acknowledged yet. Consumers read up to the high watermark or the last stable offset, and followers up to the written
- * end. The offsets are always in this order: log start <= last stable <= high watermark <= written end <= log end.
+ * The "ackable end" is the offset up to which the log has been written to its file, and synced if flush.messages
+ * requires that. Records beyond it are not acknowledged yet. Consumers read up to the high watermark or the last stable
+ * offset, and followers up to the ackable end. The offsets are always in this order:
+ * log start <= last stable <= high watermark <= ackable end <= `Log.writtenEndOffset` <= log end.
  */
 export class Partition {
   readonly topic: string
@@ -139,7 +140,7 @@ export class Partition {
    * The records below this offset have been written to the log's files, including any fsync that flush.messages
    * requires.
    */
-  #writtenEnd: Offset
+  #ackableEnd: Offset
   #writeWaiters: WriteWaiter[] = []
   #firstWatcher: PartitionWatcher | undefined
   #stableOffsets: ReadOffsets | undefined
@@ -153,7 +154,7 @@ export class Partition {
     this.key = partitionKey(this)
     this.#log = log
     this.config = config
-    this.#writtenEnd = log.logEndOffset
+    this.#ackableEnd = log.logEndOffset
     this.loadedEnd = log.logEndOffset
     this.awaitsRepair = log.repair.holeOffset !== undefined
     this.#context = context
@@ -310,8 +311,8 @@ export class Partition {
     return this.#stableOffsets
   }
 
-  get writtenEnd(): Offset {
-    return this.#writtenEnd
+  get ackableEnd(): Offset {
+    return this.#ackableEnd
   }
 
   /**
@@ -405,7 +406,7 @@ export class Partition {
 
   /** Called when the log is written up to `end`. Returns whether the high watermark moved. */
   written(end: Offset): boolean {
-    if (end > this.#writtenEnd) this.#writtenEnd = end
+    if (end > this.#ackableEnd) this.#ackableEnd = end
     return this.#leaderState?.advanceHighWatermark() ?? false
   }
 
@@ -427,7 +428,7 @@ export class Partition {
       this.#truncations += 1
       this.future?.truncated(target.kind === 'cut' ? target.to : Math.min(target.at, end))
       this.loadedEnd = Math.min(this.loadedEnd, end)
-      this.#writtenEnd = target.kind === 'cut' ? Math.min(this.#writtenEnd, end) : end
+      this.#ackableEnd = target.kind === 'cut' ? Math.min(this.#ackableEnd, end) : end
       options.afterCut?.()
     }
     return log.truncate(target, {
@@ -442,7 +443,7 @@ export class Partition {
     this.#truncations += 1
     this.future?.truncated(offset)
     this.log.truncateFullyAndStartAt(offset, keepAs, history)
-    this.#writtenEnd = this.log.logEndOffset
+    this.#ackableEnd = this.log.logEndOffset
   }
 
   /** Moves a leader's log behind the records in tiered storage. They are committed, and its own are set aside. */
@@ -499,7 +500,7 @@ export class Partition {
   applyLeaderOffsets(highWatermark: Offset, logStartOffset: Offset): boolean {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
-    log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
+    log.highWatermark = Math.min(highWatermark, this.#ackableEnd)
     // Adopt the leader's log start offset if this follower has replicated that far. If the follower is further behind,
     // its next fetch will be out of range, and the follower will then discard its whole log.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)

@@ -515,19 +515,19 @@ class FileNode {
   wasCut = false
   size = 0
   modifiedMs: number
-  #writtenEnd = 0
+  #ackableEnd = 0
 
   constructor(nowMs: number) {
     this.modifiedMs = nowMs
   }
 
   get usedBytes(): number {
-    return Math.min(this.size, this.#writtenEnd)
+    return Math.min(this.size, this.#ackableEnd)
   }
 
   write(position: number, bytes: Uint8Array): void {
     const end = position + bytes.length
-    this.#writtenEnd = Math.max(this.usedBytes, end)
+    this.#ackableEnd = Math.max(this.usedBytes, end)
     if (end > this.#data.length) {
       const grown = Buffer.alloc(Math.max(end, 2 * this.#data.length))
       this.#data.copy(grown)
@@ -605,7 +605,7 @@ class FileNode {
     node.#dirtyFrom = this.#dirtyFrom
     node.#dirtyTo = this.#dirtyTo
     node.size = this.size
-    node.#writtenEnd = this.#writtenEnd
+    node.#ackableEnd = this.#ackableEnd
     node.unreadable = this.unreadable
     return node
   }

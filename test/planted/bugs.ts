@@ -426,7 +426,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       {
         file: 'src/replica/serve/fetch-read.ts',
         find: 'request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark',
-        replace: 'request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.writtenEnd',
+        replace: 'request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.ackableEnd',
       },
     ],
   },

@@ -30,7 +30,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
       {
         file: 'src/replica/serve/read-batches.ts',
         find: 'partition.log.writtenEndOffset',
-        replace: 'partition.writtenEnd',
+        replace: 'partition.ackableEnd',
       },
     ],
   },

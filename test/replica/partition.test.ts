@@ -395,7 +395,7 @@ t.test(
     w.createTopic('t')
     await w.produce(batch(['a']))
     await w.partition('t').continueAfter(STORE)
-    t.match(w.partition('t'), { highWatermark: 9, epochStartOffset: 9, writtenEnd: 9 })
+    t.match(w.partition('t'), { highWatermark: 9, epochStartOffset: 9, ackableEnd: 9 })
     t.match(w.logs.environment.setAside.list(), [{ reason: 'outdated' }])
     t.equal((await w.produce(batch(['b']))).baseOffset, 9)
   },

@@ -27,7 +27,7 @@ t.test('a write that waits for a stalled follower does not keep the buffer of it
   c.node(2).pause()
   c.node(3).pause()
   const write = c.produce(1, ['x'.repeat(MAX_SLAB_BYTES)])
-  await c.until(() => c.replica(1).writtenEnd === 1, 'the record is written')
+  await c.until(() => c.replica(1).ackableEnd === 1, 'the record is written')
   await c.run(100)
   await setImmediate()
   setFlagsFromString('--expose-gc')

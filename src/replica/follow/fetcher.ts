@@ -149,7 +149,7 @@ export class Fetcher {
     if (quota.throttles(partition, lag)) return 'throttled'
     if (hasUncheckedHistory(state)) schedule.hold(state, this.#truncator.checkHistory(state))
     // Records of the former leader may still wait to be written or synced. A fetch would report them as stored.
-    else if (partition.writtenEnd < fetchOffset) schedule.hold(state, this.#appender.write(state))
+    else if (partition.ackableEnd < fetchOffset) schedule.hold(state, this.#appender.write(state))
     else return 'ready'
     return 'not ready'
   }

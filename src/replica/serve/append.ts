@@ -235,7 +235,7 @@ export class ProduceOperation implements WriteWaiter {
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
     this.#appended.push({ partition, lastOffset: info.lastOffset, truncations: partition.truncations, result })
-    if (info.lastOffset >= partition.writtenEnd) {
+    if (info.lastOffset >= partition.ackableEnd) {
       this.#unwritten += 1
       partition.whenWritten(this)
       this.#manager.writer.add(partition)

@@ -15,6 +15,6 @@ export async function serveDigest(
 ): Promise<Digest | ErrorCode> {
   const code = partition.check(leaderEpoch, !partition.isInSync)
   if (code !== ErrorCode.NONE) return code
-  const end = Math.min(range.end, partition.isLeader ? partition.writtenEnd : partition.highWatermark)
+  const end = Math.min(range.end, partition.isLeader ? partition.ackableEnd : partition.highWatermark)
   return digestOf(partition.log, { start: range.start, end }).catch(errorCodeOf)
 }

@@ -97,7 +97,7 @@ export const isKnown = (asked: FetchPartition, partition: Partition): boolean =>
  * log's files. A consumer may read up to the high watermark, or up to the last stable offset with read_committed.
  */
 export function readBound(partition: Partition, request: FetchRequest): Offset {
-  if (isFollower(request) || request.isRepair) return partition.writtenEnd
+  if (isFollower(request) || request.isRepair) return partition.ackableEnd
   return request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark
 }
 

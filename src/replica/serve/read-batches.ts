@@ -16,7 +16,7 @@ export async function* readBatches(manager: ReplicaManager, name: PartitionName)
   if (typeof partition === 'number') throw new ProtocolError(partition)
   // If this broker has just become the leader, records that it fetched as a follower may not be in the log's files yet.
   // Write them now, because a coordinator that loads its state from this log must see them. That includes the
-  // records whose fsync is still running, which `partition.writtenEnd` leaves out.
+  // records whose fsync is still running, which `partition.ackableEnd` leaves out.
   manager.writer.flush()
   const upTo = partition.log.writtenEndOffset
   let offset = partition.log.logStartOffset

@@ -27,7 +27,7 @@ t.test('a follower does not look at a quiet partition while it replicates a busy
   let looks = 0
   Object.defineProperty(c.node(2).partition('quiet'), 'state', { get: () => ++looks && 'follower' })
   for (let i = 0; i < 5; i++) await c.settled(c.append(['x']))
-  t.strictSame([looks, said, c.node(2).partition().writtenEnd], [0, [], 5])
+  t.strictSame([looks, said, c.node(2).partition().ackableEnd], [0, [], 5])
 })
 
 t.test('the first record of a partition that was quiet for long is replicated at once', async (t) => {
@@ -124,7 +124,7 @@ t.test('a partition that waits for tiered storage leaves the session, and the ot
   }
   await c.run(ROUNDS_MS)
   await c.settled(c.append(['x'], { acks: 1 }))
-  t.strictSame([said, c.node(2).partition().writtenEnd], [['forget'], 1])
+  t.strictSame([said, c.node(2).partition().ackableEnd], [['forget'], 1])
 })
 
 t.test('without a session, a partition with a backlog starves no other', async (t) => {

@@ -243,10 +243,10 @@ t.test(
     await Promise.resolve()
     t.notOk(answered, 'not in the turn of the event loop that appended them')
     t.equal(w.partition('t').log.logEndOffset, 1)
-    t.equal(w.partition('t').writtenEnd, 0)
+    t.equal(w.partition('t').ackableEnd, 0)
     await w.time.settle()
     t.match(await appended, [{ errorCode: 0, baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0 }])
-    t.same([w.partition('t').writtenEnd, w.partition('t').highWatermark], [1, 1])
+    t.same([w.partition('t').ackableEnd, w.partition('t').highWatermark], [1, 1])
   },
 )
 
@@ -498,7 +498,7 @@ t.test(
     const read: Buffer[] = []
     for await (const buffer of w.replicas.readBatches('t', 0)) read.push(buffer)
     t.same(offsets(read), [0])
-    t.equal(w.partition('t').writtenEnd, 2)
+    t.equal(w.partition('t').ackableEnd, 2)
   },
 )
 
