@@ -13,6 +13,8 @@ export class FetchedGaps {
   readonly #log: LogState
   readonly #flusher: Flusher
   #saving: Promise<void> | undefined
+  /** No gap that was listed ahead ends above this offset. */
+  #aheadEnd = 0
 
   constructor(log: LogState, flusher: Flusher) {
     this.#log = log
@@ -20,15 +22,19 @@ export class FetchedGaps {
   }
 
   /**
-   * Saves the gaps for which the append of `records` would block. Returns undefined if there are none.
+   * Saves the changes of the list for which the append of `records` would block. Returns undefined if there are none.
    * @throws ProtocolError if the append would refuse the records
    */
   listAhead(records: Buffer, leaderEpoch: number): Promise<void> | undefined {
     const { gaps, logEndOffset } = this.#log
-    if (this.#saving !== undefined || this.#unlisted([...batches(records)]).length === 0) return this.#saving
-    const unlisted = this.#unlisted(validateForFollower(records, logEndOffset, leaderEpoch))
-    if (unlisted.length === 0) return undefined
-    for (const gap of unlisted) gaps.allow(gap)
+    if (this.#saving !== undefined || this.#fits([...batches(records)])) return this.#saving
+    const fetched = validateForFollower(records, logEndOffset, leaderEpoch)
+    if (this.#fits(fetched)) return undefined
+    for (const gap of this.#stale(fetched)) gaps.forget(gap)
+    for (const gap of this.#unlisted(fetched)) {
+      gaps.allow(gap)
+      this.#aheadEnd = Math.max(this.#aheadEnd, gap.to)
+    }
     const ended = () => {
       this.#saving = undefined
     }
@@ -37,12 +43,37 @@ export class FetchedGaps {
     return this.#saving
   }
 
+  /**
+   * Call it before each append and its roll. A new leader, also this broker, may have records in a gap that was listed
+   * ahead, and their loss would pass for compaction.
+   */
+  dropStale(appended: readonly BatchView[]): void {
+    const { gaps, logEndOffset } = this.#log
+    if (logEndOffset >= this.#aheadEnd) return
+    const stale = this.#stale(appended)
+    for (const gap of stale) gaps.forget(gap)
+    if (stale.length > 0 || this.#saving !== undefined) gaps.saveNow()
+  }
+
   /** Call it after the roll, and before the batches are appended. */
   listNow(fetched: readonly BatchView[]): void {
     const gap = this.#firstIn(this.#log.segments.active.baseOffset, fetched)
     if (gap === undefined) return
     this.#log.gaps.allow(gap)
     this.#log.gaps.saveNow()
+  }
+
+  #fits(fetched: readonly BatchView[]): boolean {
+    return this.#stale(fetched).length === 0 && this.#unlisted(fetched).length === 0
+  }
+
+  /** Returns the gaps that were listed ahead for the offsets of these batches, and that the batches do not have. */
+  #stale(next: readonly BatchView[]): SegmentGap[] {
+    const { gaps, logEndOffset } = this.#log
+    if (logEndOffset >= this.#aheadEnd || (next[0]?.baseOffset ?? -1) < logEndOffset) return []
+    const exists = ({ from, to }: SegmentGap) =>
+      next.some(({ baseOffset }, at) => baseOffset === to && (next[at - 1]?.nextOffset ?? logEndOffset) === from)
+    return gaps.overlapping({ from: logEndOffset, to: next.at(-1)!.nextOffset }).filter((gap) => !exists(gap))
   }
 
   #unlisted(fetched: readonly BatchView[]): SegmentGap[] {
@@ -59,7 +90,7 @@ export class FetchedGaps {
   #firstIn(baseOffset: number, fetched: readonly BatchView[]): SegmentGap | undefined {
     let from = Math.max(this.#log.logEndOffset, baseOffset)
     for (const { baseOffset: to, nextOffset } of fetched) {
-      if (to > from) return this.#log.gaps.hasFrom(baseOffset) ? undefined : { from, to }
+      if (to > from) return this.#log.gaps.hasFrom(baseOffset, to) ? undefined : { from, to }
       from = nextOffset
     }
     return undefined

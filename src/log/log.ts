@@ -463,6 +463,7 @@ export class Log {
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
     segments.active.syncCut()
+    this.fetchedGaps.dropStale(batches)
     const bytes = noteEpochs(epochs, batches)
     if (mustRoll(segments.active, batches, config, environment.clock.wallMs())) {
       this.#roller.roll(Math.max(batches[0]!.baseOffset, logEndOffset))

@@ -66,9 +66,19 @@ export class SegmentGaps {
     return this.#legal.length === 0 && this.doubtedTo === 0 && !this.wasCompacted
   }
 
-  /** Returns whether a listed gap begins at or above `offset`. */
-  hasFrom(offset: number): boolean {
-    return this.#legal.some(({ from }) => from >= offset)
+  /** Returns whether a listed gap begins at or above `offset`, and ends by `end`. */
+  hasFrom(offset: number, end = Number.POSITIVE_INFINITY): boolean {
+    return this.#legal.some(({ from, to }) => from >= offset && to <= end)
+  }
+
+  overlapping(range: SegmentGap): SegmentGap[] {
+    return this.#legal.filter(({ from, to }) => from < range.to && range.from < to)
+  }
+
+  /** Removes a gap that `overlapping` has returned. */
+  forget(gap: SegmentGap): void {
+    this.#legal = this.#legal.filter((legal) => legal !== gap)
+    this.#isUnsaved = true
   }
 
   /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
@@ -111,15 +121,16 @@ export class SegmentGaps {
 
   /**
    * Saves the list if it has changed. Gaps that no longer lie between two segments or in the active one are left out,
-   * except for the last one, which shows that the log has gaps at all.
+   * except for the last one below `endOffset`, which shows that the log has gaps at all.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
-  async save(segments: Segments): Promise<boolean> {
+  async save(segments: Segments, endOffset: number): Promise<boolean> {
     if (!this.#isUnsaved) return false
     this.#isUnsaved = false
     const isNeeded = ({ from, to }: SegmentGap) =>
       from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
-    this.#legal = this.#legal.filter((gap, at, all) => isNeeded(gap) || at === all.length - 1)
+    const last = this.#legal.findLast(({ to }) => to <= endOffset)
+    this.#legal = this.#legal.filter((gap) => isNeeded(gap) || gap === last)
     return this.#file.save(this.#list)
   }
 
