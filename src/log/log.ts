@@ -33,7 +33,6 @@ import type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 import { LogReader, type SliceToSend } from './read/log-reader.ts'
 import { LogTiering } from './remote/log-tiering.ts'
 import { NO_REMOTE_LOGS, type RemoteLogs } from './remote/remote-logs.ts'
-import type { RemoteHistory } from './remote/remote-part.ts'
 import { applyTiering } from './remote/remote-part.ts'
 import { Retention } from './retention.ts'
 import { ensureFitsSegment, mustRoll, Roller } from './roll.ts'
@@ -640,26 +639,18 @@ export class Log {
     return new LogTruncation({ ...parts, hasProducers: this.#hasProducers }, options)
   }
 
-  /**
-   * Removes every batch that has a record at or above `offset`, and sets them aside if `keepAs` is given. Returns false
-   * if the log has no such record. Unlike `truncate` it blocks, so a serving node must not call it.
-   */
-  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
-    const hasRecords = offset < this.logEndOffset
-    this.#truncation({ keepAs }).atOnce({ kind: 'cut', to: offset })
-    return hasRecords
+  /** Unlike `truncate` it blocks, so a serving node calls it only for the metadata log and for empty logs. */
+  truncateAtOnce(target: TruncationTarget, options: TruncationOptions = {}): void {
+    this.#truncation(options).atOnce(target)
   }
 
   canSetAside(offset: number): boolean {
     return this.#state.guard(() => this.#truncator.canSetAside(offset))
   }
 
-  /**
-   * Removes all records, and sets them aside if `keepAs` is given. The next appended record gets `offset`. Unlike
-   * `truncate` it blocks, so it is meant for the metadata log and for empty logs.
-   */
-  truncateFullyAndStartAt(offset: number, keepAs?: SetAsideReason, history?: RemoteHistory): void {
-    this.#truncation({ keepAs }).atOnce({ kind: 'restart', at: offset, history })
+  /** Removes all records at once, and sets them aside if `keepAs` is given. The next appended record gets `offset`. */
+  truncateFullyAndStartAt(offset: number, keepAs?: SetAsideReason): void {
+    this.truncateAtOnce({ kind: 'restart', at: offset }, { keepAs })
   }
 
   /** Sets aside all segments. The caller must then abandon the log. */

@@ -4,7 +4,6 @@ import { assert } from '../base/assert.ts'
 import type { BrokerEpoch, LeaderEpoch, Offset, PartitionEpoch } from '../base/brand.ts'
 import type { Log } from '../log/log.ts'
 import type { RemoteHistory } from '../log/remote/remote-part.ts'
-import type { SetAsideReason } from '../log/set-aside.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
 import type { TruncationOptions, TruncationTarget } from '../log/truncate/truncation.ts'
 import { LEADER_RECOVERY, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
@@ -423,27 +422,27 @@ export class Partition {
     assert(!this.isLeader || this.awaitsStore, `the leader of ${this.topic}-${this.index} must not truncate its log`)
     const { log, leaderEpoch, state } = this
     const isUnchanged = () => this.#log === log && this.#leaderEpoch === leaderEpoch && this.#state === state
-    const afterCut = () => {
-      const end = log.logEndOffset
-      this.#truncations += 1
-      this.future?.truncated(target.kind === 'cut' ? target.to : Math.min(target.at, end))
-      this.loadedEnd = Math.min(this.loadedEnd, end)
-      this.#ackableEnd = target.kind === 'cut' ? Math.min(this.#ackableEnd, end) : end
-      options.afterCut?.()
-    }
     return log.truncate(target, {
       ...options,
       isWanted: () => isUnchanged() && options.isWanted?.() !== false,
-      afterCut,
+      afterCut: () => this.#afterCut(target, options),
     })
   }
 
   /** Deletes all records at once, and makes `offset` the next offset to append. Meant for a log without records. */
-  restartAt(offset: Offset, keepAs?: SetAsideReason, history?: RemoteHistory): void {
+  restartAt(offset: Offset, options: TruncationOptions = {}, history?: RemoteHistory): void {
+    const target = { kind: 'restart', at: offset, history } as const
+    this.log.truncateAtOnce(target, { ...options, afterCut: () => this.#afterCut(target, options) })
+  }
+
+  /** Every cut of the log ends here. */
+  #afterCut(target: TruncationTarget, options: TruncationOptions): void {
+    const end = this.log.logEndOffset
     this.#truncations += 1
-    this.future?.truncated(offset)
-    this.log.truncateFullyAndStartAt(offset, keepAs, history)
-    this.#ackableEnd = this.log.logEndOffset
+    this.future?.truncated(target.kind === 'cut' ? target.to : Math.min(target.at, end))
+    this.loadedEnd = Math.min(this.loadedEnd, end)
+    this.#ackableEnd = target.kind === 'cut' ? Math.min(this.#ackableEnd, end) : end
+    options.afterCut?.()
   }
 
   /** Moves a leader's log behind the records in tiered storage. They are committed, and its own are set aside. */
@@ -461,7 +460,7 @@ export class Partition {
     if (!this.isLeader || this.#leaderEpoch !== leaderEpoch || this.log.isClosed) return
     // The wait for the store has run out meanwhile, and the leader has taken records.
     if (this.log.logEndOffset !== end) return
-    if (!isDone) this.restartAt(offset, 'outdated', history)
+    if (!isDone) this.restartAt(offset, { keepAs: 'outdated' }, history)
     this.#epochStartOffset = offset
     this.log.assignEpoch(this.#leaderEpoch, offset)
     this.log.highWatermark = offset

@@ -6,7 +6,7 @@ import { acceptLoss } from '../../src/log/damage/accept-loss.ts'
 import type { Log } from '../../src/log/log.ts'
 import { eachBatch } from '../../src/log/read/disk-reader.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { batch, LogWorld, NOW_MS } from './world.ts'
+import { batch, cutAtOnce, LogWorld, NOW_MS } from './world.ts'
 
 const SMALL = { 'internal.segment.bytes': 1500, 'index.interval.bytes': 200, 'segment.index.bytes': 240 }
 
@@ -71,7 +71,7 @@ async function run(world: LogWorld, trace: Trace): Promise<void> {
   const target = world.log.logEndOffset - 4
   for (const offset of [...trace.appended.keys()]) if (offset >= target) trace.appended.delete(offset)
   trace.written = Math.min(trace.written, target)
-  world.log.truncateTo(target)
+  cutAtOnce(world.log, target)
   for (let i = 0; i < 5; i++) append(batch({ count: 3, valueBytes: 30 }), 2)
   await world.log.close()
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { BatchView } from '../../protocol/records/batch.ts'
-import { batch, LogWorld } from './world.ts'
+import { batch, cutAtOnce, LogWorld } from './world.ts'
 
 const PRODUCERS = 6000
 
@@ -68,7 +68,7 @@ t.test(
 t.test('a truncation cancels a producer snapshot that is being written', async (t) => {
   const w = withManyProducers()
   w.log.roll()
-  w.log.truncateTo(0)
+  cutAtOnce(w.log, 0)
   await w.time.run(100)
   t.same(
     Object.keys(w.files()).filter((name) => name.endsWith('.snapshot')),

@@ -3,7 +3,7 @@ import { batches } from '../../protocol/records/batch.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import type { FetchSlice, Log } from '../../src/log/log.ts'
-import { batch, batchOf, configWith, DIR, LogWorld, NOW_MS, TOPIC_ID } from './world.ts'
+import { batch, batchOf, configWith, cutAtOnce, DIR, LogWorld, NOW_MS, TOPIC_ID } from './world.ts'
 
 const DAY = 86_400_000
 const all = (log: Log, offset: number, maxBytes = 1_000_000) => ({
@@ -455,8 +455,8 @@ t.test(
       })
     t.equal(w.log.segments.length, 3)
     w.log.highWatermark = 8
-    t.notOk(w.log.truncateTo(9))
-    t.ok(w.log.truncateTo(4))
+    t.notOk(cutAtOnce(w.log, 9))
+    t.ok(cutAtOnce(w.log, 4))
     t.equal(w.log.logEndOffset, 4)
     t.equal(w.log.writtenEndOffset, 4)
     t.equal(w.log.highWatermark, 4)
@@ -483,7 +483,7 @@ t.test('truncated records do not return after a power failure', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 1000 })
   for (let i = 0; i < 9; i++) w.append(batchOf(300, { count: 1, timestamp: NOW_MS + i }), { leaderEpoch: 0 })
   await w.log.flush()
-  t.ok(w.log.truncateTo(4))
+  t.ok(cutAtOnce(w.log, 4))
   w.append(batchOf(300, { count: 1, timestamp: NOW_MS }), { leaderEpoch: 1 })
   w.log.abandon()
   w.disk.crash('synced')
@@ -506,7 +506,7 @@ t.test('truncating to an offset below the first segment empties the log and rest
   const w = new LogWorld()
   w.log.truncateFullyAndStartAt(50)
   w.append(batch())
-  t.ok(w.log.truncateTo(20))
+  t.ok(cutAtOnce(w.log, 20))
   t.same([w.log.logStartOffset, w.log.logEndOffset], [20, 20])
 })
 
@@ -521,7 +521,7 @@ t.test(
       if (kind === 'remove' && path.endsWith('.log')) removed.push(path.slice(-8))
       return undefined
     }
-    t.ok(w.log.truncateTo(50))
+    t.ok(cutAtOnce(w.log, 50))
     t.same(removed, ['0056.log', '0053.log'])
     t.same([w.log.logStartOffset, w.log.logEndOffset, w.log.segments.length], [50, 50, 1])
     t.equal(w.append(batch()).firstOffset, 50)
@@ -551,7 +551,7 @@ t.test('a read during a truncation returns no removed records', async (t) => {
   for (let i = 0; i < 5; i++) w.append(batch())
   w.forgetTail()
   const reading = w.log.read(all(w.log, 1))
-  w.log.truncateTo(3)
+  cutAtOnce(w.log, 3)
   t.same(offsets(await reading), [1, 2])
 })
 

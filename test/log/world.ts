@@ -7,6 +7,7 @@ import { silentLogger } from '../../src/base/logger.ts'
 import { Slices } from '../../src/base/slices.ts'
 import { createLogEnvironment, type LogEnvironment } from '../../src/log/environment.ts'
 import { type AppendInfo, type LeaderAppend, Log, type LogOptions } from '../../src/log/log.ts'
+import type { SetAsideReason } from '../../src/log/set-aside.ts'
 import { type TopicConfig, topicConfig } from '../../src/log/topic-config.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { type DiskOperation, MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -95,6 +96,13 @@ export class LogWorld {
   forgetTail(): void {
     this.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
   }
+}
+
+/** Truncates a log between two steps of whatever else runs. Returns whether records were removed. */
+export function cutAtOnce(log: Log, to: number, keepAs?: SetAsideReason): boolean {
+  const end = log.logEndOffset
+  log.truncateAtOnce({ kind: 'cut', to }, { keepAs })
+  return log.logEndOffset < end
 }
 
 export function flipBit(disk: MemoryDisk, path: string, at: number, bit = 0): void {

@@ -56,7 +56,11 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     breaks: 'a follower fetches from the end of its log',
     tests: ONE_LOG,
     patches: [
-      { file: 'src/replica/follow/fetch-state.ts', find: 'refuse the batch.\n    this.#moveToLogEnd()', replace: '' },
+      {
+        file: 'src/replica/follow/fetch-state.ts',
+        find: 'start, { afterCut: () => this.#moveToLogEnd() }',
+        replace: 'start, {}',
+      },
     ],
   },
   {

@@ -10,6 +10,7 @@ import { obsoleteSegments } from '../../src/tiered/lead/expiry.ts'
 import { Catalog, recordOf } from '../../src/tiered/metadata/catalog.ts'
 import { newSegmentId } from '../../src/tiered/segment-ids.ts'
 import { SWEEP_ROUNDS } from '../../src/tiered/tiered-replica.ts'
+import { cutAtOnce } from '../log/world.ts'
 import { numbered, tiered } from './harness.ts'
 
 t.test('while uploads fail, segments stay on the disk, and the attempts leave one record and no objects', async (t) => {
@@ -240,7 +241,7 @@ t.test('a segment that has left the disk is listed again if the metadata loses t
   const topic = await tiered(t)
   await topic.fill()
   const { log } = topic.cluster.components(1).broker!.replicas.partition(REMOTE_METADATA_TOPIC, 0)!
-  log.truncateTo(log.logEndOffset - 1)
+  cutAtOnce(log, log.logEndOffset - 1)
   await topic.restart('stop')
   await topic.write(numbered(10, 16))
   await topic.rounds(10)

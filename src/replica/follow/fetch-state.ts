@@ -17,7 +17,7 @@ export interface FetchTarget {
   readonly leaderEpoch: LeaderEpoch
   readonly log: Log
   truncate(target: TruncationTarget, options: TruncationOptions): Promise<boolean>
-  restartAt(offset: Offset): void
+  restartAt(offset: Offset, options: TruncationOptions): void
 }
 
 /** Pairs the fetch state of a partition with that partition's data in a Fetch response. */
@@ -108,10 +108,7 @@ export class FetchState<Target extends FetchTarget = Partition> {
 
   #makeRoomFor(records: Buffer): void {
     const start = this.earlierStart(records)
-    if (start === undefined) return
-    this.partition.restartAt(start)
-    // The append may still refuse the batch.
-    this.#moveToLogEnd()
+    if (start !== undefined) this.partition.restartAt(start, { afterCut: () => this.#moveToLogEnd() })
   }
 
   advanced(leaderHighWatermark: Offset): void {

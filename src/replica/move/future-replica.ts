@@ -121,8 +121,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     return this.log.truncate(target, { ...options, keepAs, isWanted: () => !this.hasEnded })
   }
 
-  restartAt(offset: Offset): void {
-    this.log.truncateFullyAndStartAt(offset)
+  restartAt(offset: Offset, options: TruncationOptions): void {
+    this.log.truncateAtOnce({ kind: 'restart', at: offset }, options)
   }
 
   /**

@@ -10,7 +10,7 @@ import { DiskError } from '../../../src/base/disk.ts'
 import type { CompactionResources } from '../../../src/log/cleaner/compaction.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import { ODD_ZSTD_FRAME } from '../../protocol/compression/odd-zstd-frame.ts'
-import { configWith, LogWorld, NOW_MS } from '../world.ts'
+import { configWith, cutAtOnce, LogWorld, NOW_MS } from '../world.ts'
 
 const DAY_MS = 86_400_000
 const SEGMENT_FILE = /\d\.(log|index|timeindex)(\.\w+)?$/
@@ -311,7 +311,7 @@ t.test(
 
 t.test('a running compaction is cancelled if the log is truncated, loses segments or is moved', async (t) => {
   const changes: ((w: LogWorld) => unknown)[] = [
-    ({ log }) => log.truncateTo(1),
+    ({ log }) => cutAtOnce(log, 1),
     ({ log }) => log.truncateFullyAndStartAt(5),
     ({ log }) => log.removeOldest(1),
     ({ log }) => log.relocate('/data/u-0'),

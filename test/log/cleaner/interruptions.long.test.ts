@@ -1,12 +1,12 @@
 import t from 'tap'
-import { batch, configWith, LogWorld } from '../world.ts'
+import { batch, configWith, cutAtOnce, LogWorld } from '../world.ts'
 
 const COMPACT = { 'cleanup.policy': ['compact'] }
 const LIMITS = { maxKeyBytes: 1000, loadFactor: 0.9, maxBytesPerSecond: Number.MAX_VALUE }
 
 t.test('a compaction that is interrupted at any await is cancelled, and replaces no further segment', async (t) => {
   const changes: ((w: LogWorld) => unknown)[] = [
-    ({ log }) => log.truncateTo(1),
+    ({ log }) => cutAtOnce(log, 1),
     ({ log }) => log.truncateFullyAndStartAt(5),
     ({ log }) => log.removeOldest(1),
     ({ log }) => log.relocate('/data/u-0'),

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { BatchField } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../../src/base/disk.ts'
-import { batch, batchOf, flipBit, holesOf, LogWorld, offsetsIn, threeSegments } from '../world.ts'
+import { batch, batchOf, cutAtOnce, flipBit, holesOf, LogWorld, offsetsIn, threeSegments } from '../world.ts'
 
 t.test('a scan does without the first batch of the next segment only if that file is damaged or gone', async (t) => {
   for (const code of ['EIO', 'ENOENT', 'EMFILE']) {
@@ -47,7 +47,7 @@ t.test('a scan that a truncation overtakes lists no damage in the new records', 
   const segment = w.log.segments[2]!
   flipBit(w.disk, segment.path, 500)
   const scan = w.log.repair.examine(segment)
-  w.log.truncateTo(7)
+  cutAtOnce(w.log, 7)
   for (let i = 0; i < 2; i++) w.append(batchOf(200))
   await scan
   t.same([holesOf(w.log), offsetsIn(w.log, 6)], [[], [6, 7, 8]])

@@ -5,7 +5,7 @@ import { buildMarker } from '../../../protocol/records/control.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import type { CopySource } from '../../../src/log/damage/copies.ts'
 import { Segment } from '../../../src/log/segment.ts'
-import { batchOf, flipBit, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
+import { batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 /** Returns a source of the batches that the log has now. */
 function copyOf(w: LogWorld, beforeRead: (copy: BatchView[]) => void = () => {}): CopySource {
@@ -61,7 +61,7 @@ t.test('a repair brings back the aborts in later segments of transactions that b
 
 t.test('a repair that a truncation overtakes brings no records back', async (t) => {
   const w = await threeSegments()
-  const source = copyOf(w, () => w.log.truncateTo(4))
+  const source = copyOf(w, () => cutAtOnce(w.log, 4))
   await damage(w, 1, 500)
   await t.rejects(w.log.repair.run(source, w.log.damage.ranges), { code: ErrorCode.OPERATION_NOT_ATTEMPTED })
   t.same([leftovers(w), offsetsIn(w.reopenUnclean())], [[], [0, 1, 2, 3]])
@@ -145,7 +145,7 @@ t.test('after an accepted loss and a restart, only a batch that is still there c
 t.test('a repair of other batches does not forget which batches a truncation has replaced', async (t) => {
   const w = await threeSegments()
   const replaced = BatchView.at(Buffer.from([...w.log.batches(8)][0]!))
-  w.log.truncateTo(8)
+  cutAtOnce(w.log, 8)
   w.append(batchOf(200), { leaderEpoch: 1 })
   const source = copyOf(w)
   await damage(w, 2, 100)

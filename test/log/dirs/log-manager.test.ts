@@ -11,7 +11,7 @@ import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
-import { batch, configWith, failOn, NOW_MS, TOPIC_ID } from '../world.ts'
+import { batch, configWith, cutAtOnce, failOn, NOW_MS, TOPIC_ID } from '../world.ts'
 
 class World {
   readonly time = new ManualTime(NOW_MS)
@@ -243,7 +243,7 @@ t.test('a recovery point lowered by truncation is checkpointed at once', async (
   await log.flush()
   await manager.checkpoints.write('recoveryPoint')
   t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
-  log.truncateTo(2)
+  cutAtOnce(log, 2)
   await w.time.settle()
   t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 1\n')
 })
@@ -269,7 +269,7 @@ t.test(
       await manager.shutdown(7n)
     }
     const last = await w.open()
-    last.get('t', 0)!.truncateTo(1)
+    cutAtOnce(last.get('t', 0)!, 1)
     await last.shutdown()
     t.match((await w.open()).get('t', 0), { repair: { holeOffset: undefined }, logEndOffset: 1, recoveryPoint: 1 })
   },
@@ -304,7 +304,7 @@ t.test(
     log.roll()
     await w.time.run(60_000)
     t.match(log, { compactedTo: 20, recoveryPoint: 20 })
-    log.truncateTo(0)
+    cutAtOnce(log, 0)
     append(log, 5)
     const beforeRoll = w.disk.copy()
     log.roll()
@@ -320,12 +320,12 @@ t.test(
 t.test('a kill at any step of a truncation or a reassignment does not look like a loss', async (t) => {
   const reassign = (_: Log, manager: LogManager) => manager.delete('t', 0, 'moved')
   const cuts = [
-    (log: Log) => log.truncateTo(5),
-    (log: Log) => log.truncateTo(7),
-    (log: Log) => log.truncateTo(20),
-    (log: Log) => log.truncateTo(22, 'unconfirmed'),
-    (log: Log) => log.truncateTo(5, 'unconfirmed'),
-    (log: Log) => log.truncateTo(0, 'refetched'),
+    (log: Log) => cutAtOnce(log, 5),
+    (log: Log) => cutAtOnce(log, 7),
+    (log: Log) => cutAtOnce(log, 20),
+    (log: Log) => cutAtOnce(log, 22, 'unconfirmed'),
+    (log: Log) => cutAtOnce(log, 5, 'unconfirmed'),
+    (log: Log) => cutAtOnce(log, 0, 'refetched'),
     (log: Log) => log.truncateFullyAndStartAt(100),
     reassign,
   ]

@@ -4,7 +4,7 @@ import { readSegmentEnds } from '../../../src/log/dirs/own-segments.ts'
 import { runAtOnce } from '../../../src/log/disk-work.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { CountingDisk } from '../counting-disk.ts'
-import { batchOf, DIR, LogWorld, NOW_MS, threeSegments } from '../world.ts'
+import { batchOf, cutAtOnce, DIR, LogWorld, NOW_MS, threeSegments } from '../world.ts'
 
 const FILE = '/data/own-segment-checkpoint'
 const list = (w: LogWorld) => w.environment.ownSegments.list('/data', [w.log])
@@ -28,7 +28,7 @@ t.test('no change that a log makes itself looks foreign after a kill', async (t)
   const within = ({ log }: LogWorld, n: number) => Math.min(log.logStartOffset + n, log.logEndOffset)
   const steps: Record<string, (w: LogWorld, n: number) => unknown> = {
     append,
-    cut: (w, n) => w.log.truncateTo(within(w, n)),
+    cut: (w, n) => cutAtOnce(w.log, within(w, n)),
     hide: (w, n) => w.log.advanceLogStart(within(w, n)),
     remove: (w, n) => w.log.removeOldest(n),
     restart: (w, n) => w.log.truncateFullyAndStartAt(w.log.logEndOffset + n),
@@ -37,7 +37,7 @@ t.test('no change that a log makes itself looks foreign after a kill', async (t)
     list,
     listAfterChanges: (w, n) => {
       const ends = runAtOnce(readSegmentEnds([w.log]))
-      w.log.truncateTo(Math.max(w.log.logStartOffset, w.log.logEndOffset - (n % 2)))
+      cutAtOnce(w.log, Math.max(w.log.logStartOffset, w.log.logEndOffset - (n % 2)))
       append(w, n % 3)
       w.environment.ownSegments.list('/data', [w.log], ends)
     },

@@ -4,7 +4,7 @@ import { buildMarker } from '../../../protocol/records/control.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { CompactionCancelled } from '../../../src/log/cleaner/batch-reader.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batch, DIR, flipBit, LogWorld, NOW_MS } from '../world.ts'
+import { batch, cutAtOnce, DIR, flipBit, LogWorld, NOW_MS } from '../world.ts'
 
 const FILE = `${DIR}/00000000000000000000.txnindex`
 const ABORTED = [{ producerId: 1, firstOffset: 1 }]
@@ -78,7 +78,7 @@ function abortAnother(w: LogWorld): void {
 
 const CHANGES = {
   'an abort': { change: abortAnother, producerIds: [1, 2] },
-  'a cut': { change: (w: LogWorld) => w.log.truncateTo(2), producerIds: [] },
+  'a cut': { change: (w: LogWorld) => cutAtOnce(w.log, 2), producerIds: [] },
 }
 const REBUILDS = {
   read: (w: LogWorld) => aborted(w).catch(() => w.time.run(100)),

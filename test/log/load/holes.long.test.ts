@@ -4,7 +4,7 @@ import { DiskError } from '../../../src/base/disk.ts'
 import type { LogOptions } from '../../../src/log/log.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { until } from '../../until.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
+import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS } from '../world.ts'
 
 const name = (offset: number, suffix = '.log') => `${DIR}/${String(offset).padStart(20, '0')}${suffix}`
 const offsetsOf = ({ log }: LogWorld): number[] => [...log.batches()].map((one) => Number(one.readBigInt64BE()))
@@ -38,7 +38,7 @@ async function killsDuring(disk: MemoryDisk, action: () => unknown): Promise<Mem
 const recover = (disk: MemoryDisk, options: Partial<LogOptions> = {}) => new LogWorld({}, { disk, ...options })
 
 t.test('a kill during a truncation leaves a prefix of the log, with no records missing in the middle', async (t) => {
-  for (const truncate of [(w: LogWorld) => w.log.truncateTo(0), (w: LogWorld) => w.log.truncateFullyAndStartAt(50)]) {
+  for (const truncate of [(w: LogWorld) => cutAtOnce(w.log, 0), (w: LogWorld) => w.log.truncateFullyAndStartAt(50)]) {
     const w = await filled()
     const lengths = new Set<number>()
     for (const disk of await killsDuring(w.disk, () => truncate(w))) {
@@ -99,7 +99,7 @@ t.test(
   async (t) => {
     const w = await filled('abxcdxefxg')
     await compact(w)
-    w.log.truncateTo(0)
+    cutAtOnce(w.log, 0)
     for (const key of 'abxc') w.append(batchOf(300, { key }))
     await w.log.flush()
     w.disk.open(name(0)).truncate(600)
@@ -225,7 +225,7 @@ t.test(
 t.test('a truncation that removes one segment and fails to remove the next leaves a prefix of the log', async (t) => {
   const w = await filled()
   w.disk.hook = ({ path }) => (path === name(6) ? new DiskError('EIO', 'cannot remove') : undefined)
-  t.throws(() => w.log.truncateTo(0), { code: 'EIO' })
+  t.throws(() => cutAtOnce(w.log, 0), { code: 'EIO' })
   w.disk.hook = undefined
   t.match(w.reopenUnclean({ recoveryPoint: 9 }), { logEndOffset: 9, repair: { holeOffset: undefined } })
 })

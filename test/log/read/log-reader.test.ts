@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { DiskError } from '../../../src/base/disk.ts'
-import { batch, batchOf, flipBit, holesOf, LogWorld, NOW_MS, threeSegments } from '../world.ts'
+import { batch, batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, threeSegments } from '../world.ts'
 
 const CORRUPT = { code: ErrorCode.CORRUPT_MESSAGE }
 const read = async ({ log }: LogWorld, offset: number) =>
@@ -44,7 +44,7 @@ t.test('a search for the largest timestamp begins again if its segment is trunca
   for (const end of [8, 5]) {
     const { log } = await threeSegments()
     const search = log.maxTimestamp()
-    log.truncateTo(end)
+    cutAtOnce(log, end)
     t.equal((await search)?.offset, end - 1)
   }
 })

@@ -3,7 +3,7 @@ import { BatchView, batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { giveBack } from '../../../src/base/slabs.ts'
 import { MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../../src/log/read/read-ahead.ts'
-import { batchOf, LogWorld } from '../world.ts'
+import { batchOf, cutAtOnce, LogWorld } from '../world.ts'
 
 const BATCH_BYTES = 50_000
 /** A read of this size ends in the middle of the fifth batch. */
@@ -103,7 +103,7 @@ t.test('bytes that were read ahead are not returned after a truncation', async (
   const world = new World()
   await world.beginSequence()
   const before = Buffer.from(world.stored(8))
-  world.log.truncateTo(9)
+  cutAtOnce(world.log, 9)
   world.fill(20, 'n')
   const read = await world.read(8)
   t.notOk(read.equals(before))
@@ -116,7 +116,7 @@ t.test(
     const world = new World()
     await world.beginSequence()
     const reading = world.read(8)
-    world.log.truncateTo(9)
+    cutAtOnce(world.log, 9)
     await reading
     for (let i = 0; i < 40; i++) world.append(batchOf(BATCH_BYTES / 2))
     world.forgetTail()

@@ -6,7 +6,7 @@ import { scrubLog } from '../../../src/log/scrub/log-scrub.ts'
 import { Pace } from '../../../src/log/scrub/pace.ts'
 import type { Flaw } from '../../../src/log/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
+import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
@@ -202,7 +202,7 @@ t.test('a start rebuilds an empty transaction index without waiting for a round'
 
 t.test('a truncation leaves no empty transaction index for the next start to distrust', async (t) => {
   const w = await filled()
-  w.log.truncateTo(10)
+  cutAtOnce(w.log, 10)
   t.notOk((await w.reopenClean()).segments.some(({ isRecovered }) => isRecovered))
 })
 
@@ -218,7 +218,7 @@ t.test('a scrub removes an abort that has no marker, which would hide committed 
 t.test('a scrub takes a truncation during its pass for no damage', async (t) => {
   const w = await filled()
   const scrubbing = scrub(w)
-  w.log.truncateTo(2)
+  cutAtOnce(w.log, 2)
   t.same([await scrubbing, holesOf(w.log), offsetsIn(w.log)], [[], [], [0, 1]])
 })
 

@@ -7,6 +7,7 @@ import type { Log } from '../../../src/log/log.ts'
 import {
   batch,
   batchOf,
+  cutAtOnce,
   failOn,
   flipBit,
   LogWorld,
@@ -143,7 +144,7 @@ t.test('a truncation below damage restores the producer state, so that snapshots
   const log = w.reopenUnclean({ recoveryPoint: 8 })
   w.append(batch())
   const states = [9, 7].map((end) => {
-    log.truncateTo(end)
+    cutAtOnce(log, end)
     return [log.producers.isPartial, log.producers.snapshots.latest()]
   })
   t.same(states, [
