@@ -4,6 +4,7 @@ import type { Disk } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
+import { type Mark, takeMark } from './changes.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { FilesReading } from './read/disk-reader.ts'
 
@@ -89,11 +90,9 @@ export function runAtOnce<T>(work: DiskWork<T>): T {
   return step.value
 }
 
-export interface WorkConditions {
-  /** The work is given up as soon as this returns false. */
-  isWanted?(): boolean
-  /** Describes what the work relies on. It is given up if the result changes between two steps. */
-  premise?(): string
+interface WorkConditions {
+  /** The work is given up as soon as this returns false. Any change since `lastStep` was made by something else. */
+  isWanted?(lastStep: Mark): boolean
 }
 
 interface Job extends WorkConditions {
@@ -101,7 +100,7 @@ interface Job extends WorkConditions {
   resume(): ReturnType<DiskWork<unknown>['next']>
   resolve(result: unknown): void
   reject(error: unknown): void
-  lastPremise: string | undefined
+  lastStep: Mark
   /** Frees its place among the bulk reads. */
   leaveBulk?: () => void
 }
@@ -125,8 +124,7 @@ export class DiskWorker {
   /** Begins within this call if the slice has room. Resolves with undefined if the work is given up. */
   run<T>(work: DiskWork<T>, conditions: WorkConditions = {}): Promise<T | undefined> {
     return new Promise((resolve, reject) => {
-      const lastPremise = conditions.premise?.()
-      this.#add({ ...conditions, work, resume: () => work.next(), resolve, reject, lastPremise })
+      this.#add({ ...conditions, work, resume: () => work.next(), resolve, reject, lastStep: takeMark() })
     })
   }
 
@@ -156,7 +154,7 @@ export class DiskWorker {
   #step(job: Job): void {
     try {
       const step = mayGoOn(job) ? job.resume() : job.work.return(undefined)
-      job.lastPremise = job.premise?.()
+      job.lastStep = takeMark()
       job.resume = () => job.work.next()
       if (step.done) {
         job.leaveBulk?.()
@@ -194,4 +192,4 @@ export class DiskWorker {
   }
 }
 
-const mayGoOn = (job: Job): boolean => job.isWanted?.() !== false && job.premise?.() === job.lastPremise
+const mayGoOn = (job: Job): boolean => job.isWanted?.(job.lastStep) !== false

@@ -1,13 +1,15 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
+import { FILE_CHANGES, type LogChanges } from './changes.ts'
 import type { FirstSegmentMark } from './damage/first-segment-mark.ts'
-import type { LogDamage } from './damage/log-damage.ts'
+import { isAmong, type LogDamage } from './damage/log-damage.ts'
 import type { TruncatedBatches } from './damage/truncated-batches.ts'
 import type { OwnSegments } from './dirs/own-segments.ts'
-import type { DiskWork, WorkConditions } from './disk-work.ts'
+import type { DiskWork } from './disk-work.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { TxnIndexChecksums } from './indexes/txn-index-checksums.ts'
+import { type Job, JobSlot } from './job-slot.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './load/loader.ts'
 import type { ProducerState } from './producers/producer-state.ts'
@@ -41,6 +43,8 @@ export interface LogStateOptions {
 export class LogState {
   readonly environment: LogEnvironment
   readonly segments: Segments
+  readonly changes: LogChanges
+  readonly slot: JobSlot
   readonly epochs: LeaderEpochs
   readonly producers: ProducerState
   readonly gaps: SegmentGaps
@@ -67,13 +71,6 @@ export class LogState {
   readonly remoteRangeFile: RemoteRangeFile
   /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
   writtenEndOffset: number
-  /**
-   * A counter that increases when records are removed from either end of the log or its files are renamed. A running
-   * compaction is cancelled if the counter changes.
-   */
-  layoutVersion = 0
-  /** True while a repair writes segments anew. No compaction begins then. */
-  isRepairing = false
   /** The offset below which the log is compacted; undefined before the first compaction. */
   compactedTo: number | undefined
   /** Compaction may have removed tombstones and transaction markers below the offset `purge.to`. */
@@ -103,6 +100,8 @@ export class LogState {
     this.home = loaded.home
     this.config = config
     this.segments = loaded.segments
+    this.changes = loaded.segments.changes
+    this.slot = new JobSlot(loaded.home)
     this.epochs = loaded.epochs
     this.producers = loaded.producers
     this.topicIdFile = new TopicIdFile(loaded.home)
@@ -195,10 +194,28 @@ export class LogState {
   /** Updates the known damage from the segments. New damage cancels a running compaction or repair. */
   damageChanged(): void {
     this.guard(() => {
-      if (this.damage.update(this.logStartOffset)) this.layoutVersion++
+      if (this.listDamage()) this.slot.cancelCopying()
       this.damage.save()
     })
     if (this.damage.ranges.length === 0) this.producers.isPartial = false
+  }
+
+  /** The part of `damageChanged` that cancels no repair. Returns whether there is new damage. */
+  listDamage(): boolean {
+    const known = this.damage.ranges
+    const hasNew = this.damage.update(this.logStartOffset)
+    if (hasNew || !known.every((range) => isAmong(range, this.damage.ranges))) this.changes.note('damage')
+    return hasNew
+  }
+
+  /** Offsets from a disk or a peer are clamped or refused before they get here, so a wrong order is a bug. */
+  assertOrder(recoveryPoint: number): void {
+    const { logStartOffset: start, highWatermark, writtenEndOffset: written, logEndOffset: end } = this
+    assert(
+      start <= highWatermark && highWatermark <= end && recoveryPoint <= written && written <= end,
+      () =>
+        `${this.dir} has offsets out of order: ${JSON.stringify({ start, highWatermark, recoveryPoint, written, end })}`,
+    )
   }
 
   /** Notes that compaction may have removed tombstones or transaction markers below `offset`. */
@@ -212,10 +229,8 @@ export class LogState {
   }
 
   /** Waits if the volume holds a compaction or a repair that has just written `bytes`. */
-  pace(name: string, bytes: number): Promise<void> | undefined {
-    const { layoutVersion } = this
-    const isWanted = () => !this.isClosed && this.layoutVersion === layoutVersion
-    return bytes > 0 ? this.writeBack?.pacer.charge({ key: this, name, isWanted }, bytes) : undefined
+  pace(job: Job, name: string, bytes: number): Promise<void> | undefined {
+    return bytes > 0 ? this.writeBack?.pacer.charge({ key: this, name, isWanted: job.hasSlot }, bytes) : undefined
   }
 
   // The following methods handle disk failures, and close the log.
@@ -250,13 +265,12 @@ export class LogState {
   }
 
   /**
-   * Runs work in slices, guarded like an action. It is given up, with undefined, if the log is closed or moved meanwhile,
-   * or if something else truncates, removes or replaces a segment.
+   * Runs work in slices, guarded like an action. It is given up, with undefined, if the log is closed meanwhile, or if
+   * something else makes one of the changes `endedBy`.
    */
-  inSlices<T>(work: DiskWork<T>, { isWanted, premise }: WorkConditions = {}): Promise<T | undefined> {
+  inSlices<T>(work: DiskWork<T>, endedBy = FILE_CHANGES, isWanted?: () => boolean): Promise<T | undefined> {
     return this.environment.worker.run(this.#guarded(work), {
-      isWanted: () => !this.isClosed && isWanted?.() !== false,
-      premise: () => `${this.dir} ${this.segments.revision} ${premise?.()}`,
+      isWanted: (lastStep) => !this.isClosed && isWanted?.() !== false && !this.changes.since(lastStep, endedBy),
     })
   }
 

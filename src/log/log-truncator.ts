@@ -3,6 +3,7 @@ import { isDiskFull } from '../base/disk.ts'
 import { call, type DiskWork, runAtOnce } from './disk-work.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
 import type { Flusher } from './flusher.ts'
+import type { Job } from './job-slot.ts'
 import type { LogState } from './log-state.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import type { RemoteHistory } from './remote/remote-part.ts'
@@ -58,8 +59,8 @@ export class LogTruncator {
   cut(last: Segment, cut: SegmentCut, { producers, copy, aside }: Prepared): void {
     const log = this.#log
     const { segments, environment } = log
-    log.layoutVersion++
-    segments.revision++
+    assert(log.queue.isEmpty, `${log.dir} has taken records since its cut was planned`)
+    this.#beginCut()
     log.tail.clear()
     this.#lowerRecoveryPoint(cut.endOffset)
     this.#lowerCheckpoints()
@@ -83,6 +84,11 @@ export class LogTruncator {
     this.#roller.takeSnapshot()
   }
 
+  #beginCut(): void {
+    assert(this.#log.slot.isHeldBy('truncation'), `${this.#log.dir} is cut by a job without the slot`)
+    this.#log.changes.note('cut')
+  }
+
   /** Returns whether the disk has room to set aside the records from `offset` on. Whole segments are only renamed. */
   canSetAside(offset: number): boolean {
     const { segments, environment, dir } = this.#log
@@ -97,7 +103,7 @@ export class LogTruncator {
     // After a power failure, the old segments may be back beside newer checkpoints. Those must not be below any record.
     const mustSync =
       history !== undefined || (offset < log.logEndOffset && log.segments.first.baseOffset < log.logEndOffset)
-    log.layoutVersion++
+    this.#beginCut()
     this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
@@ -126,7 +132,7 @@ export class LogTruncator {
   /** Moves all segment files out of the log. */
   moveAside(reason: SetAsideReason): void {
     const log = this.#log
-    log.layoutVersion++
+    this.#beginCut()
     log.writeQueued()
     const { localLogStartOffset: start, logEndOffset: end } = log
     const aside = log.environment.setAside.open(log.dir, { start, end, reason })
@@ -209,6 +215,7 @@ export class LogTruncator {
     producers.snapshots.removeWhere((offset) => offset > end)
     log.highWatermark = Math.min(log.highWatermark, end)
     log.damageChanged()
+    log.assertOrder(this.#flusher.recoveryPoint)
   }
 
   /**
@@ -218,7 +225,6 @@ export class LogTruncator {
   #remove(segments: readonly Segment[]): void {
     const log = this.#log
     const newestFirst = segments.toReversed()
-    for (const segment of segments) segment.truncations++
     log.segments.remove(segments)
     // The files are closed first, so that none stays open if one of the following steps fails.
     for (const segment of newestFirst) segment.release()
@@ -231,17 +237,22 @@ export class LogTruncator {
 
   /**
    * Removes the oldest `count` segments, never the active one. Their files are renamed now and deleted after
-   * `file.delete.delay.ms`.
+   * `file.delete.delay.ms`. Nothing is removed during a truncation.
    *
    * @param areUploaded true if tiered storage has the records, so that the log start offset stays
    * @returns the total size of the removed segments
    */
   removeOldest(count: number, areUploaded = false): number {
-    const { segments, producers } = this.#log
+    const { segments, slot } = this.#log
     const gone = segments.all.slice(0, Math.min(count, segments.count - 1))
     const next = segments.all[gone.length]
-    if (gone.length === 0 || next === undefined) return 0
-    this.#log.layoutVersion++
+    if (gone.length === 0 || next === undefined || slot.isTruncating) return 0
+    slot.runAtOnce('retention', () => this.#removeBefore(next, gone, areUploaded))
+    return gone.reduce((bytes, segment) => bytes + segment.sizeBytes, 0)
+  }
+
+  #removeBefore(next: Segment, gone: readonly Segment[], areUploaded: boolean): void {
+    const { segments, producers } = this.#log
     this.#log.ownSegments?.beforeLogStart(this.#log.dir, next.baseOffset)
     if (areUploaded) prepareOffload(this.#log, this.#log.logStartOffset, next.baseOffset)
     else saveRemoteRange(this.#log, { from: next.baseOffset, to: next.baseOffset })
@@ -252,7 +263,7 @@ export class LogTruncator {
     for (const segment of gone) producers.snapshots.markDeleted(segment.baseOffset)
     this.#retire(gone)
     this.#log.ownSegments?.afterRemoval(this.#log.dir, gone)
-    return gone.reduce((bytes, segment) => bytes + segment.sizeBytes, 0)
+    this.#log.assertOrder(this.#flusher.recoveryPoint)
   }
 
   #markFirst(baseOffset: number): void {
@@ -266,8 +277,10 @@ export class LogTruncator {
    * @param compacted the new segment. Its files must already be synced and have the suffix .cleaned. Its base offset
    *   may be higher than that of the first old segment.
    */
-  replace(old: readonly Segment[], compacted: Segment): void {
+  replace(job: Job, old: readonly Segment[], compacted: Segment): void {
     const { segments, producers, tail, ownSegments, dir } = this.#log
+    assert(job.hasSlot(), `a ${job.kind} replaces segments of ${dir} without the slot`)
+    assert(!old.some((one) => one.hasChangedSince(job.mark)), `segments of ${dir} have changed during a ${job.kind}`)
     ownSegments?.beforeEnd(dir, compacted)
     compacted.renameTo(SWAP_SUFFIX)
     segments.replace(old, compacted)

@@ -14,6 +14,7 @@ import {
   noteEpochs,
   type ProducerChecks,
 } from './append.ts'
+import type { Mark } from './changes.ts'
 import { Compaction } from './cleaner/compaction.ts'
 import { Examiner } from './damage/examiner.ts'
 import type { LogDamage } from './damage/log-damage.ts'
@@ -128,8 +129,6 @@ export class Log {
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
   readonly #hasProducers: boolean
-  /** Settles when the last truncation has ended. */
-  #truncated: Promise<unknown> | undefined
 
   /**
    * Synchronously loads the log in `dir`, and recovers it if necessary. If there is no log in `dir`, creates a new one.
@@ -192,7 +191,6 @@ export class Log {
       flusher: this.#flusher,
       truncator: this.#truncator,
       examiner: this.#examiner,
-      compaction: this.compaction,
       retention: this.#retention,
       reader: this.#reader,
       onUncompacted: checkpoints.writeSoon,
@@ -485,6 +483,7 @@ export class Log {
     const { config, tail, queue, producers, environment } = state
     const segment = state.segments.active
     const nowMs = environment.clock.monotonicMs()
+    state.changes.note('growth')
     for (const batch of batches) {
       state.truncated?.beforeAppend(batch)
       const position = segment.append(batch, config['index.interval.bytes'])
@@ -503,7 +502,7 @@ export class Log {
   /** Begins a new segment at the log end, and flushes the old one in the background. */
   roll(): void {
     this.#state.ensureOnline()
-    this.#state.guard(() => this.#roller.roll(this.#state.logEndOffset))
+    if (!this.isTruncating) this.#state.guard(() => this.#roller.roll(this.#state.logEndOffset))
   }
 
   // The following methods write and flush the appended records.
@@ -623,18 +622,23 @@ export class Log {
 
   /**
    * Truncates the log in slices. Returns false if that was given up before its end: because it is no longer wanted, or
-   * because something else, such as an append or retention, has changed the log. A part may have been cut by then.
+   * because an append, a rename or damage has changed the log. A part may have been cut by then.
    */
-  async truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
-    const start = () => this.#truncation(options).inSlices(target)
-    // One that was given up may still have to remove its copies.
-    const running = this.#truncated?.then(start) ?? start()
-    this.#truncated = Promise.allSettled([running])
-    return running
+  truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
+    return this.#truncation(options).inSlices(target)
+  }
+
+  /** While this is true, `roll`, `removeOldest` and `applyRetention` do nothing. */
+  get isTruncating(): boolean {
+    return this.#state.slot.isTruncating
+  }
+
+  /** Returns whether a truncation has removed records since the mark, also from a log that this one has replaced. */
+  wasCutSince(mark: Mark): boolean {
+    return this.#state.changes.wasCutSince(mark)
   }
 
   #truncation(options: TruncationOptions): LogTruncation {
-    this.#state.ensureOnline()
     const parts = { log: this.#state, truncator: this.#truncator, examiner: this.#examiner }
     return new LogTruncation({ ...parts, hasProducers: this.#hasProducers }, options)
   }
@@ -656,7 +660,7 @@ export class Log {
   /** Sets aside all segments. The caller must then abandon the log. */
   moveAside(reason: SetAsideReason): void {
     this.#state.ensureOnline()
-    this.#state.guard(() => this.#truncator.moveAside(reason))
+    this.#state.slot.runAtOnce('truncation', () => this.#state.guard(() => this.#truncator.moveAside(reason)))
   }
 
   /**
@@ -711,7 +715,7 @@ export class Log {
   relocate(dir: string): void {
     const state = this.#state
     if (state.failure !== undefined) state.ensureOnline()
-    state.layoutVersion++
+    state.slot.cancelCopying()
     try {
       for (const segment of state.segments.all) segment.closeFile()
       state.environment.disk.rename(state.dir, dir)
@@ -719,6 +723,7 @@ export class Log {
       throw isBusy(error) ? error : state.fail(error)
     }
     state.home.dir = dir
+    state.changes.note('rename')
     for (const segment of state.segments.all) segment.movedTo(dir)
     this.#flusher.renamed()
   }
@@ -738,6 +743,7 @@ export class Log {
       }
     })
     state.advanceLogStart(other.logStartOffset)
+    state.changes.inheritCuts(other.#state.changes)
     state.compactedTo = other.compactedTo
     state.gaps.noteCompaction(other.compactedTo ?? 0)
     state.guard(() => state.damage.losses.inherit(other.damage.losses))

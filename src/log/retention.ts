@@ -151,7 +151,8 @@ export class Retention {
   }
 
   #countOld(maxSegments: number, isOld: IsOld): number {
-    const { segments, highWatermark: limit, logEndOffset } = this.#log
+    const { segments, highWatermark: limit, logEndOffset, slot } = this.#log
+    if (slot.isTruncating) return 0
     const { all } = segments
     let count = 0
     for (const [index, segment] of all.entries()) {

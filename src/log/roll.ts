@@ -112,6 +112,7 @@ export class Roller {
       this.#recreate(active)
       return
     }
+    this.#log.assertOrder(this.#flusher.recoveryPoint)
     this.#beforeRoll()
     this.#log.writeQueued()
     active.close()

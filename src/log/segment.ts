@@ -1,7 +1,9 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
+import { assert } from '../base/assert.ts'
 import type { FileRange } from '../base/chunks.ts'
 import { type Disk, DiskError, type DiskFile, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
+import { BEFORE_ALL_CHANGES, type Mark, markChange, takeMark } from './changes.ts'
 import { SegmentAge } from './damage/segment-age.ts'
 import { SegmentDamage } from './damage/segment-damage.ts'
 import {
@@ -30,6 +32,8 @@ import { locate } from './read/locate.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
 import { ReadMarks } from './read/read-marks.ts'
 import { VerifiedBytes } from './read/verified-bytes.ts'
+
+const REMOVED = Number.POSITIVE_INFINITY
 
 export interface SegmentOptions {
   disk: Disk
@@ -103,12 +107,8 @@ export class Segment {
   readonly damage = new SegmentDamage()
   /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
   hasUnlistedEpochs = false
-  /**
-   * Counts how often the segment has been truncated. If the count changes during a read, that read must be repeated.
-   */
-  truncations = 0
-  /** True once the segment has left the log; its files are being deleted. */
-  isRemoved = false
+  /** The moment of the last cut. A segment that has left the log counts as changed since any mark. */
+  #changedAt: number = BEFORE_ALL_CHANGES
   /** True if tiered storage is to take the segment off the disk, because its log directory exceeds its limit. */
   isSurplus = false
   /** True if `OwnSegments` knows of the appends of this run. */
@@ -151,6 +151,16 @@ export class Segment {
 
   #file(kind: string): string {
     return segmentFile(this.#dir, this.baseOffset, kind) + this.#suffix
+  }
+
+  /** Returns whether the segment was cut since the mark, or has left the log. A read must then be repeated. */
+  hasChangedSince(mark: Mark): boolean {
+    return this.#changedAt > mark
+  }
+
+  /** True once the segment has left the log; its files are being deleted. */
+  get isRemoved(): boolean {
+    return this.#changedAt === REMOVED
   }
 
   /** Creates the files of a new, empty segment. */
@@ -383,14 +393,14 @@ export class Segment {
     const writing = this.writeBack?.beforeSync(this)
     if (writing !== undefined) await writing
     const bytes = this.writtenBytes
-    const { truncations } = this
+    const mark = takeMark()
     this.#sentBytes = bytes
     const files = withIndexes ? [this.offsetIndex.sync(), this.timeIndex.sync(), this.txnIndex.sync()] : []
     if (bytes > this.flushedBytes) files.push(this.#files.useAsync(this.path, (file) => file.syncAsync()))
     await Promise.all(files)
     // The operating system reports a failed write only once, and may have told the write-back.
     if (this.#writtenBack !== undefined) await this.#writtenBack
-    if (truncations === this.truncations) this.flushedBytes = Math.max(this.flushedBytes, bytes)
+    if (!this.hasChangedSince(mark)) this.flushedBytes = Math.max(this.flushedBytes, bytes)
   }
 
   /**
@@ -555,8 +565,9 @@ export class Segment {
    * @param copy a synced file with the bytes that stay, which then replaces the segment's file
    */
   truncate({ position, offset, indexesFit, max }: SegmentCut, nowMs: number, copy?: string): void {
+    assert(!this.isRemoved, `${this.path} is cut after it has left the log`)
     this.damage.dropFrom(position)
-    this.truncations++
+    this.#changedAt = markChange()
     this.age.truncated()
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
@@ -614,9 +625,9 @@ export class Segment {
   }
 
   async syncCutAsync(): Promise<void> {
-    const { truncations } = this
+    const mark = takeMark()
     if (this.#isCutUnsynced) await this.#files.useAsync(this.path, (file) => file.syncAsync())
-    if (truncations === this.truncations) this.#isCutUnsynced = false
+    if (!this.hasChangedSince(mark)) this.#isCutUnsynced = false
     if (this.#cutDirs) for (const dir of this.#unsyncedDirs()) await this.#disk.syncDirAsync(dir)
   }
 
@@ -643,7 +654,7 @@ export class Segment {
    * file.delete.delay.ms has passed.
    */
   markDeleted(): void {
-    this.isRemoved = true
+    this.#changedAt = REMOVED
     // A start tells a half-done removal from a lost segment by the absence of this file, so no older one may be left.
     this.#disk.remove(this.timeIndex.path + DELETED_SUFFIX)
     this.renameTo(DELETED_SUFFIX)
@@ -669,7 +680,7 @@ export class Segment {
    * name.
    */
   release(): void {
-    this.isRemoved = true
+    this.#changedAt = REMOVED
     this.closeFile()
   }
 

@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { LogChanges } from './changes.ts'
 import { countWhile } from './indexes/index-file.ts'
 import type { Segment } from './segment.ts'
 
@@ -18,9 +19,7 @@ export class Segments {
    * removed or replaced.
    */
   #withAborts: Segment[] | undefined
-
-  /** Increases whenever segments are truncated, removed or replaced. */
-  revision = 0
+  readonly changes = new LogChanges()
 
   get all(): readonly Segment[] {
     return this.#segments
@@ -55,6 +54,7 @@ export class Segments {
     )
     if (last !== undefined && this.#withAborts !== undefined && hasAborts(last)) this.#withAborts.push(last)
     this.#segments.push(segment)
+    this.changes.note('growth')
   }
 
   /** Returns the last segment whose base offset is at or below `offset`. */
@@ -87,7 +87,7 @@ export class Segments {
   remove(segments: readonly Segment[]): void {
     this.#withAborts = undefined
     if (segments.length === 0) return
-    this.revision++
+    this.changes.note('removal')
     const first = this.#segments.indexOf(segments[0]!)
     assert(first >= 0, 'the removed segments are not in the log')
     this.#segments.splice(first, segments.length)
@@ -98,7 +98,7 @@ export class Segments {
     const first = this.#segments.indexOf(old[0]!)
     assert(first >= 0, 'the replaced segments are not in the log')
     this.#withAborts = undefined
-    this.revision++
+    this.changes.note('removal')
     this.#segments.splice(first, old.length, ...segments)
   }
 

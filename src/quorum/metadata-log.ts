@@ -8,6 +8,7 @@ import { defaultsOf } from '../base/config.ts'
 import { fileIn } from '../base/file-in.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { WindowedRate } from '../base/windowed-rate.ts'
+import { BEFORE_ALL_CHANGES, markChange, takeMark } from '../log/changes.ts'
 import type { LogEnvironment } from '../log/environment.ts'
 import { Log } from '../log/log.ts'
 import { topicConfig } from '../log/topic-config.ts'
@@ -61,9 +62,12 @@ export class MetadataLog implements LogView {
   readonly recoverCommand: string
   /** Records written as the leader and as a follower, in the two windows of 30 s that Apache Kafka's metrics have. */
   readonly rates = { appended: new WindowedRate(30_000, 2), fetched: new WindowedRate(30_000, 2) }
-  #truncations = 0
   /** The end of the last batch that has more than a no-op record. */
   #activeEnd: Offset
+  /** When the last truncation began, which is before its cut. */
+  #truncationBegan = BEFORE_ALL_CHANGES
+  /** The calls of `startAt` that wait for the end of a truncation. */
+  readonly #deferred: (() => void)[] = []
   readonly #voters = new VoterHistory()
   readonly #environment: LogEnvironment
 
@@ -289,15 +293,16 @@ export class MetadataLog implements LogView {
   /** No append, flush or read may begin until this has ended. */
   async truncateTo(offset: Offset): Promise<void> {
     assert(offset >= (this.committedEnd?.endOffset ?? 0), `a truncation to ${offset} would remove committed metadata`)
-    this.#truncations++
+    this.#truncationBegan = markChange()
     if (offset < this.progress.current.synced.endOffset) {
       this.progress.note({ synced: this.#endAt(offset) })
       await this.progress.sync()
     }
     const afterCut = () => this.#voters.truncateTo(this.endOffset)
-    // A snapshot that rolls the log or removes segments makes a truncation give up.
+    // Damage that a read finds meanwhile makes a truncation give up.
     for (let isDone = false; !isDone; )
       isDone = await this.log.truncate({ kind: 'cut', to: offset }, { keepAs: 'unconfirmed', afterCut })
+    for (const start of this.#deferred.splice(0)) if (!this.log.isClosed) start()
   }
 
   /**
@@ -312,7 +317,6 @@ export class MetadataLog implements LogView {
       if (evidence !== undefined) throw new LostHistoryError(this, evidence)
       this.#disown(this.committedEnd?.endOffset ?? 0)
     })
-    this.#truncations++
     this.log.truncateFullyAndStartAt(id.offset, 'outdated')
     this.#activeEnd = id.offset
     this.#voters.restart(this.snapshots.controls(id), id.offset)
@@ -326,8 +330,8 @@ export class MetadataLog implements LogView {
    * @throws DamagedMetadataError
    */
   async read({ offset, maxBytes }: LogRead): Promise<Buffer[]> {
-    const truncations = this.#truncations
-    const isOutdated = () => truncations !== this.#truncations || offset < this.startOffset
+    const mark = takeMark()
+    const isOutdated = () => this.#truncationBegan > mark || this.log.wasCutSince(mark) || offset < this.startOffset
     try {
       const { records } = await this.log.read({ offset, maxBytes, upTo: this.endOffset, minOneBatch: true })
       return isOutdated() ? [] : [...this.#verified(records, offset, offset + 1)]
@@ -375,10 +379,15 @@ export class MetadataLog implements LogView {
 
   /**
    * Advances the log start offset to `offset`, which is the end of a snapshot. Deletes older snapshots, and the
-   * segments that lie entirely before that offset.
+   * segments that lie entirely before that offset. With `rolls`, the active segment can be one of them.
    */
-  startAt(offset: Offset): void {
+  startAt(offset: Offset, { rolls } = { rolls: false }): void {
     assert(offset <= (this.latestSnapshot?.offset ?? 0), `no snapshot has the metadata below offset ${offset}`)
+    if (this.log.isTruncating) {
+      this.#deferred.push(() => this.startAt(offset, { rolls }))
+      return
+    }
+    if (rolls && this.log.segments.at(-1)!.sizeBytes > 0) this.log.roll()
     this.log.advanceLogStart(offset)
     this.snapshots.removeBelow(offset)
     const below = this.log.segments.filter((_, index, all) => (all[index + 1]?.baseOffset ?? offset + 1) <= offset)
@@ -387,7 +396,7 @@ export class MetadataLog implements LogView {
 
   /** Closes the active segment if it is worth skipping at a start, once a snapshot covers it. Returns whether it did. */
   maybeRoll(): boolean {
-    if (this.log.segments.at(-1)!.sizeBytes < WORTH_SKIPPING_BYTES) return false
+    if (this.log.isTruncating || this.log.segments.at(-1)!.sizeBytes < WORTH_SKIPPING_BYTES) return false
     this.log.roll()
     return true
   }

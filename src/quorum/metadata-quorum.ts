@@ -500,8 +500,7 @@ export class MetadataQuorum {
       throw new DamagedMetadataError(damage)
     }
     this.#log.damage.add(damage, `replaced by a snapshot at offset ${snapshot.offset}`)
-    if (log.segments.at(-1)!.sizeBytes > 0) log.roll()
-    this.#log.startAt(snapshot.offset)
+    this.#log.startAt(snapshot.offset, { rolls: true })
     this.handOver()
   }
 

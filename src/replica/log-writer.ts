@@ -1,5 +1,6 @@
 import { DiskError } from '../base/disk.ts'
 import type { Timers } from '../base/time.ts'
+import { takeMark } from '../log/changes.ts'
 import type { Partition } from './partition.ts'
 
 /**
@@ -45,11 +46,11 @@ export class LogWriter {
     const { log } = partition
     const end = log.logEndOffset
     const waiters = partition.takeWriteWaiters()
-    const { truncations } = partition
+    const mark = takeMark()
     const written = () => {
       // Tell the partition that its records below the offset `end` are written. Skip this if the log has been truncated
       // since the write began, because `end` is then outdated.
-      const moved = partition.truncations === truncations && partition.written(end)
+      const moved = !partition.log.wasCutSince(mark) && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)
     }

@@ -143,7 +143,6 @@ export class Partition {
   #writeWaiters: WriteWaiter[] = []
   #firstWatcher: PartitionWatcher | undefined
   #stableOffsets: ReadOffsets | undefined
-  #truncations = 0
   readonly #context: PartitionContext
 
   constructor(log: Log, config: TopicConfig, context: PartitionContext) {
@@ -409,14 +408,6 @@ export class Partition {
     return this.#leaderState?.advanceHighWatermark() ?? false
   }
 
-  /**
-   * How many times the log has been truncated. Asynchronous reads and writes use this counter to detect that the log
-   * was truncated while they were in progress.
-   */
-  get truncations(): number {
-    return this.#truncations
-  }
-
   /** Removes a follower's records that its leader does not have, as `Log.truncate` does. A new leader epoch ends that. */
   truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
     assert(!this.isLeader || this.awaitsStore, `the leader of ${this.topic}-${this.index} must not truncate its log`)
@@ -438,7 +429,6 @@ export class Partition {
   /** Every cut of the log ends here. */
   #afterCut(target: TruncationTarget, options: TruncationOptions): void {
     const end = this.log.logEndOffset
-    this.#truncations += 1
     this.future?.truncated(target.kind === 'cut' ? target.to : Math.min(target.at, end))
     this.loadedEnd = Math.min(this.loadedEnd, end)
     this.#ackableEnd = target.kind === 'cut' ? Math.min(this.#ackableEnd, end) : end

@@ -1,5 +1,6 @@
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import { assert } from '../base/assert.ts'
+import { takeMark } from '../log/changes.ts'
 import type { Log } from '../log/log.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { TieringContext } from './context.ts'
@@ -37,8 +38,9 @@ export class Offload {
   async run(): Promise<boolean> {
     const { metadata, ownership, waits } = this.#context
     const partition = this.#partition
-    const { log, truncations } = partition
-    const isUnchanged = () => log.isTiered && !log.isClosed && partition.truncations === truncations && !waits.isClosed
+    const { log } = partition
+    const mark = takeMark()
+    const isUnchanged = () => log.isTiered && !log.isClosed && !partition.log.wasCutSince(mark) && !waits.isClosed
     await log.logStartSaved
     if (!isUnchanged()) return false
     const wantedEnd = removableEnd(metadata.known(log), log, log.tiering.planOffload(SEGMENTS_AT_A_TIME))

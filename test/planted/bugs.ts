@@ -779,7 +779,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/log/truncate/truncation.ts',
-        find: 'await log.inSlices(this.#run(target), { isWanted, premise })',
+        find: 'await log.inSlices(this.#run(target), ALL_CHANGES, isWanted)',
         replace: 'runAtOnce(this.#run(target))',
       },
     ],

@@ -19,7 +19,11 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     tests: ONE_LOG,
     patches: [
       { file: 'src/log/read/log-reader.ts', find: 'if (segment.baseOffset < from) continue', replace: '' },
-      { file: 'src/log/read/log-reader.ts', find: 'this.#log.segments.revision === revision', replace: 'true' },
+      {
+        file: 'src/log/read/log-reader.ts',
+        find: 'candidates.some((segment) => segment.hasChangedSince(mark))',
+        replace: 'false',
+      },
     ],
   },
   {
@@ -67,7 +71,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     name: 'truncated-write-is-acknowledged',
     breaks: 'acks=all acknowledges only records that are in the log',
     simulatorFlags: SHORT_RUNS,
-    patches: [{ file: 'src/replica/serve/append.ts', find: 'partition.truncations !== truncations', replace: 'false' }],
+    patches: [{ file: 'src/replica/serve/append.ts', find: 'partition.log.wasCutSince(mark)', replace: 'false' }],
   },
   {
     name: 'wrong-time-index-expires-records',

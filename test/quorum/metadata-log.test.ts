@@ -153,6 +153,18 @@ t.test('a batch whose epoch is damaged after the start is served and replayed wi
   t.strictSame([served!.partitionLeaderEpoch, replayed!.epoch], [2, 2])
 })
 
+t.test('segments that a snapshot replaces during a truncation are removed after it', async (t) => {
+  const log = filled().reopen()
+  const end = log.endOffset
+  await addSnapshot(log, end)
+  log.appendRecords([topic('d')], 2)
+  const truncating = log.truncateTo(end)
+  t.ok(log.log.isTruncating)
+  log.startAt(end, { rolls: true })
+  await truncating
+  t.same([log.startOffset, log.endOffset, log.log.sizeBytes], [end, end, 0])
+})
+
 t.test('a read that fails during a truncation is no damage', async (t) => {
   const { log } = stored()
   log.log.read = () => Promise.reject(new DiskError('EIO', 'the file is shorter'))

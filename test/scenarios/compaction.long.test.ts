@@ -3,6 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { readRecords } from '../../protocol/records/record.ts'
+import { BEFORE_ALL_CHANGES } from '../../src/log/changes.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
 
 const configs = { 'cleanup.policy': 'compact', 'segment.ms': '500', 'min.cleanable.dirty.ratio': '0.01' }
@@ -79,7 +80,7 @@ t.test(
     t.ok(c.replica(1).log.compactedTo! > 2, 'the leader has compacted what the replica lacks')
     await c.boot(3)
     await c.allInSync()
-    t.equal(c.replica(3).truncations, 0)
+    t.notOk(c.replica(3).log.wasCutSince(BEFORE_ALL_CHANGES))
   },
 )
 

@@ -5,6 +5,7 @@ import type { Slices } from '../../base/slices.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import type { Job } from '../job-slot.ts'
 import type { LogState } from '../log-state.ts'
 import { headerAt, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
@@ -42,24 +43,24 @@ const MAX_URGENCY = 64
  * when compaction is falling behind. If the log is truncated, moved or closed, the reader cancels the compaction.
  */
 export class BatchReader {
+  readonly job: Job
   readonly #log: LogState
   readonly #pace: Pace
-  readonly #layoutVersion: number
   /** How much longer the cleaner must pause to stay below `log.cleaner.io.max.bytes.per.second`. */
   #owedMs = 0
   readonly #examiner: Examiner
 
-  constructor(log: LogState, pace: Pace, examiner: Examiner) {
+  constructor(log: LogState, job: Job, pace: Pace, examiner: Examiner) {
     this.#examiner = examiner
     this.#log = log
     this.#pace = pace
-    this.#layoutVersion = log.layoutVersion
+    this.job = job
     this.#adjustUrgency()
   }
 
   /** Throws CompactionCancelled if the log was truncated, moved or closed since the compaction began. */
   ensureUnchanged(): void {
-    if (this.#log.isClosed || this.#log.layoutVersion !== this.#layoutVersion) throw new CompactionCancelled()
+    if (!this.job.hasSlot()) throw new CompactionCancelled()
   }
 
   /**
@@ -117,7 +118,7 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      await this.#log.pace('compaction', writtenBytes)
+      await this.#log.pace(this.job, 'compaction', writtenBytes)
       this.ensureUnchanged()
       // Normally (urgency 1), pause here to leave time for client requests. When compaction has fallen behind, pause
       // only to stay within the I/O rate limit.

@@ -12,6 +12,7 @@ import type { Flusher } from '../flusher.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
 import { DamagedTxnIndex, type TxnIndexReader } from '../indexes/txn-index-reader.ts'
+import type { Job } from '../job-slot.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
 import { segmentOf } from '../roll.ts'
@@ -64,8 +65,6 @@ export class Compaction {
   readonly #flusher: Flusher
   readonly #examiner: Examiner
   readonly #aborts: TxnIndexReader
-  /** Settles when the last compaction has ended, however it ends. */
-  ended: Promise<unknown> | undefined
 
   constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner, aborts: TxnIndexReader) {
     this.#examiner = examiner
@@ -86,7 +85,7 @@ export class Compaction {
     // Compaction must stop at the first unflushed record. Otherwise a power failure could lose a key's new value after
     // the old value was removed. A damaged log is not compacted at all: the damage may hold a value
     // whose tombstone must stay, or the marker that aborts a newer value.
-    const isDamaged = this.#log.damage.ranges.length > 0 || this.#log.isRepairing
+    const isDamaged = this.#log.damage.ranges.length > 0
     const safe = Math.min(this.#stableOffset(), this.#flusher.recoveryPoint)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
     const to = segments.holding(Math.max(from, bound))?.baseOffset ?? from
@@ -99,7 +98,7 @@ export class Compaction {
       from,
       to,
       dirtyBytes: added,
-      dirtyRatio: added === 0 || isDamaged ? 0 : added / (compacted + added),
+      dirtyRatio: added === 0 || isDamaged || !this.#log.slot.isIdle ? 0 : added / (compacted + added),
       isOverdue,
     }
   }
@@ -133,14 +132,14 @@ export class Compaction {
    * @throws ProtocolError, such as CORRUPT_MESSAGE, if a segment is damaged; the message names the file
    */
   run(plan: CompactionPlan, resources: CompactionResources): Promise<void> {
-    const running = this.#run(plan, resources)
-    this.ended = Promise.allSettled([running])
-    return running
+    const { slot } = this.#log
+    if (!slot.isIdle) return Promise.reject(new CompactionCancelled())
+    return slot.run('compaction', (job) => this.#run(job, plan, resources))
   }
 
-  async #run({ from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
+  async #run(job: Job, { from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources
-    const reader = new BatchReader(this.#log, resources, this.#examiner)
+    const reader = new BatchReader(this.#log, job, resources, this.#examiner)
     const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
@@ -162,9 +161,9 @@ export class Compaction {
     this.#log.compactedTo = keysEnd
   }
 
-  /** Cancels the running compaction, which then throws CompactionCancelled. */
+  /** Cancels the running compaction, which then throws CompactionCancelled. A running repair ends too. */
   cancel(): void {
-    this.#log.layoutVersion++
+    this.#log.slot.cancelCopying()
   }
 
   /**
@@ -235,7 +234,7 @@ export class Compaction {
       purgedTo = undefined
       // Replace the old segments with `target`. If this step fails, `target` is not deleted, because it may hold the
       // only copy of the records.
-      this.#log.guard(() => this.#truncator.replace(group, target))
+      this.#log.guard(() => this.#truncator.replace(reader.job, group, target))
     }
   }
 

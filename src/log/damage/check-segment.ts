@@ -1,5 +1,6 @@
 import { BatchField, type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import { isUnreadable } from '../../base/disk.ts'
+import { takeMark } from '../changes.ts'
 import type { LogState } from '../log-state.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
@@ -22,7 +23,8 @@ export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLas
  * batch count as damage only if the end offset is known: from the next segment, or from `options`.
  */
 export function* checkSegment(log: LogParts, segment: Segment, options: CheckOptions = {}): Reading<Scan> {
-  const { baseOffset, writtenBytes: sizeBytes, truncations } = segment
+  const { baseOffset, writtenBytes: sizeBytes } = segment
+  const mark = takeMark()
   const { visit, acceptsLastGap, epochAt = (offset: number) => log.epochs.epochAt(offset) } = options
   const next = log.segments.next(segment)
   const endOffset = next?.baseOffset ?? options.endOffset
@@ -35,7 +37,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
       visit?.(batch, position)
     },
   )
-  if (segment.isRemoved || segment.truncations !== truncations) return scan
+  if (segment.hasChangedSince(mark)) return scan
   if (!options.isReadOnly) epochs.writeCorrections(log, segment)
   const last = { from: scan.endPosition, to: sizeBytes, start: scan.endOffset, end: endOffset ?? scan.endOffset }
   if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))

@@ -1,6 +1,7 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
+import { takeMark } from '../changes.ts'
 import { type DiskWork, reads } from '../disk-work.ts'
 import { readEpochs } from '../load/epoch-recovery.ts'
 import type { LogState } from '../log-state.ts'
@@ -125,8 +126,8 @@ export class Examiner {
 
   *#scan(segment: Segment): Reading<void> {
     const log = this.#log
-    const { truncations } = segment
-    const isCurrent = () => !segment.isRemoved && segment.truncations === truncations
+    const mark = takeMark()
+    const isCurrent = () => !segment.hasChangedSince(mark)
     const visit = (batch: BatchView): void => {
       log.ensureOnline()
       if (isCurrent()) this.#checkCache(segment, batch)

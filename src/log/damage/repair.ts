@@ -2,8 +2,9 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
-import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import { takeMark } from '../changes.ts'
 import type { AbortChecks } from '../indexes/abort-checks.ts'
+import type { Job } from '../job-slot.ts'
 import type { Reading } from '../read/disk-reader.ts'
 import type { LogReader } from '../read/log-reader.ts'
 import type { Retention } from '../retention.ts'
@@ -27,7 +28,6 @@ const NO_COPIES: CopySource = { read: async (_, end) => ({ batches: [], next: en
 /** Finds the damage of a log, and replaces it with copies (ADR 23). One repair of a log runs at a time. */
 export class Repair {
   readonly #parts: Parts
-  #turns: OrderedTasks<'all'> | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -65,13 +65,13 @@ export class Repair {
   /** Runs a read on each segment that holds a part of the range. @throws ProtocolError if it is damaged or changes */
   async readIntact({ start, end }: Offsets, read: (segment: Segment) => Reading<void>): Promise<void> {
     const { log, examiner } = this.#parts
-    const { layoutVersion } = log
+    const mark = takeMark()
     const segments = log.segments.from(start).filter(({ baseOffset }) => baseOffset < end)
     const ensureUnchanged = (): void => {
       log.ensureOnline()
       const damaged = log.damage.ranges.find((range) => range.start < end && start < range.end)
       if (damaged !== undefined) throw unreadable(damaged)
-      if (log.layoutVersion !== layoutVersion || segments.some(({ isRemoved }) => isRemoved))
+      if (log.changes.since(mark, ['rename']) || segments.some((segment) => segment.hasChangedSince(mark)))
         throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `${log.dir} has changed meanwhile`)
     }
     for (const segment of segments) {
@@ -104,7 +104,7 @@ export class Repair {
   /** Writes a segment anew from its own records, with new indexes. It throws as `run` does. */
   rewrite(segment: Segment): Promise<void> {
     const { log, roller, flusher } = this.#parts
-    return this.#inTurn(async () => {
+    return this.#inSlot(async (job) => {
       if (segment.isRemoved) return
       // The transaction index needs every batch since the last producer snapshot.
       const replayed = log.producers.snapshots.latest(segment.baseOffset) ?? 0
@@ -112,28 +112,19 @@ export class Repair {
       if (missing !== undefined) throw unreadable(missing)
       this.#ensureRoom([segment])
       if (segment === log.segments.active) log.guard(() => roller.roll(log.logEndOffset))
-      const { layoutVersion } = log
       await flusher.flush(log.segments.active.baseOffset)
-      await new SegmentRepair(this.#parts, segment, NO_COPIES, layoutVersion).run()
+      await new SegmentRepair(this.#parts, segment, NO_COPIES, job).run()
       await flusher.flushNames()
     })
   }
 
-  /** Runs `work` while nothing else writes .cleaned files in this log. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const { log, compaction } = this.#parts
-    this.#turns ??= new OrderedTasks()
-    return this.#turns.run('all', async () => {
-      log.isRepairing = true
-      compaction.cancel()
-      try {
-        // A cancelled compaction still removes its .cleaned files.
-        await compaction.ended
-        log.ensureOnline()
-        await work()
-      } finally {
-        log.isRepairing = false
-      }
+  async #inSlot(work: (job: Job) => Promise<void>): Promise<void> {
+    const { log } = this.#parts
+    // The caller may be in the middle of a read, and a repair may begin with a roll.
+    await Promise.resolve()
+    await log.slot.run('repair', (job) => {
+      log.ensureOnline()
+      return work(job)
     })
   }
 
@@ -170,10 +161,10 @@ export class Repair {
    * @throws DiskError if the disk fails
    */
   run(source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
-    return this.#inTurn(() => this.#replace(source, ranges))
+    return this.#inSlot((job) => this.#replace(job, source, ranges))
   }
 
-  async #replace(source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+  async #replace(job: Job, source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
     const { log, roller, flusher } = this.#parts
     const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
     if (damaged.size === 0) return
@@ -185,11 +176,10 @@ export class Repair {
     log.compactedTo &&= log.logStartOffset
     this.#parts.onUncompacted()
     const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
-    const { layoutVersion } = log
     await flusher.flush(log.segments.active.baseOffset)
     for (const first of order) {
       for (let segment: Segment | undefined = first; segment !== undefined; )
-        segment = await new SegmentRepair(this.#parts, segment, source, layoutVersion).run()
+        segment = await new SegmentRepair(this.#parts, segment, source, job).run()
     }
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()

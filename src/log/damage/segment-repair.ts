@@ -1,12 +1,12 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
-import type { Compaction } from '../cleaner/compaction.ts'
 import { type DiskWork, reads, runAtOnce } from '../disk-work.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
+import type { Job } from '../job-slot.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
 import { forgetLostBatches } from '../producers/lost-batches.ts'
@@ -29,7 +29,6 @@ export interface RepairParts {
   readonly flusher: Flusher
   readonly truncator: LogTruncator
   readonly examiner: Examiner
-  readonly compaction: Compaction
   /** Called when `compactedTo` was lowered, which its checkpoint file must learn. */
   onUncompacted(): void
 }
@@ -50,7 +49,7 @@ export class SegmentRepair {
   readonly #old: Segment
   readonly #target: Segment
   readonly #source: CopySource
-  readonly #layoutVersion: number
+  readonly #job: Job
   /** The damage that no records replace in full. Its bytes are set aside. */
   readonly #unreplaced = new Set<Stretch>()
   /** Where the last read of the old file has ended. */
@@ -62,13 +61,13 @@ export class SegmentRepair {
   #endsInFiller = false
   #hasReferenceGaps = false
 
-  constructor(parts: RepairParts, old: Segment, source: CopySource, layoutVersion: number) {
+  constructor(parts: RepairParts, old: Segment, source: CopySource, job: Job) {
     const { environment, dir, config } = parts.log
     this.#parts = parts
     this.#log = parts.log
     this.#old = old
     this.#source = source
-    this.#layoutVersion = layoutVersion
+    this.#job = job
     this.#endOffset = old.baseOffset
     this.#target = segmentOf(environment, dir, old.baseOffset, config, true, CLEANED_SUFFIX)
   }
@@ -94,17 +93,17 @@ export class SegmentRepair {
       log.environment.disk.setModified(this.#target.path, this.#old.modifiedMs)
     } catch (error) {
       this.#discard()
-      if (!log.isClosed) log.damage.update(log.logStartOffset)
+      if (!log.isClosed) log.listDamage()
       this.#ensureUnchanged()
       if (error instanceof SuspectedDamage) await this.#parts.examiner.examine(this.#old)
       throw error
     }
     return log.guard(() => {
-      this.#parts.truncator.replace([this.#old], this.#target)
+      this.#parts.truncator.replace(this.#job, [this.#old], this.#target)
       if (this.#hasReferenceGaps) this.#setAsideOld(end)
       if (isWhole) this.#completeProducers(producers)
       const rest = isWhole ? undefined : this.#addSegmentForRest(end, producers)
-      log.damage.update(log.logStartOffset)
+      log.listDamage()
       return rest
     })
   }
@@ -116,7 +115,7 @@ export class SegmentRepair {
   }
 
   get #hasChanged(): boolean {
-    return this.#log.isClosed || this.#log.layoutVersion !== this.#layoutVersion || this.#old.isRemoved
+    return !this.#job.hasSlot() || this.#old.isRemoved
   }
 
   async #inSlices<T>(work: DiskWork<T>): Promise<T> {
@@ -153,7 +152,7 @@ export class SegmentRepair {
         for (const filler of piece.batches.filter(isFiller)) await this.#inSlices(forgetLostBatches(this.#log, filler))
       const { sizeBytes } = target
       this.#write(piece)
-      await this.#log.pace('a repair', target.sizeBytes - sizeBytes)
+      await this.#log.pace(this.#job, 'a repair', target.sizeBytes - sizeBytes)
       this.#ensureUnchanged()
       offset = piece.next
     }

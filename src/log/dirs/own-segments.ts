@@ -3,6 +3,7 @@ import { crc32c } from '../../../protocol/checksum.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { type Disk, DiskError, type DiskFile, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import { type Mark, takeMark } from '../changes.ts'
 import type { DiskWork } from '../disk-work.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
 import type { Segment } from '../segment.ts'
@@ -38,7 +39,7 @@ interface ListedLog {
 }
 
 /** The lines for the ends of segments. Each holds until its segment grows or is cut. */
-export type SegmentEnds = Map<Segment, Pick<Segment, 'writtenBytes' | 'truncations'> & { lines: string[] }>
+export type SegmentEnds = Map<Segment, { writtenBytes: number; mark: Mark; lines: string[] }>
 
 /**
  * Lists the segments that a node has written, so that a start in development notices those of another run (ADR 30).
@@ -198,7 +199,7 @@ const contentOf = ({ logStartOffset, segments }: ListedLog, ends?: SegmentEnds):
   ...(logStartOffset > 0 ? [String(logStartOffset)] : []),
   ...segments.flatMap((segment) => {
     const known = ends?.get(segment)
-    if (known?.writtenBytes !== segment.writtenBytes || known.truncations !== segment.truncations) return endOf(segment)
+    if (known?.writtenBytes !== segment.writtenBytes || segment.hasChangedSince(known.mark)) return endOf(segment)
     return known.lines
   }),
 ]
@@ -209,9 +210,9 @@ export function* readSegmentEnds(logs: readonly (ListedLog & { readonly isClosed
   for (const log of logs) {
     for (const segment of [...log.segments]) {
       if (log.isClosed || segment.isRemoved) continue
-      const { writtenBytes, truncations } = segment
+      const { writtenBytes } = segment
       // `list` meets a disk error again, and handles it.
-      unlessFailed(undefined, () => void ends.set(segment, { writtenBytes, truncations, lines: endOf(segment) }))
+      unlessFailed(undefined, () => void ends.set(segment, { writtenBytes, mark: takeMark(), lines: endOf(segment) }))
       yield
     }
   }

@@ -5,6 +5,7 @@ import type { AcceptsRange, FileRange } from '../../base/chunks.ts'
 import { buffersOf, isFileRange } from '../../base/chunks.ts'
 import { DiskError, type DiskFile } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
+import { takeMark } from '../changes.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
 import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
@@ -78,12 +79,12 @@ export class LogReader {
     const { segments } = this.#log
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
-      const { truncations } = segment
+      const mark = takeMark()
       const current = segment
       const slice = await this.#examining(current, () => this.#readSlice(current, options, acceptsRange))
       // Repeat the read if the segment was truncated or removed while it was being read, because the bytes may no
       // longer be valid.
-      if (segment.truncations !== truncations || segment.isRemoved) {
+      if (segment.hasChangedSince(mark)) {
         if (slice !== undefined) giveBack(slice.records)
         return this.read(options, acceptsRange)
       }
@@ -119,8 +120,8 @@ export class LogReader {
 
   /** Runs a read. If it suspects damage, scans the segment and runs the read once more. */
   #examining<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
-    const { truncations } = segment
-    const isOutdated = () => segment.isRemoved || segment.truncations !== truncations
+    const mark = takeMark()
+    const isOutdated = () => segment.hasChangedSince(mark)
     return this.#unlessRemoved(segment, async () => {
       for (let isExamined = false; !isOutdated(); isExamined = true) {
         try {
@@ -143,23 +144,24 @@ export class LogReader {
   ): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
     const log = this.#log
     const { slabs, readAhead, clock } = log.environment
-    const { truncations } = segment
+    const mark = takeMark()
     const { stretches } = segment.damage
     // The replay of a running repair may have found damage that the log does not list yet.
     if (stretches.some(({ start, end }) => end > Math.max(start, log.logStartOffset) && !log.damage.at(end - 1)))
       log.damageChanged()
     this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)
-    const mark = segment.readMarks.take(options.offset)
+    const position = segment.readMarks.take(options.offset)
     const wantsRange = acceptsRange !== undefined && mayBeRange(log, segment, options, acceptsRange)
-    const known = wantsRange && !readAhead.has(segment, mark ?? -1) && findVerified(segment, options, clock.wallMs())
+    const known =
+      wantsRange && !readAhead.has(segment, position ?? -1) && findVerified(segment, options, clock.wallMs())
     const quick = known ? this.#asRange(known, options) : undefined
     if (quick !== undefined) return quick
-    const slice = await segment.readLending(readBatches(log, segment, options, mark), slabs, readAhead)
+    const slice = await segment.readLending(readBatches(log, segment, options, position), slabs, readAhead)
     if (log.isClosed && wantsRange) {
       giveBack(slice?.records ?? [])
       log.ensureOnline()
     }
-    if (slice === undefined || log.isClosed || segment.isRemoved || segment.truncations !== truncations) return slice
+    if (slice === undefined || log.isClosed || segment.hasChangedSince(mark)) return slice
     // Damage that another reader has found meanwhile was passed over, and may hold the offset.
     if (segment.damage.stretches !== stretches) {
       giveBack(slice.records)
@@ -171,7 +173,7 @@ export class LogReader {
     // Verified bytes are still sent from the file, so that a slow client holds no memory.
     const range = wantsRange ? this.#asRange(slice, options) : undefined
     if (range !== undefined) giveBack(slice.records)
-    if (mark !== undefined && slice.next !== undefined && !(range && segment.verified.has(to, to + 1)))
+    if (position !== undefined && slice.next !== undefined && !(range && segment.verified.has(to, to + 1)))
       readAhead.maybeStart(segment, { position: to, length: options.maxBytes })
     return range ?? slice
   }
@@ -349,7 +351,8 @@ export class LogReader {
 
   async maxTimestamp(): Promise<FoundRecord | undefined> {
     if (this.#lacksTimestamps) await this.#loadTimestamps()
-    const { all, revision } = this.#log.segments
+    const { all } = this.#log.segments
+    const mark = takeMark()
     const largest = all.reduce((max, segment) => Math.max(max, segment.maxTimestamp.timestamp), -1)
     if (largest < 0) return undefined
     const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
@@ -358,6 +361,6 @@ export class LogReader {
       const found = await this.#search(segment, (isAlone) => findMaxTimestamp(segment, isAlone))
       if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
     }
-    return this.#log.segments.revision === revision ? latest : this.maxTimestamp()
+    return candidates.some((segment) => segment.hasChangedSince(mark)) ? this.maxTimestamp() : latest
   }
 }

@@ -2,6 +2,7 @@ import { DiskError } from '../../base/disk.ts'
 import { release, type SlabPool } from '../../base/slabs.ts'
 import { fitToMemory } from '../../base/system/memory.ts'
 import { type Clock, endOfTurn, type Timers } from '../../base/time.ts'
+import { type Mark, takeMark } from '../changes.ts'
 import type { Segment } from '../segment.ts'
 import type { ReadStep } from './disk-reader.ts'
 
@@ -17,7 +18,7 @@ const MAX_READ_BYTES = 4 * 1024 * 1024
 
 interface Ahead extends ReadStep {
   readonly segment: Segment
-  readonly truncations: number
+  readonly mark: Mark
   readonly startedMs: number
   /**
    * Resolves to the prefetched bytes, or to undefined if the prefetch failed. The failure is then reported by the
@@ -65,8 +66,8 @@ export class ReadAhead {
         throw error
       },
     )
-    const { truncations } = segment
-    this.#waiting.add({ segment, truncations, position, length, bytes, startedMs: this.#clock.monotonicMs() })
+    const mark = takeMark()
+    this.#waiting.add({ segment, mark, position, length, bytes, startedMs: this.#clock.monotonicMs() })
     this.#bytes += length
   }
 
@@ -81,7 +82,7 @@ export class ReadAhead {
   take(segment: Segment, { position, length }: ReadStep): Promise<Buffer | undefined> | undefined {
     for (const ahead of this.#waiting) {
       if (ahead.segment !== segment || ahead.position !== position) continue
-      if (ahead.length < length || ahead.truncations !== segment.truncations) {
+      if (ahead.length < length || segment.hasChangedSince(ahead.mark)) {
         this.#discard(ahead)
       } else {
         this.#remove(ahead)

@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
+import { FILE_CHANGES, takeMark } from '../changes.ts'
 import type { Log } from '../log.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
@@ -106,13 +107,13 @@ export class LogTiering {
 
 /** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */
 async function rebuildSnapshot(log: LogState, offset: number): Promise<Buffer | undefined> {
-  const { layoutVersion } = log
+  const mark = takeMark()
   const scratch = scratchProducers(log, log.producers)
   try {
     await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
     log.ensureOnline()
     log.damageChanged()
-    if (log.layoutVersion === layoutVersion) scratch.writeSnapshot()
+    if (!log.changes.since(mark, [...FILE_CHANGES, 'damage'])) scratch.writeSnapshot()
     return intactSnapshot(log, offset)
   } finally {
     scratch.release()

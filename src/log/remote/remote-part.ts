@@ -2,6 +2,7 @@
 
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
+import { FILE_CHANGES, takeMark } from '../changes.ts'
 import type { LogState } from '../log-state.ts'
 import type { RemoteRange } from './remote-range-file.ts'
 
@@ -30,10 +31,11 @@ export function saveRemoteRange(log: LogState, range: RemoteRange): void {
  * that removal never comes, the log is as after a crash just before it.
  */
 export async function saveRangeAhead(log: LogState, range: RemoteRange): Promise<void> {
-  const { layoutVersion, remoteRangeFile } = log
+  const { remoteRangeFile, slot, changes } = log
+  const mark = takeMark()
   try {
     if (range.from < range.to) await log.producers.snapshots.sync(range.to)
-    if (log.isClosed || log.layoutVersion !== layoutVersion || !log.isTiered) return
+    if (log.isClosed || slot.isTruncating || changes.since(mark, FILE_CHANGES) || !log.isTiered) return
     await remoteRangeFile.save(range)
     if (remoteRangeFile.has(range)) log.remoteRange = range
   } catch (error) {

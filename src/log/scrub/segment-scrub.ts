@@ -1,6 +1,7 @@
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { isUnreadable } from '../../base/disk.ts'
 import { release } from '../../base/slabs.ts'
+import { takeMark } from '../changes.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
@@ -43,7 +44,7 @@ export class SegmentScrub {
   readonly #segment: Segment
   readonly #pace: Pace
   readonly #aborts: AbortChecks
-  readonly #truncations: number
+  readonly #mark = takeMark()
   #flaw: Flaw | undefined
   #countedBytes = 0
 
@@ -52,7 +53,6 @@ export class SegmentScrub {
     this.#segment = segment
     this.#pace = pace
     this.#aborts = aborts
-    this.#truncations = segment.truncations
   }
 
   /** Returns the first flaw of a segment whose records are intact. A repair of records mends the flaws too. */
@@ -82,7 +82,7 @@ export class SegmentScrub {
 
   #ensureUnchanged(): void {
     this.#pace.ensureRunning()
-    if (this.#log.isClosed || this.#segment.isRemoved || this.#segment.truncations !== this.#truncations)
+    if (this.#log.isClosed || this.#segment.hasChangedSince(this.#mark))
       throw new SegmentChanged('the segment has changed meanwhile')
   }
 

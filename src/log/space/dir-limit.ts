@@ -70,6 +70,8 @@ export class DirLimit {
       }
       // The log has changed during a pause, so the excess is outdated too.
       if (!mayShrink(log) || log.segments[0] !== segment || endOf(log, 0) > log.highWatermark) return
+      // Going on with other logs would remove newer records in place of these.
+      if (log.isTruncating) return
       excessBytes -= this.#removeFirst(log)
       removals.runNow()
     }

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts'
 import { DiskError, isDiskFull, unlessFailed } from '../../base/disk.ts'
+import { ALL_CHANGES } from '../changes.ts'
 import { copyRange } from '../copy-range.ts'
 import { isBadBlock } from '../damage/bad-blocks.ts'
 import type { Examiner } from '../damage/examiner.ts'
@@ -60,6 +61,8 @@ export class LogTruncation {
   readonly #options: TruncationOptions
   #aside: SetAsideWriter | undefined
   #hasCut = false
+  /** The offset to which the next cut will rewind the producer state. A rising high watermark can rule that out. */
+  #rewindsTo = Number.POSITIVE_INFINITY
 
   constructor(parts: TruncationParts, options: TruncationOptions) {
     this.#parts = parts
@@ -68,24 +71,22 @@ export class LogTruncation {
   }
 
   /** Returns false if the truncation was given up, because it is no longer wanted or the log has changed meanwhile. */
-  async inSlices(target: TruncationTarget): Promise<boolean> {
+  inSlices(target: TruncationTarget): Promise<boolean> {
     const log = this.#log
-    const { segments, producers, damage } = log
-    const premise = () =>
-      [
-        log.logEndOffset,
-        segments.count,
-        producers.rewindFloor,
-        ...damage.ranges.flatMap(({ start, end }) => [start, end]),
-      ].join()
-    const isWanted = () => this.#options.isWanted?.() !== false
-    if (await log.inSlices(this.#run(target), { isWanted, premise })) return true
-    log.environment.logger.debug('a truncation was given up', { dir: log.dir }, 'truncation-given-up')
-    return false
+    return log.slot.run('truncation', async (job) => {
+      log.ensureOnline()
+      const isWanted = () =>
+        job.hasSlot() && this.#rewindsTo >= log.producers.rewindFloor && this.#options.isWanted?.() !== false
+      if (await log.inSlices(this.#run(target), ALL_CHANGES, isWanted)) return true
+      log.environment.logger.debug('a truncation was given up', { dir: log.dir }, 'truncation-given-up')
+      return false
+    })
   }
 
   atOnce(target: TruncationTarget): void {
-    this.#log.guard(() => runAtOnce(this.#run(target)))
+    const log = this.#log
+    log.ensureOnline()
+    log.slot.runAtOnce('truncation', () => log.guard(() => runAtOnce(this.#run(target))))
   }
 
   *#run(target: TruncationTarget): DiskWork<true> {
@@ -136,7 +137,6 @@ export class LogTruncation {
   #begin(start: number): void {
     const { environment, dir, logEndOffset: end } = this.#log
     const { keepAs: reason } = this.#options
-    this.#log.layoutVersion++
     environment.logger.debug('a truncation begins', { dir, start, end }, 'truncation')
     if (reason !== undefined && start < end) this.#aside = environment.setAside.open(dir, { start, end, reason })
   }
@@ -196,6 +196,7 @@ export class LogTruncation {
       const copy = isSent ? yield* this.#copyStart(segment, cut.position) : undefined
       this.#commit(() => truncator.cut(segment, cut, { producers, copy, aside: this.#aside }))
     } finally {
+      this.#rewindsTo = Number.POSITIVE_INFINITY
       replayed.release()
     }
     yield* this.#syncCut()
@@ -218,7 +219,11 @@ export class LogTruncation {
     for (let replayedTo = -1; ; ) {
       const cut = yield* examiner.read(segment, () => planCut(segment, offset))
       if (cut.endOffset === replayedTo) return { cut, producers }
-      if (!hasProducers || cut.endOffset >= log.producers.rewindFloor) return { cut }
+      if (!hasProducers) return { cut }
+      if (cut.endOffset >= log.producers.rewindFloor) {
+        this.#rewindsTo = cut.endOffset
+        return { cut }
+      }
       replayedTo = cut.endOffset
       const replay = replayProducers(log, producers, log.logStartOffset, replayedTo, log.writtenEndOffset)
       yield* reads(log.environment.files, replay)

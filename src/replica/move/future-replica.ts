@@ -1,6 +1,7 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
+import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
 import type { FetchSlice } from '../../log/read/log-read.ts'
 import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
@@ -152,7 +153,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
       this.#followOffsets()
       return 0
     }
-    const { truncations } = this.partition
+    const mark = takeMark()
     const from = state.fetchOffset
     const maxBytes = Math.min(COPY_BYTES, segmentBytes(this.log.config))
     const options = {
@@ -166,7 +167,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
       const read = source.read(options)
       slice = read instanceof Promise ? await read : read
     } catch (error) {
-      const isOvertaken = from < source.localLogStartOffset || this.partition.truncations !== truncations
+      const isOvertaken = from < source.localLogStartOffset || source.wasCutSince(mark)
       if (!(error instanceof ProtocolError && isOvertaken)) throw error
       // The records have left the log during the read. The next step finds where to go on.
       this.wake()
@@ -174,8 +175,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     }
     // The batches are dropped if any of these happened during the read: the move was cancelled, the log was truncated,
     // or the leader epoch changed.
-    if (this.hasEnded || this.partition.truncations !== truncations || this.leaderEpoch !== state.leaderEpoch)
-      giveBack(slice.records)
+    if (this.hasEnded || source.wasCutSince(mark) || this.leaderEpoch !== state.leaderEpoch) giveBack(slice.records)
     else await this.#append(state, slice)
     return state.fetchOffset > from ? slice.bytes : 0
   }

@@ -3,6 +3,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { DiskError } from '../../base/disk.ts'
+import { takeMark } from '../../log/changes.ts'
 import type { Stretch } from '../../log/damage/scan-segment.ts'
 import { countWhile } from '../../log/indexes/index-file.ts'
 import type { Log } from '../../log/log.ts'
@@ -112,7 +113,8 @@ class ReplicaComparison {
   }
 
   async #compareSegment(segment: Segment, { start, end }: Offsets, pace: Pace): Promise<void> {
-    const { leaderEpoch, truncations } = this.#partition
+    const { leaderEpoch } = this.#partition
+    const mark = takeMark()
     const odd: Stretch[] = []
     for (let from = start, position = RANGE_BYTES; from < end; position += RANGE_BYTES) {
       await pace.advance(0)
@@ -123,7 +125,7 @@ class ReplicaComparison {
       if (!isEqual) await this.#compareBatches(segment, range, voters, odd)
       from = to
     }
-    const isCurrent = this.#partition.leaderEpoch === leaderEpoch && this.#partition.truncations === truncations
+    const isCurrent = this.#partition.leaderEpoch === leaderEpoch && !this.#partition.log.wasCutSince(mark)
     if (odd.length > 0 && isCurrent) this.#log.repair.disown(segment, odd)
     else if (odd.length > 0) this.#isSettled = false
   }

@@ -4,6 +4,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { runSteps } from '../../../protocol/steps.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
+import { type Mark, takeMark } from '../../log/changes.ts'
 import { type CheckedRecords, RecordValidationError } from '../../log/record-checks.ts'
 import { writerOf } from '../../log/space/volume.ts'
 import type { CheckRunner } from '../../log/validator.ts'
@@ -85,7 +86,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
 interface Appended {
   readonly partition: Partition
   readonly lastOffset: Offset
-  readonly truncations: number
+  readonly mark: Mark
   readonly result: ProduceResult
 }
 
@@ -234,7 +235,7 @@ export class ProduceOperation implements WriteWaiter {
     this.#request.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
-    this.#appended.push({ partition, lastOffset: info.lastOffset, truncations: partition.truncations, result })
+    this.#appended.push({ partition, lastOffset: info.lastOffset, mark: takeMark(), result })
     if (info.lastOffset >= partition.ackableEnd) {
       this.#unwritten += 1
       partition.whenWritten(this)
@@ -309,11 +310,11 @@ export class ProduceOperation implements WriteWaiter {
    * Returns whether the wait for replication is over. It is over when the records are below the high watermark, or when
    * this broker no longer leads the partition.
    */
-  #isReplicated({ partition, lastOffset, truncations, result }: Appended): boolean {
+  #isReplicated({ partition, lastOffset, mark, result }: Appended): boolean {
     let code = partition.check(-1, true)
     // The leadership may have gone and come back while the request waited for a write. The offsets may then hold
     // other records.
-    if (code === ErrorCode.NONE && partition.truncations !== truncations) code = ErrorCode.NOT_LEADER_OR_FOLLOWER
+    if (code === ErrorCode.NONE && partition.log.wasCutSince(mark)) code = ErrorCode.NOT_LEADER_OR_FOLLOWER
     if (code === ErrorCode.NONE) {
       if (partition.highWatermark <= lastOffset) return false
       const { maximalIsr } = partition.leaderState!

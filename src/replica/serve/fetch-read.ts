@@ -5,6 +5,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
 import { buffersOf, bytesOf, type FileRange, isFileRange } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
+import { takeMark } from '../../log/changes.ts'
 import type { EpochEnd } from '../../log/leader-epochs.ts'
 import type { FetchSlice } from '../../log/read/log-read.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -379,13 +380,13 @@ class ReadPass {
       const read = partition.log.readToSend(options, needsBytes ? undefined : this.#request.acceptsRange)
       if (!(read instanceof Promise)) return fill(read)
       if (remoteWaitMs === undefined) this.#reserve(this.#expectedBytes(partition, maxBytes))
-      const { truncations } = partition
+      const mark = takeMark()
       const arrived = (slice: Slice): FetchPartitionResult => {
         // Tiered storage has its own limit for running reads, and many of them return nothing.
         if (remoteWaitMs !== undefined) this.#reserve(slice.bytes)
         // The log was truncated during the read, so discard the result. The same offsets may now hold different
         // records, replicated from a new leader, and those may not even be committed.
-        if (partition.truncations !== truncations) {
+        if (partition.log.wasCutSince(mark)) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         }

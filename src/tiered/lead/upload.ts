@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts'
 import { isUnreadable } from '../../base/disk.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
+import { takeMark } from '../../log/changes.ts'
 import { unreadable } from '../../log/damage/log-damage.ts'
 import { AbortChecks } from '../../log/indexes/abort-checks.ts'
 import { IndexChecks, type Indexes, storedIndexes } from '../../log/indexes/index-checks.ts'
@@ -39,7 +40,7 @@ export class Upload {
   readonly #context: TieringContext
   readonly #partition: Partition
   readonly #log: Log
-  readonly #truncations: number
+  readonly #mark = takeMark()
   #remote: RemoteSegment | undefined
   #isStored = false
 
@@ -49,16 +50,15 @@ export class Upload {
     this.#context = context
     this.#partition = partition
     this.#log = partition.log
-    this.#truncations = partition.truncations
     this.segment = segment
     this.#end = end
   }
 
   get isCurrent(): boolean {
-    const { isLeader, truncations } = this.#partition
+    const { isLeader } = this.#partition
     const log = this.#log
     const isWanted = isLeader && log.isTiered && !log.config['remote.log.copy.disable'] && !this.#context.waits.isClosed
-    return isWanted && truncations === this.#truncations && !log.isClosed && !this.segment.isRemoved
+    return isWanted && !this.#partition.log.wasCutSince(this.#mark) && !log.isClosed && !this.segment.isRemoved
   }
 
   #ensureCurrent(): void {

@@ -4,6 +4,7 @@ import t from 'tap'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { Slices } from '../../../src/base/slices.ts'
 import { pause } from '../../../src/base/time.ts'
+import { takeMark } from '../../../src/log/changes.ts'
 import { CompactionCancelled } from '../../../src/log/cleaner/batch-reader.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { scrubLog } from '../../../src/log/scrub/log-scrub.ts'
@@ -71,15 +72,15 @@ const rewrite: Job = ({ log, random }) =>
   })
 
 async function read(busy: BusyLog): Promise<void> {
-  const { log, model, partition } = busy
-  const { truncations } = partition
+  const { log, model } = busy
+  const mark = takeMark()
   const offset = busy.between(log.logStartOffset, log.logEndOffset)
   const options = { offset, maxBytes: busy.between(1, 800), upTo: log.logEndOffset, minOneBatch: true }
   try {
     const [{ records }, expected] = await model.during(log, () => log.read(options))
     expected.checkBatches(records, offset)
   } catch (error) {
-    const mayBeGone = offset < log.logStartOffset || partition.truncations !== truncations
+    const mayBeGone = offset < log.logStartOffset || log.wasCutSince(mark)
     if (!mayBeGone || (error as ProtocolError).code !== ErrorCode.OFFSET_OUT_OF_RANGE) throw error
   }
 }
@@ -127,6 +128,7 @@ const JOBS: readonly (readonly [Job, number])[] = [
   [applyRetention, 200],
   [compact, 200],
   [({ log }) => log.flush(), 300],
+  [({ log }) => log.roll(), 500],
   [scrub, 1000],
   [rewrite, 1000],
   [read, 60],

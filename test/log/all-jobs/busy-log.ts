@@ -125,8 +125,10 @@ export class BusyLog {
     const keepAs = this.random.pick([undefined, 'refetched'] as const)
     const isWanted = () => this.nowMs < endMs
     this.#elect()
-    while (isWanted() && !(await this.partition.truncate(target, { keepAs, isWanted, afterCut: cutModel })))
+    if (!(await this.partition.truncate(target, { keepAs, isWanted, afterCut: cutModel }))) {
+      assert(!isWanted(), 'housekeeping has made a truncation give up')
       this.givenUp++
+    }
     if (isCut && isWanted()) assert(log.logEndOffset <= target.to, `a cut at ${target.to} leaves ${log.logEndOffset}`)
     this.#fetch = new FetchState(this.partition)
   }
