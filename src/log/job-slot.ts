@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts'
 import { type Mark, takeMark } from './changes.ts'
-import type { LogHome } from './side-file.ts'
+import type { LogHome } from './files/side-file.ts'
 
 /** The jobs that change the segments of a log, the most urgent first. Writes with acks=all wait for a truncation. */
 type JobKind = 'truncation' | 'retention' | 'repair' | 'compaction'

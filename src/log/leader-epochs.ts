@@ -1,7 +1,7 @@
 import type { EpochEntry } from '../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { assert } from '../base/assert.ts'
 import { SIDE_FILES } from './file-names.ts'
-import { type LogHome, SideFile } from './side-file.ts'
+import { type LogHome, SideFile } from './files/side-file.ts'
 
 /** A leader epoch and the offset at which it ends. Both fields are -1 if the epoch is unknown. */
 export interface EpochEnd {

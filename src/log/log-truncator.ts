@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts'
 import { isDiskFull } from '../base/disk.ts'
-import { call, type DiskWork, runAtOnce } from './disk-work.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
+import { call, type DiskWork, runAtOnce } from './files/disk-work.ts'
 import type { Flusher } from './flusher.ts'
 import type { Job } from './job-slot.ts'
 import type { LogState } from './log-state.ts'

@@ -2,9 +2,9 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { type CheckOptions, checkSegment, type LogParts } from './damage/check-segment.ts'
 import type { Scan } from './damage/scan-segment.ts'
+import { type FilesReading, inFile } from './files/disk-reader.ts'
 import type { AbortedTxn } from './indexes/txn-index.ts'
 import { ProducerState } from './producers/producer-state.ts'
-import { type FilesReading, inFile } from './read/disk-reader.ts'
 import type { Segment } from './segment.ts'
 
 /** Returns an empty producer state that can load the snapshots of `producers` without changing it. Release it. */

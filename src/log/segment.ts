@@ -15,10 +15,6 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
-import { MAX_RELATIVE_OFFSET, OffsetIndex } from './indexes/offset-index.ts'
-import { TimeIndex, type TimestampOffset } from './indexes/time-index.ts'
-import { TxnIndex } from './indexes/txn-index.ts'
-import type { OpenFiles } from './open-files.ts'
 import {
   findBatch,
   type LocatedBatch,
@@ -27,7 +23,11 @@ import {
   runAsync,
   runLending,
   runSync,
-} from './read/disk-reader.ts'
+} from './files/disk-reader.ts'
+import type { OpenFiles } from './files/open-files.ts'
+import { MAX_RELATIVE_OFFSET, OffsetIndex } from './indexes/offset-index.ts'
+import { TimeIndex, type TimestampOffset } from './indexes/time-index.ts'
+import { TxnIndex } from './indexes/txn-index.ts'
 import { locate } from './read/locate.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
 import { ReadMarks } from './read/read-marks.ts'

@@ -4,9 +4,9 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import { writeInPlace } from '../base/replace-file.ts'
-import { readOrDamage } from './damage/bad-blocks.ts'
 import { PARTITION_METADATA_FILE } from './file-names.ts'
-import type { LogHome } from './side-file.ts'
+import { readOrDamage } from './files/bad-blocks.ts'
+import type { LogHome } from './files/side-file.ts'
 
 /**
  * Reads and writes the file `partition.metadata`, which holds the topic id of a partition's directory. The file is

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { DecodeError, ProtocolError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
-import { eachBatch, runSync } from '../log/read/disk-reader.ts'
+import { eachBatch, runSync } from '../log/files/disk-reader.ts'
 import { bootstrapFile } from './format.ts'
 import { metadataLogDir } from './metadata-log.ts'
 import { QuorumError } from './quorum-error.ts'

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
-import { runAtOnce } from '../../src/log/disk-work.ts'
 import { parseDirName } from '../../src/log/file-names.ts'
+import { runAtOnce } from '../../src/log/files/disk-work.ts'
 import { SET_ASIDE_DIR, SetAside } from '../../src/log/set-aside.ts'
 import { batchOf, cutAtOnce, DIR, LogWorld } from './world.ts'
 

@@ -283,7 +283,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'leader-epoch-checkpoint is synced before it replaces the old file, and recovery restores missing epochs',
     patches: [
       {
-        file: 'src/log/side-file.ts',
+        file: 'src/log/files/side-file.ts',
         find: 'await replaceFileAsync(this.#home.disk, () => this.path, text, replaces)',
         replace: 'if (replaces()) this.#home.disk.replaceFile(this.path, text)',
       },
@@ -794,7 +794,9 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'folder-removed-in-one-turn',
     breaks: 'the files of a deleted log go in slices',
     tests: ['test/log/turns.long.test.ts'],
-    patches: [{ file: 'src/log/disk-work.ts', find: 'removeTree(dir, FILES_PER_STEP)', replace: 'removeTree(dir)' }],
+    patches: [
+      { file: 'src/log/files/disk-work.ts', find: 'removeTree(dir, FILES_PER_STEP)', replace: 'removeTree(dir)' },
+    ],
   },
   {
     name: 'compaction-checkpoint-before-names',

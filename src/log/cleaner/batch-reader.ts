@@ -5,9 +5,9 @@ import type { Slices } from '../../base/slices.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import { headerAt, type Reading } from '../files/disk-reader.ts'
 import type { Job } from '../job-slot.ts'
 import type { LogState } from '../log-state.ts'
-import { headerAt, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 
 /** Thrown to end a compaction if the log was truncated, moved or closed while it was being compacted. */

@@ -1,6 +1,6 @@
 import { isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import type { LogHome } from '../side-file.ts'
+import type { LogHome } from '../files/side-file.ts'
 
 const NAME = /^first-segment-(\d{1,16})(-tiered)?$/
 

@@ -3,10 +3,10 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Comparison, RepairedRange } from '../../../protocol/observations.ts'
 import type { Logger } from '../../base/logger.ts'
 import { SIDE_FILES } from '../file-names.ts'
+import { type LogHome, SideFile } from '../files/side-file.ts'
 import type { Segment } from '../segment.ts'
 import type { SegmentGaps } from '../segment-gaps.ts'
 import type { Segments } from '../segments.ts'
-import { type LogHome, SideFile } from '../side-file.ts'
 import { LostEnds } from './lost-ends.ts'
 
 /** The offsets [start, end), which this replica cannot read. */

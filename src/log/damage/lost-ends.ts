@@ -2,7 +2,7 @@ import type { GapList } from '../../../protocol/checkpoint/segment-gaps.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import type { Logger } from '../../base/logger.ts'
 import { SIDE_FILES } from '../file-names.ts'
-import { type LogHome, SideFile } from '../side-file.ts'
+import { type LogHome, SideFile } from '../files/side-file.ts'
 
 const MAX_LOSSES = 100
 

@@ -1,6 +1,6 @@
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import { findBatch, type Reading } from '../files/disk-reader.ts'
 import type { LogState } from '../log-state.ts'
-import { findBatch, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 

@@ -1,6 +1,6 @@
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
+import { eachBatch, findBatch, headerAt, type Reading } from '../files/disk-reader.ts'
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
-import { eachBatch, findBatch, headerAt, type Reading } from '../read/disk-reader.ts'
 import { flippedBits } from './flipped-bits.ts'
 import type { TruncatedBatches } from './truncated-batches.ts'
 

@@ -2,9 +2,9 @@ import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-check
 import type { TruncatedRange } from '../../../protocol/checkpoint/truncations.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { SIDE_FILES } from '../file-names.ts'
-import type { Reading } from '../read/disk-reader.ts'
+import type { Reading } from '../files/disk-reader.ts'
+import { type LogHome, SideFile } from '../files/side-file.ts'
 import type { Segment } from '../segment.ts'
-import { type LogHome, SideFile } from '../side-file.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
 const MAX_RANGES = 100

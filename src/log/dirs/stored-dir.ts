@@ -4,8 +4,8 @@ import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, isUnreadable } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
-import { readOrDamage } from '../damage/bad-blocks.ts'
 import { partitionDirName } from '../file-names.ts'
+import { readOrDamage } from '../files/bad-blocks.ts'
 
 /** Offset checkpoint files of a log directory. */
 export const CHECKPOINTS = {

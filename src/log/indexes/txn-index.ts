@@ -1,6 +1,6 @@
 import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
 import { type Disk, DiskError, isUnreadable } from '../../base/disk.ts'
-import { isBadBlock } from '../damage/bad-blocks.ts'
+import { isBadBlock } from '../files/bad-blocks.ts'
 import { countWhile } from './index-file.ts'
 import { type IndexMemory, indexMemory } from './index-memory.ts'
 import { checksumAfter, TxnIndexBlock } from './txn-index-block.ts'

@@ -31,11 +31,11 @@ import {
   SWAP_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
+import { eachBatch, runSync } from '../files/disk-reader.ts'
 import { AbortChecks } from '../indexes/abort-checks.ts'
 import { IndexChecks, storedIndexes } from '../indexes/index-checks.ts'
 import { OFFSET_ENTRY_BYTES } from '../indexes/offset-index.ts'
 import { MAX_SNAPSHOT_BYTES } from '../producers/producer-snapshots.ts'
-import { eachBatch, runSync } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 import { topicConfig } from '../topic-config.ts'
 import { isUnsyncedMark } from '../unsynced-marks.ts'

@@ -1,6 +1,5 @@
 // Completes or rolls back the changes to several files of a log that a crash has interrupted.
 import type { Logger } from '../../base/logger.ts'
-import { SalvagingFile } from '../damage/bad-blocks.ts'
 import { scanSegment } from '../damage/scan-segment.ts'
 import {
   CLEANED_SUFFIX,
@@ -13,7 +12,8 @@ import {
   SWAP_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
-import { runSync } from '../read/disk-reader.ts'
+import { SalvagingFile } from '../files/bad-blocks.ts'
+import { runSync } from '../files/disk-reader.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
 
 const SWAP_LOG_SUFFIX = LOG_SUFFIX + SWAP_SUFFIX

@@ -1,6 +1,6 @@
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
-import type { DiskWork } from '../disk-work.ts'
+import type { DiskWork } from '../files/disk-work.ts'
 import type { LogState } from '../log-state.ts'
 import { intactSnapshot } from './intact-snapshot.ts'
 

@@ -2,10 +2,10 @@ import type { Steps } from '../../../protocol/steps.ts'
 import type { Disk } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { writeInPlace } from '../../base/replace-file.ts'
-import { readOrDamage } from '../damage/bad-blocks.ts'
 import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../file-names.ts'
+import { readOrDamage } from '../files/bad-blocks.ts'
+import type { LogHome } from '../files/side-file.ts'
 import { countWhile } from '../indexes/index-file.ts'
-import type { LogHome } from '../side-file.ts'
 
 /** The most that Node reads at once. */
 export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1

@@ -6,12 +6,12 @@ import { lend } from '../../base/slabs.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { isValidAt } from '../damage/scan-segment.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
+import { headerAt, type LocatedBatch, type Reading } from '../files/disk-reader.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
 import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
-import { headerAt, type LocatedBatch, type Reading } from './disk-reader.ts'
 import { walk } from './locate.ts'
 
 export interface ReadOptions {

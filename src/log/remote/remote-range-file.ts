@@ -1,6 +1,6 @@
 import type { GapList, SegmentGap } from '../../../protocol/checkpoint/segment-gaps.ts'
 import { SIDE_FILES } from '../file-names.ts'
-import { type LogHome, SideFile } from '../side-file.ts'
+import { type LogHome, SideFile } from '../files/side-file.ts'
 
 /** The offsets from the log start offset to the local log start offset. */
 export type RemoteRange = SegmentGap

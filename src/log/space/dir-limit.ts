@@ -1,7 +1,7 @@
 import { DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
-import type { DiskWork } from '../disk-work.ts'
 import type { LogEnvironment } from '../environment.ts'
+import type { DiskWork } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment.ts'
 import { isCompacted, isDeleted } from '../topic-config.ts'

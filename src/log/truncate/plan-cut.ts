@@ -1,5 +1,5 @@
+import type { Reading } from '../files/disk-reader.ts'
 import type { TimestampOffset } from '../indexes/time-index.ts'
-import type { Reading } from '../read/disk-reader.ts'
 import type { Segment, SegmentCut } from '../segment.ts'
 
 /** Finds what is left of a segment without the batch that holds `wanted` and all later ones. It changes nothing. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { runAtOnce } from '../../../src/log/disk-work.ts'
+import { runAtOnce } from '../../../src/log/files/disk-work.ts'
 import { executeRecovery, planRecovery } from '../../../src/quorum/damage/recover.ts'
 import { MetadataLog } from '../../../src/quorum/metadata-log.ts'
 import { DIR, LOG_DIR, type QuorumCluster, type QuorumNode } from '../cluster.ts'

@@ -2,7 +2,7 @@ import { ProtocolError } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, BatchView, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
 import type { DiskFile } from '../../base/disk.ts'
 import { release, type SlabPool } from '../../base/slabs.ts'
-import type { OpenFiles } from '../open-files.ts'
+import type { OpenFiles } from './open-files.ts'
 
 /** A request for up to `length` bytes from `position`; the answer is shorter only at the end of the file. */
 export interface ReadStep {

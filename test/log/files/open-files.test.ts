@@ -1,6 +1,6 @@
 import t from 'tap'
-import { OpenFiles } from '../../src/log/open-files.ts'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { OpenFiles } from '../../../src/log/files/open-files.ts'
+import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
 t.test('a busy file stays open while many others are used once', async (t) => {
   const disk = new MemoryDisk({ wallMs: () => 0 })

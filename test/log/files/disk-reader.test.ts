@@ -1,5 +1,5 @@
 import t from 'tap'
-import { eachBatch } from '../../../src/log/read/disk-reader.ts'
+import { eachBatch } from '../../../src/log/files/disk-reader.ts'
 import { batchOf } from '../world.ts'
 
 t.test('all batches of a file are visited, wherever the reads end', async (t) => {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SalvagingFile } from '../../../src/log/damage/bad-blocks.ts'
+import { SalvagingFile } from '../../../src/log/files/bad-blocks.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
 t.test('a bad block is read again once it has been written', async (t) => {

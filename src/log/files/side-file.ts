@@ -1,9 +1,9 @@
-import { DecodeError } from '../../protocol/errors.ts'
-import { type Disk, isDiskFull } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
-import { readOrDamage } from './damage/bad-blocks.ts'
-import type { SideFileKind } from './file-names.ts'
+import { DecodeError } from '../../../protocol/errors.ts'
+import { type Disk, isDiskFull } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
+import type { SideFileKind } from '../file-names.ts'
+import { readOrDamage } from './bad-blocks.ts'
 
 /** Where a log keeps its files. All its parts share this object, so that they follow when the directory is renamed. */
 export interface LogHome {

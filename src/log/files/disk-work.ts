@@ -1,12 +1,12 @@
 // Work that grows with the bytes of a segment or the files of a folder is written once, as a generator. A serving node
 // runs it in slices, and a start or a command runs it at once (ADR 2).
-import type { Disk } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import { TaskQueue } from '../base/task-queue.ts'
-import type { Clock, Timers } from '../base/time.ts'
-import { type Mark, takeMark } from './changes.ts'
+import type { Disk } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { TaskQueue } from '../../base/task-queue.ts'
+import type { Clock, Timers } from '../../base/time.ts'
+import { type Mark, takeMark } from '../changes.ts'
+import type { FilesReading } from './disk-reader.ts'
 import type { OpenFiles } from './open-files.ts'
-import type { FilesReading } from './read/disk-reader.ts'
 
 /** All work of a node shares one slice in each turn of the event loop. */
 const SLICE_MS = 2

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
-import { type Disk, DiskError, type DiskFile } from '../base/disk.ts'
-import { SalvagingFile } from './damage/bad-blocks.ts'
+import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
+import { SalvagingFile } from './bad-blocks.ts'
 
 /**
  * The maximum number of segment files that all logs together keep open. At the limit, the least recently used file is

@@ -1,5 +1,5 @@
-import type { Disk, DiskFile } from '../base/disk.ts'
-import { SalvagingFile } from './damage/bad-blocks.ts'
+import type { Disk, DiskFile } from '../../base/disk.ts'
+import { SalvagingFile } from './bad-blocks.ts'
 import { call, type DiskWork } from './disk-work.ts'
 
 const COPY_BYTES = 1024 * 1024
