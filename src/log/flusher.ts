@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { DiskError } from '../base/disk.ts'
 import type { LogState } from './log-state.ts'
-import type { Segment } from './segment.ts'
+import type { Segment } from './segment/segment.ts'
 
 /**
  * Syncs a log to disk and maintains the log's recovery point. All records below the recovery point survive a power

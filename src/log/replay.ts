@@ -1,11 +1,11 @@
 // Derives the producer state and the indexes of a log from its batches.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { type CheckOptions, checkSegment, type LogParts } from './damage/check-segment.ts'
-import type { Scan } from './damage/scan-segment.ts'
 import { type FilesReading, inFile } from './files/disk-reader.ts'
-import type { AbortedTxn } from './indexes/txn-index.ts'
 import { ProducerState } from './producers/producer-state.ts'
-import type { Segment } from './segment.ts'
+import type { AbortedTxn } from './segment/indexes/txn-index.ts'
+import type { Scan } from './segment/scan-segment.ts'
+import type { Segment } from './segment/segment.ts'
 
 /** Returns an empty producer state that can load the snapshots of `producers` without changing it. Release it. */
 export const scratchProducers = ({ environment }: LogParts, { snapshots }: ProducerState): ProducerState =>

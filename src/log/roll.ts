@@ -6,7 +6,7 @@ import { Slices } from '../base/slices.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { Flusher } from './flusher.ts'
 import type { LogState } from './log-state.ts'
-import { Segment } from './segment.ts'
+import { Segment } from './segment/segment.ts'
 import { preallocatedBytes } from './space/volumes.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 

@@ -1,7 +1,7 @@
 import type { GapList, SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
 import { SIDE_FILES } from './file-names.ts'
 import { type LogHome, SideFile } from './files/side-file.ts'
-import type { Segments } from './segments.ts'
+import type { Segments } from './segment/segments.ts'
 
 /**
  * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more

@@ -1,7 +1,7 @@
 import { isDiskFull } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { LogHome } from './files/side-file.ts'
-import type { Segment } from './segment.ts'
+import type { Segment } from './segment/segment.ts'
 
 const NAME = /^unsynced-segment-(0|[1-9]\d{0,15})$/
 

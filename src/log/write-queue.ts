@@ -1,5 +1,5 @@
 import { hold, release } from '../base/slabs.ts'
-import type { Segment } from './segment.ts'
+import type { Segment } from './segment/segment.ts'
 import type { Chunk, KeptBytes } from './tail.ts'
 
 /** Appended bytes that are not yet written to the file. */

@@ -2,9 +2,9 @@ import { BATCH_OVERHEAD, type BatchView, NO_LEADER_EPOCH } from '../../protocol/
 import { ObjectStoreError } from '../base/object-store.ts'
 import { release } from '../base/slabs.ts'
 import { ReadChecks } from '../log/damage/read-checks.ts'
-import { SuspectedDamage } from '../log/damage/suspected-damage.ts'
 import { headerAt } from '../log/files/disk-reader.ts'
-import type { OffsetPosition } from '../log/indexes/offset-index.ts'
+import type { OffsetPosition } from '../log/segment/indexes/offset-index.ts'
+import { SuspectedDamage } from '../log/segment/suspected-damage.ts'
 import { epochAt } from './metadata/lineage.ts'
 import { baseName, type SegmentToUpload } from './store/segment-store.ts'
 

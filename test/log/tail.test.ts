@@ -1,6 +1,6 @@
 import t from 'tap'
 import { giveBack, release, SlabPool } from '../../src/base/slabs.ts'
-import type { Segment } from '../../src/log/segment.ts'
+import type { Segment } from '../../src/log/segment/segment.ts'
 import { Tail, TailMemory } from '../../src/log/tail.ts'
 import { WriteQueue } from '../../src/log/write-queue.ts'
 

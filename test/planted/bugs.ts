@@ -70,10 +70,10 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'aborts-stay-in-memory',
     breaks: 'the transaction indexes of closed segments have a memory limit',
-    tests: ['test/log/indexes/txn-index.test.ts'],
+    tests: ['test/log/segment/indexes/txn-index.test.ts'],
     patches: [
       {
-        file: 'src/log/indexes/txn-index-block.ts',
+        file: 'src/log/segment/indexes/txn-index-block.ts',
         find: 'this.#memory.add(this, bytes.buffer.byteLength)',
         replace: '',
       },
@@ -103,7 +103,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--disk-damage'],
     patches: [
       {
-        file: 'src/log/damage/truncated-batches.ts',
+        file: 'src/log/segment/truncated-batches.ts',
         find: 'if (added.length === 0) return',
         replace: 'if (added.length >= 0) return',
       },
@@ -840,7 +840,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--crash-points'],
     patches: [
       {
-        file: 'src/log/segment.ts',
+        file: 'src/log/segment/segment.ts',
         find: 'if (bytes > this.flushedBytes) files.push(',
         replace: 'if (bytes < this.flushedBytes) files.push(',
       },

@@ -79,11 +79,11 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     tests: ONE_LOG,
     patches: [
       {
-        file: 'src/log/damage/segment-age.ts',
+        file: 'src/log/segment/segment-age.ts',
         find: 'newest : segment.modifiedMs',
         replace: 'newest : segment.largestTimestampMs',
       },
-      { file: 'src/log/damage/segment-age.ts', find: 'isIndexWrong ?', replace: 'false ?' },
+      { file: 'src/log/segment/segment-age.ts', find: 'isIndexWrong ?', replace: 'false ?' },
     ],
   },
   {

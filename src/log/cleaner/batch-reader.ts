@@ -4,11 +4,11 @@ import { hold, release } from '../../base/slabs.ts'
 import type { Slices } from '../../base/slices.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
-import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { headerAt, type Reading } from '../files/disk-reader.ts'
 import type { Job } from '../job-slot.ts'
 import type { LogState } from '../log-state.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
+import { SuspectedDamage } from '../segment/suspected-damage.ts'
 
 /** Thrown to end a compaction if the log was truncated, moved or closed while it was being compacted. */
 export class CompactionCancelled extends Error {

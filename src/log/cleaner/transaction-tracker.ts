@@ -1,7 +1,7 @@
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
-import type { AbortedTxn } from '../indexes/txn-index.ts'
+import type { AbortedTxn } from '../segment/indexes/txn-index.ts'
 
 /**
  * Decides which transactional batches compaction may discard. The records of an aborted transaction may always be

@@ -3,9 +3,9 @@ import { isUnreadable } from '../../base/disk.ts'
 import { takeMark } from '../changes.ts'
 import type { Reading } from '../files/disk-reader.ts'
 import type { LogState } from '../log-state.ts'
-import type { Segment } from '../segment.ts'
-import { flippedBits } from './flipped-bits.ts'
-import { type Scan, type ScanBounds, scanSegment } from './scan-segment.ts'
+import { flippedBits } from '../segment/flipped-bits.ts'
+import { type Scan, type ScanBounds, scanSegment } from '../segment/scan-segment.ts'
+import type { Segment } from '../segment/segment.ts'
 
 /** The parts of a log that exist both while it is loaded and while it is open. */
 export type LogParts = Pick<LogState, 'environment' | 'segments' | 'gaps' | 'epochs' | 'truncated'>

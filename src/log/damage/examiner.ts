@@ -7,9 +7,9 @@ import { type DiskWork, reads } from '../files/disk-work.ts'
 import { readEpochs } from '../load/epoch-recovery.ts'
 import type { LogState } from '../log-state.ts'
 import type { Roller } from '../roll.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
+import { SuspectedDamage } from '../segment/suspected-damage.ts'
 import { checkSegment } from './check-segment.ts'
-import { SuspectedDamage } from './suspected-damage.ts'
 
 const MAX_CHECKED_OFFSETS = 16
 

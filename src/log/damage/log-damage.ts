@@ -4,9 +4,9 @@ import type { Comparison, RepairedRange } from '../../../protocol/observations.t
 import type { Logger } from '../../base/logger.ts'
 import { SIDE_FILES } from '../file-names.ts'
 import { type LogHome, SideFile } from '../files/side-file.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { Segments } from '../segment/segments.ts'
 import type { SegmentGaps } from '../segment-gaps.ts'
-import type { Segments } from '../segments.ts'
 import { LostEnds } from './lost-ends.ts'
 
 /** The offsets [start, end), which this replica cannot read. */

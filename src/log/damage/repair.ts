@@ -10,13 +10,13 @@ import type { LogReader } from '../read/log-reader.ts'
 import type { Retention } from '../retention.ts'
 import type { Pace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
-import type { Segment } from '../segment.ts'
+import type { Stretch } from '../segment/scan-segment.ts'
+import type { Segment } from '../segment/segment.ts'
+import { SuspectedDamage } from '../segment/suspected-damage.ts'
 import { fits } from '../space/volumes.ts'
 import type { CopySource } from './copies.ts'
 import { type DamagedRange, unreadable } from './log-damage.ts'
-import type { Stretch } from './scan-segment.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
-import { SuspectedDamage } from './suspected-damage.ts'
 
 interface Parts extends RepairParts {
   readonly retention: Retention

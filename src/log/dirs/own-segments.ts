@@ -6,7 +6,7 @@ import { fileIn } from '../../base/file-in.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
 import type { DiskWork } from '../files/disk-work.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
 
 const FILE = 'own-segment-checkpoint'
 const VERSION = '0\n'

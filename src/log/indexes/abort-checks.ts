@@ -2,7 +2,7 @@ import type { BatchView } from '../../../protocol/records/batch.ts'
 import { parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { isFiller } from '../damage/copies.ts'
-import type { AbortedTxn } from './txn-index.ts'
+import type { AbortedTxn } from '../segment/indexes/txn-index.ts'
 
 const MAX_PRODUCERS = 100_000
 

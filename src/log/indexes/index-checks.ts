@@ -1,10 +1,10 @@
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { Disk } from '../../base/disk.ts'
 import { OFFSET_INDEX_SUFFIX, segmentFile, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../file-names.ts'
+import { OffsetIndex } from '../segment/indexes/offset-index.ts'
+import { TimeIndex } from '../segment/indexes/time-index.ts'
+import { TxnIndex } from '../segment/indexes/txn-index.ts'
 import type { AbortChecks } from './abort-checks.ts'
-import { OffsetIndex } from './offset-index.ts'
-import { TimeIndex } from './time-index.ts'
-import { TxnIndex } from './txn-index.ts'
 
 export interface Indexes {
   readonly offsetIndex: OffsetIndex

@@ -1,6 +1,6 @@
 import { SIDE_FILES } from '../file-names.ts'
 import { type LogHome, SideFile } from '../files/side-file.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
 
 /**
  * Keeps a checksum of each transaction index of a log, since Apache Kafka's format has none. A wrong entry would make

@@ -2,10 +2,10 @@ import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-check
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import { type FilesReading, inFile, runFilesSync } from '../files/disk-reader.ts'
-import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
-import type { Segment } from '../segment.ts'
-import type { Segments } from '../segments.ts'
+import { MAX_RELATIVE_OFFSET } from '../segment/indexes/offset-index.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { Segments } from '../segment/segments.ts'
 import type { LogFacts } from './log-facts.ts'
 import type { Survey } from './survey.ts'
 

@@ -1,6 +1,5 @@
 // Completes or rolls back the changes to several files of a log that a crash has interrupted.
 import type { Logger } from '../../base/logger.ts'
-import { scanSegment } from '../damage/scan-segment.ts'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -14,6 +13,7 @@ import {
 } from '../file-names.ts'
 import { SalvagingFile } from '../files/bad-blocks.ts'
 import { runSync } from '../files/disk-reader.ts'
+import { scanSegment } from '../segment/scan-segment.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
 
 const SWAP_LOG_SUFFIX = LOG_SUFFIX + SWAP_SUFFIX

@@ -1,6 +1,6 @@
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
-import { hasChecksum } from '../damage/scan-segment.ts'
 import { headerAt, type Reading } from '../files/disk-reader.ts'
+import { hasChecksum } from '../segment/scan-segment.ts'
 
 /** The smallest unit that a disk writes. */
 const SECTOR_BYTES = 512

@@ -5,7 +5,7 @@ import { writeInPlace } from '../../base/replace-file.ts'
 import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../file-names.ts'
 import { readOrDamage } from '../files/bad-blocks.ts'
 import type { LogHome } from '../files/side-file.ts'
-import { countWhile } from '../indexes/index-file.ts'
+import { countWhile } from '../segment/indexes/index-file.ts'
 
 /** The most that Node reads at once. */
 export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1

@@ -8,13 +8,13 @@ import { giveBack } from '../../base/slabs.ts'
 import { takeMark } from '../changes.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
-import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../damage/segment-age.ts'
-import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { Reading } from '../files/disk-reader.ts'
 import { runAtOnce } from '../files/disk-work.ts'
 import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
 import type { LogState } from '../log-state.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
+import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../segment/segment-age.ts'
+import { SuspectedDamage } from '../segment/suspected-damage.ts'
 import {
   abortedTransactions,
   type FetchSlice,

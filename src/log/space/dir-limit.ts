@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
 import { isCompacted, isDeleted } from '../topic-config.ts'
 import { writerOf } from './volume.ts'
 

@@ -1,6 +1,6 @@
 import type { Reading } from '../files/disk-reader.ts'
-import type { TimestampOffset } from '../indexes/time-index.ts'
-import type { Segment, SegmentCut } from '../segment.ts'
+import type { TimestampOffset } from '../segment/indexes/time-index.ts'
+import type { Segment, SegmentCut } from '../segment/segment.ts'
 
 /** Finds what is left of a segment without the batch that holds `wanted` and all later ones. It changes nothing. */
 export function* planCut(segment: Segment, wanted: number): Reading<SegmentCut> {

@@ -3,7 +3,7 @@ import { DiskError } from '../../base/disk.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { Timers } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
-import type { Segment } from '../../log/segment.ts'
+import type { Segment } from '../../log/segment/segment.ts'
 
 const RETRY_MS = 60_000
 

@@ -4,8 +4,6 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { DiskError } from '../../base/disk.ts'
 import { takeMark } from '../../log/changes.ts'
-import type { Stretch } from '../../log/damage/scan-segment.ts'
-import { countWhile } from '../../log/indexes/index-file.ts'
 import type { Log } from '../../log/log.ts'
 import {
   digestOf,
@@ -15,7 +13,9 @@ import {
   type StoredFingerprint,
 } from '../../log/scrub/digest.ts'
 import type { Pace } from '../../log/scrub/pace.ts'
-import type { Segment } from '../../log/segment.ts'
+import { countWhile } from '../../log/segment/indexes/index-file.ts'
+import type { Stretch } from '../../log/segment/scan-segment.ts'
+import type { Segment } from '../../log/segment/segment.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'

@@ -11,7 +11,7 @@ import { IndexChecks, type Indexes, storedIndexes } from '../../log/indexes/inde
 import type { Log } from '../../log/log.ts'
 import { Pace } from '../../log/scrub/pace.ts'
 import { SegmentChanged } from '../../log/scrub/segment-scrub.ts'
-import type { Segment } from '../../log/segment.ts'
+import type { Segment } from '../../log/segment/segment.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { unavailable } from '../failures.ts'

@@ -3,9 +3,9 @@ import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.
 import { readInt64 } from '../../../protocol/records/integers.ts'
 import { release } from '../../base/slabs.ts'
 import { headerAt } from '../../log/files/disk-reader.ts'
-import { countWhile } from '../../log/indexes/index-file.ts'
-import { OFFSET_ENTRY_BYTES, type OffsetPosition } from '../../log/indexes/offset-index.ts'
-import { TIME_ENTRY_BYTES } from '../../log/indexes/time-index.ts'
+import { countWhile } from '../../log/segment/indexes/index-file.ts'
+import { OFFSET_ENTRY_BYTES, type OffsetPosition } from '../../log/segment/indexes/offset-index.ts'
+import { TIME_ENTRY_BYTES } from '../../log/segment/indexes/time-index.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { BLOCK_BYTES, type CachedStore } from './cached-store.ts'
 

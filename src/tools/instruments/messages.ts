@@ -1,7 +1,7 @@
 import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
-import { countWhile } from '../../log/indexes/index-file.ts'
+import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Partition } from '../../replica/partition.ts'
 
 import type { Message, StoredMessage } from './controls.ts'

@@ -4,9 +4,9 @@ import { DecodeError, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { Disk } from '../../../base/disk.ts'
 import { eachBatch, runSync } from '../../../log/files/disk-reader.ts'
-import { OffsetIndex } from '../../../log/indexes/offset-index.ts'
-import { TimeIndex } from '../../../log/indexes/time-index.ts'
-import { TxnIndex } from '../../../log/indexes/txn-index.ts'
+import { OffsetIndex } from '../../../log/segment/indexes/offset-index.ts'
+import { TimeIndex } from '../../../log/segment/indexes/time-index.ts'
+import { TxnIndex } from '../../../log/segment/indexes/txn-index.ts'
 import { batchLine, fieldsLine, recordLines } from './dump-records.ts'
 
 export interface DumpOptions {

@@ -1,5 +1,5 @@
-import { assert } from '../base/assert.ts'
-import { LogChanges } from './changes.ts'
+import { assert } from '../../base/assert.ts'
+import { LogChanges } from '../changes.ts'
 import { countWhile } from './indexes/index-file.ts'
 import type { Segment } from './segment.ts'
 

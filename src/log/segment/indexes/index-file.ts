@@ -1,5 +1,5 @@
-import type { Disk } from '../../base/disk.ts'
-import { isBadBlock } from '../files/bad-blocks.ts'
+import type { Disk } from '../../../base/disk.ts'
+import { isBadBlock } from '../../files/bad-blocks.ts'
 import { indexMemory, type Releasable } from './index-memory.ts'
 
 /** Number of entries that are read from a file at once. */

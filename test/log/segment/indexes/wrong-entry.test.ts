@@ -1,6 +1,6 @@
 import t from 'tap'
-import { buildBatch } from '../../../protocol/records/build.ts'
-import { batchOf, LogWorld, NOW_MS } from '../world.ts'
+import { buildBatch } from '../../../../protocol/records/build.ts'
+import { batchOf, LogWorld, NOW_MS } from '../../world.ts'
 
 t.test("a wrong position in an offset index does not change where its segment's records end", async (t) => {
   // A value that is itself a batch looks like the end of the segment to a reader who trusts the index.

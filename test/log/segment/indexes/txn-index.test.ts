@@ -1,9 +1,9 @@
 import t from 'tap'
-import { crc32c } from '../../../protocol/checksum.ts'
-import { IndexMemory } from '../../../src/log/indexes/index-memory.ts'
-import { type AbortedTxn, encodeTxnIndex, TxnIndex } from '../../../src/log/indexes/txn-index.ts'
-import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
-import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { crc32c } from '../../../../protocol/checksum.ts'
+import { IndexMemory } from '../../../../src/log/segment/indexes/index-memory.ts'
+import { type AbortedTxn, encodeTxnIndex, TxnIndex } from '../../../../src/log/segment/indexes/txn-index.ts'
+import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
+import { SeededRandom } from '../../../../src/testing/seeded-random.ts'
 
 const FILE = '/d/0.txnindex'
 const abortAt = (offset: number, producerId = 1): AbortedTxn => ({

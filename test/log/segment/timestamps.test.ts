@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { readNewestTimestampMs } from '../../../src/log/damage/segment-age.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
+import { readNewestTimestampMs } from '../../../src/log/segment/segment-age.ts'
 import { batchOf, DIR, LogWorld, leaveOnlyReserve, NOW_MS } from '../world.ts'
 
 const BATCH_BYTES = 128

@@ -1,8 +1,8 @@
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { isValidAt } from '../damage/scan-segment.ts'
-import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LocatedBatch, Reading } from '../files/disk-reader.ts'
-import type { Segment } from '../segment.ts'
+import { isValidAt } from './scan-segment.ts'
+import type { Segment } from './segment.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
 
 /**
  * Searches the headers of a segment from `position`, and passes over known damage.

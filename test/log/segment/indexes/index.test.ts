@@ -1,9 +1,9 @@
 import t from 'tap'
-import { IndexMemory } from '../../../src/log/indexes/index-memory.ts'
-import { OffsetIndex } from '../../../src/log/indexes/offset-index.ts'
-import { TimeIndex } from '../../../src/log/indexes/time-index.ts'
-import { TxnIndex } from '../../../src/log/indexes/txn-index.ts'
-import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { IndexMemory } from '../../../../src/log/segment/indexes/index-memory.ts'
+import { OffsetIndex } from '../../../../src/log/segment/indexes/offset-index.ts'
+import { TimeIndex } from '../../../../src/log/segment/indexes/time-index.ts'
+import { TxnIndex } from '../../../../src/log/segment/indexes/txn-index.ts'
+import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 
 function disk(): MemoryDisk {
   const disk = new MemoryDisk()

@@ -1,4 +1,4 @@
-import { crc32c } from '../../../protocol/checksum.ts'
+import { crc32c } from '../../../../protocol/checksum.ts'
 import { grownCapacity } from './index-file.ts'
 import type { IndexMemory, Releasable } from './index-memory.ts'
 

@@ -1,5 +1,5 @@
-import { assert } from '../../base/assert.ts'
-import type { Disk } from '../../base/disk.ts'
+import { assert } from '../../../base/assert.ts'
+import type { Disk } from '../../../base/disk.ts'
 import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
 
 export const OFFSET_ENTRY_BYTES = 8

@@ -4,7 +4,7 @@ import type { BatchView } from '../../../protocol/records/batch.ts'
 import { SIDE_FILES } from '../file-names.ts'
 import type { Reading } from '../files/disk-reader.ts'
 import { type LogHome, SideFile } from '../files/side-file.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from './segment.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
 const MAX_RANGES = 100

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ReadMarks } from '../../../src/log/read/read-marks.ts'
+import { ReadMarks } from '../../../src/log/segment/read-marks.ts'
 
 t.test('a mark serves as many reads as have ended there', async (t) => {
   const marks = new ReadMarks()

@@ -1,11 +1,9 @@
-import type { BatchView } from '../../protocol/records/batch.ts'
-import { assert } from '../base/assert.ts'
-import type { FileRange } from '../base/chunks.ts'
-import { type Disk, DiskError, type DiskFile, isDiskFull } from '../base/disk.ts'
-import type { SlabPool } from '../base/slabs.ts'
-import { BEFORE_ALL_CHANGES, type Mark, markChange, takeMark } from './changes.ts'
-import { SegmentAge } from './damage/segment-age.ts'
-import { SegmentDamage } from './damage/segment-damage.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { assert } from '../../base/assert.ts'
+import type { FileRange } from '../../base/chunks.ts'
+import { type Disk, DiskError, type DiskFile, isDiskFull } from '../../base/disk.ts'
+import type { SlabPool } from '../../base/slabs.ts'
+import { BEFORE_ALL_CHANGES, type Mark, markChange, takeMark } from '../changes.ts'
 import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
@@ -14,7 +12,7 @@ import {
   segmentFile,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
-} from './file-names.ts'
+} from '../file-names.ts'
 import {
   findBatch,
   type LocatedBatch,
@@ -23,15 +21,17 @@ import {
   runAsync,
   runLending,
   runSync,
-} from './files/disk-reader.ts'
-import type { OpenFiles } from './files/open-files.ts'
+} from '../files/disk-reader.ts'
+import type { OpenFiles } from '../files/open-files.ts'
 import { MAX_RELATIVE_OFFSET, OffsetIndex } from './indexes/offset-index.ts'
 import { TimeIndex, type TimestampOffset } from './indexes/time-index.ts'
 import { TxnIndex } from './indexes/txn-index.ts'
-import { locate } from './read/locate.ts'
-import type { ReadAhead } from './read/read-ahead.ts'
-import { ReadMarks } from './read/read-marks.ts'
-import { VerifiedBytes } from './read/verified-bytes.ts'
+import { locate } from './locate.ts'
+import type { ReadAhead } from './read-ahead.ts'
+import { ReadMarks } from './read-marks.ts'
+import { SegmentAge } from './segment-age.ts'
+import { SegmentDamage } from './segment-damage.ts'
+import { VerifiedBytes } from './verified-bytes.ts'
 
 const REMOVED = Number.POSITIVE_INFINITY
 

@@ -2,7 +2,7 @@ import t from 'tap'
 import { BatchView, batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { giveBack } from '../../../src/base/slabs.ts'
-import { MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../../src/log/read/read-ahead.ts'
+import { MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../../src/log/segment/read-ahead.ts'
 import { batchOf, cutAtOnce, LogWorld } from '../world.ts'
 
 const BATCH_BYTES = 50_000

@@ -1,6 +1,6 @@
-import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
-import { assert } from '../../base/assert.ts'
-import type { Disk } from '../../base/disk.ts'
+import { readInt64, writeInt64 } from '../../../../protocol/records/integers.ts'
+import { assert } from '../../../base/assert.ts'
+import type { Disk } from '../../../base/disk.ts'
 import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
 
 export const TIME_ENTRY_BYTES = 12

@@ -2,8 +2,8 @@ import t from 'tap'
 import { BatchField } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
-import { scanSegment } from '../../../src/log/damage/scan-segment.ts'
 import { runSync } from '../../../src/log/files/disk-reader.ts'
+import { scanSegment } from '../../../src/log/segment/scan-segment.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
 const OFFSETS = [0, 1, 2, 3, 4]

@@ -1,7 +1,7 @@
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { eachBatch, findBatch, headerAt, type Reading } from '../files/disk-reader.ts'
-import { MAX_RELATIVE_OFFSET } from '../indexes/offset-index.ts'
 import { flippedBits } from './flipped-bits.ts'
+import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
 import type { TruncatedBatches } from './truncated-batches.ts'
 
 /** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */

@@ -1,10 +1,10 @@
 import { briefly, inFile, type Reading } from '../files/disk-reader.ts'
 import { type DiskWork, reads } from '../files/disk-work.ts'
 import type { OpenFiles } from '../files/open-files.ts'
-import { walk } from '../read/locate.ts'
-import type { Segment } from '../segment.ts'
-import type { Segments } from '../segments.ts'
+import { walk } from './locate.ts'
 import { isValidAt } from './scan-segment.ts'
+import type { Segment } from './segment.ts'
+import type { Segments } from './segments.ts'
 import { SuspectedDamage } from './suspected-damage.ts'
 
 /** How far the batches behind the last entry of a time index are searched for a later time. */

@@ -4,7 +4,7 @@ import { fitToMemory } from '../../base/system/memory.ts'
 import { type Clock, endOfTurn, type Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import type { ReadStep } from '../files/disk-reader.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from './segment.ts'
 
 /**
  * The memory limit for data that has been prefetched for consumers, across all logs of a node. At the limit no new

@@ -1,4 +1,4 @@
-import { fitToMemory } from '../../base/system/memory.ts'
+import { fitToMemory } from '../../../base/system/memory.ts'
 /** An index that can be dropped from memory, and read from its file again when needed. */
 export interface Releasable {
   release(): void
