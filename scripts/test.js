@@ -1,4 +1,4 @@
-// Runs the tests: `npm test`, or a part of them: `npm test -- test/api test/log/tail.test.ts`.
+// Runs the tests: `npm test`, or a part of them: `npm test -- test/api test/log/shared/tail.test.ts`.
 // Files named *.long.test.ts start programs or whole clusters, or take seconds: `npm run test:long` runs only those.
 // Loading the broker takes longer than most test files do, so many files share a process. The processes are plain Node:
 // the runner of tap installs module hooks that make loading three times as slow.

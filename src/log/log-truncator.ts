@@ -10,9 +10,9 @@ import type { RemoteHistory } from './remote/remote-part.ts'
 import { installHistory, prepareOffload, saveRemoteRange } from './remote/remote-part.ts'
 import type { Roller } from './roll.ts'
 import type { Segment, SegmentCut } from './segment/segment.ts'
-import { ENTRY_BYTES, type SetAsideReason } from './set-aside.ts'
-import type { SetAsideWriter } from './set-aside-writer.ts'
-import { fits } from './space/volumes.ts'
+import { ENTRY_BYTES, type SetAsideReason } from './shared/set-aside.ts'
+import type { SetAsideWriter } from './shared/set-aside-writer.ts'
+import { fits } from './shared/space/volumes.ts'
 
 /** Writes the checkpoint files of the log's directory. */
 interface CheckpointWriter {

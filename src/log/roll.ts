@@ -3,11 +3,11 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
 import { Slices } from '../base/slices.ts'
-import type { LogEnvironment } from './environment.ts'
 import type { Flusher } from './flusher.ts'
 import type { LogState } from './log-state.ts'
 import { Segment } from './segment/segment.ts'
-import { preallocatedBytes } from './space/volumes.ts'
+import type { LogEnvironment } from './shared/environment.ts'
+import { preallocatedBytes } from './shared/space/volumes.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { hold, release } from '../base/slabs.ts'
 import type { Segment } from './segment/segment.ts'
-import type { Chunk, KeptBytes } from './tail.ts'
+import type { Chunk, KeptBytes } from './shared/tail.ts'
 
 /** Appended bytes that are not yet written to the file. */
 interface Queued {

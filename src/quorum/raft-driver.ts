@@ -8,7 +8,7 @@ import type { Offset } from '../base/brand.ts'
 import type { Disk } from '../base/disk.ts'
 import { NetworkError } from '../base/network.ts'
 import type { Timer } from '../base/time.ts'
-import type { LogEnvironment } from '../log/environment.ts'
+import type { LogEnvironment } from '../log/shared/environment.ts'
 import { Raft } from '../raft/raft.ts'
 import type {
   ElectionState,

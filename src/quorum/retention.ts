@@ -1,5 +1,5 @@
 import type { Timer } from '../base/time.ts'
-import type { LogEnvironment } from '../log/environment.ts'
+import type { LogEnvironment } from '../log/shared/environment.ts'
 import type { SnapshotId } from '../raft/types.ts'
 import type { CommittedBatches } from './committed-batches.ts'
 import type { QuorumConfig } from './config.ts'

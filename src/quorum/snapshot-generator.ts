@@ -1,4 +1,4 @@
-import type { LogEnvironment } from '../log/environment.ts'
+import type { LogEnvironment } from '../log/shared/environment.ts'
 import { imageRecords } from '../metadata/image-records.ts'
 import type { SnapshotId } from '../raft/types.ts'
 import type { CommittedBatches } from './committed-batches.ts'

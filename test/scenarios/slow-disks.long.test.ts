@@ -6,7 +6,7 @@ import { DiskError } from '../../src/base/disk.ts'
 import { damageOf } from '../../src/node/damage-evidence.ts'
 import { healthMetrics } from '../../src/node/metrics/health.ts'
 import { sickNodes } from '../../src/tools/findings/checks/sick-nodes.ts'
-import { MIB, SlowVolume } from '../log/space/slow-volume.ts'
+import { MIB, SlowVolume } from '../log/shared/space/slow-volume.ts'
 import { CLIENT_PORT, type ClusterSpec, type ScenarioCluster, scenario } from './cluster.ts'
 
 /** Stands for 1 MiB. A disk writes 5 of them in a second. */

@@ -1,9 +1,9 @@
 // After a move to another broker or log directory, the original of a log is renamed for deletion. Its copy may be damaged,
 // so its records are set aside. The id in its name says so to a later start: zeros, the end offset, and random digits.
 import { fileIn } from '../../base/file-in.ts'
-import type { LogEnvironment } from '../environment.ts'
 import { LOG_SUFFIX, offsetOfFile } from '../file-names.ts'
 import { type DiskWork, listFiles } from '../files/disk-work.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
 
 const ORIGINAL = /\.0{10}([0-9a-f]{14})[0-9a-f]{8}-delete$/
 

@@ -1,7 +1,7 @@
 import { DiskError, type DiskFile, REPLACED } from '../../base/disk.ts'
-import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
 
 /** A periodic check looks at this many logs with new records, and as many in turn. Each costs two system calls. */
 const LOGS_PER_CHECK = 200

@@ -2,10 +2,10 @@ import path from 'node:path'
 import { DiskError, isBusy } from '../../base/disk.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { pause } from '../../base/time.ts'
-import type { LogEnvironment } from '../environment.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import { type DiskWork, removeTree } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
 import { idOfOriginal, isOriginal, setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */

@@ -14,7 +14,6 @@ import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../dirs/log-dir.ts'
 import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from '../dirs/stored-dir.ts'
 import { KAFKA_TIERING_DIR, readFacts } from '../dirs/stored-logs.ts'
-import type { LogEnvironment } from '../environment.ts'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -37,6 +36,7 @@ import { IndexChecks, storedIndexes } from '../indexes/index-checks.ts'
 import { MAX_SNAPSHOT_BYTES } from '../producers/producer-snapshots.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/indexes/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
 import { topicConfig } from '../topic-config.ts'
 import { isUnsyncedMark } from '../unsynced-marks.ts'
 import { examineLog, type SegmentWatcher, type Verdict } from './examine.ts'

@@ -11,7 +11,7 @@ import type { ProducerState } from '../producers/producer-state.ts'
 import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
 import { eachValidBatch } from '../segment/scan-segment.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { CutRecords } from '../set-aside.ts'
+import type { CutRecords } from '../shared/set-aside.ts'
 import type { TopicConfig } from '../topic-config.ts'
 import type { Survey, ValidEnd } from './survey.ts'
 

@@ -1,5 +1,5 @@
+import type { ProducerMemory } from '../shared/producer-memory.ts'
 import type { ProducerEntry } from './producer-entry.ts'
-import type { ProducerMemory } from './producer-memory.ts'
 
 /** A log has this many uncommitted batches only while its replication stands still. */
 const MAX_CHANGES = 10_000

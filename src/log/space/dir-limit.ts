@@ -1,11 +1,11 @@
 import { DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
-import type { LogEnvironment } from '../environment.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
+import { writerOf } from '../shared/space/volume.ts'
 import { isCompacted, isDeleted } from '../topic-config.ts'
-import { writerOf } from './volume.ts'
 
 const KEY = 'odradek.log.dir.retention.bytes'
 /** Segments roll at this share of the limit. Otherwise one removal could take all records of the directory. */

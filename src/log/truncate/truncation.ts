@@ -12,9 +12,9 @@ import type { ProducerState } from '../producers/producer-state.ts'
 import type { RemoteHistory } from '../remote/remote-part.ts'
 import { replayProducers, scratchProducers } from '../replay.ts'
 import type { Segment, SegmentCut } from '../segment/segment.ts'
-import type { SetAsideReason } from '../set-aside.ts'
-import type { SetAsideWriter } from '../set-aside-writer.ts'
-import { fits } from '../space/volumes.ts'
+import type { SetAsideReason } from '../shared/set-aside.ts'
+import type { SetAsideWriter } from '../shared/set-aside-writer.ts'
+import { fits } from '../shared/space/volumes.ts'
 import { planCut } from './plan-cut.ts'
 
 const SEGMENTS_PER_CUT = 16

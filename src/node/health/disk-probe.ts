@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
 import { SLOW_DISK_MS } from '../../controller/step-back/diagnosis.ts'
-import type { Volume } from '../../log/space/volume.ts'
+import type { Volume } from '../../log/shared/space/volume.ts'
 
 const PROBE_FILE = '.disk-probe'
 const SECTOR = new Uint8Array(512)

@@ -1,7 +1,7 @@
 import type { DiskEvidence } from '../../../protocol/observations.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { setUrgent } from '../../base/system/spare-thread.ts'
-import type { Volume } from '../../log/space/volume.ts'
+import type { Volume } from '../../log/shared/space/volume.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { DiskProbe } from './disk-probe.ts'
 

@@ -1,6 +1,6 @@
 import { groupBy } from '../../base/group-by.ts'
 import type { Log } from '../../log/log.ts'
-import { writerOf } from '../../log/space/volume.ts'
+import { writerOf } from '../../log/shared/space/volume.ts'
 import { MetadataDelta } from '../../metadata/delta.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { record } from '../../metadata/record.ts'

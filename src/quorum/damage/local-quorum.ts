@@ -1,7 +1,7 @@
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { MetadataRecord } from '../../../protocol/metadata/index.ts'
 import { fileIn } from '../../base/file-in.ts'
-import type { LogEnvironment } from '../../log/environment.ts'
+import type { LogEnvironment } from '../../log/shared/environment.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { isBefore } from '../../raft/log-match.ts'
 import type { CommittedBatch, EpochEnd, ReplicaKey, VoterSet } from '../../raft/types.ts'

@@ -1,6 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { writerOf } from '../../log/space/volume.ts'
+import { writerOf } from '../../log/shared/space/volume.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import { validateForFollower } from '../../log/validator.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'

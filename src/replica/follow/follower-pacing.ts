@@ -1,4 +1,4 @@
-import { writerOf } from '../../log/space/volume.ts'
+import { writerOf } from '../../log/shared/space/volume.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { FetchState } from './fetch-state.ts'
 

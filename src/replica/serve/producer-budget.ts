@@ -5,7 +5,7 @@ import { type Account, Accounts, type Spender } from '../../base/budgets/spender
 import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
-import { type ProducerMemory, RETRY_WINDOW_SECONDS, SCARCE_LEVEL } from '../../log/producers/producer-memory.ts'
+import { type ProducerMemory, RETRY_WINDOW_SECONDS, SCARCE_LEVEL } from '../../log/shared/producer-memory.ts'
 import type { Partition } from '../partition.ts'
 
 /** Below this fill level, appends are not examined. */

@@ -1,7 +1,7 @@
 import { batches } from '../../../protocol/records/batch.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { freshFeatureRecords } from '../../../src/controller/features.ts'
-import { createLogEnvironment } from '../../../src/log/environment.ts'
+import { createLogEnvironment } from '../../../src/log/shared/environment.ts'
 import { record } from '../../../src/metadata/record.ts'
 import type { RecoveryOptions } from '../../../src/quorum/damage/recover.ts'
 import { addressesOf } from '../../../src/quorum/setup.ts'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
-import { SET_ASIDE_DIR } from '../../../src/log/set-aside.ts'
+import { SET_ASIDE_DIR } from '../../../src/log/shared/set-aside.ts'
 import { CommittedBatches } from '../../../src/quorum/committed-batches.ts'
 import { ProgressStore } from '../../../src/quorum/damage/progress-store.ts'
 import { restoreElection } from '../../../src/quorum/damage/restore-election.ts'

@@ -1,7 +1,7 @@
-import { DiskError } from '../../base/disk.ts'
-import type { System } from '../../base/ports.ts'
-import type { Timer } from '../../base/time.ts'
-import type { Segment } from '../segment/segment.ts'
+import { DiskError } from '../../../base/disk.ts'
+import type { System } from '../../../base/ports.ts'
+import type { Timer } from '../../../base/time.ts'
+import type { Segment } from '../../segment/segment.ts'
 import { DiskSpeed } from './disk-speed.ts'
 import { Pacer } from './pacer.ts'
 

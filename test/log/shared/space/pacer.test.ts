@@ -1,6 +1,6 @@
 import t from 'tap'
-import { Pacer } from '../../../src/log/space/pacer.ts'
-import { ManualTime } from '../../../src/testing/manual-time.ts'
+import { Pacer } from '../../../../src/log/shared/space/pacer.ts'
+import { ManualTime } from '../../../../src/testing/manual-time.ts'
 import { MIB } from './slow-volume.ts'
 
 /** A disk of 100 MiB/s. */

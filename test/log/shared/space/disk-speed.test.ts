@@ -1,6 +1,6 @@
 import t from 'tap'
-import { DiskSpeed } from '../../../src/log/space/disk-speed.ts'
-import { ManualTime } from '../../../src/testing/manual-time.ts'
+import { DiskSpeed } from '../../../../src/log/shared/space/disk-speed.ts'
+import { ManualTime } from '../../../../src/testing/manual-time.ts'
 
 /** Returns the speed after a call of 100 kB that ends `restMs` after a turn of one second. */
 async function afterLongTurn(restMs: number): Promise<number> {

@@ -1,7 +1,7 @@
 import path from 'node:path'
-import { type Disk, DiskError, type DiskFile, isDiskFull, knownSpace } from '../../base/disk.ts'
-import { CLEANED_SUFFIX } from '../file-names.ts'
-import { segmentBytes, type TopicConfig } from '../topic-config.ts'
+import { type Disk, DiskError, type DiskFile, isDiskFull, knownSpace } from '../../../base/disk.ts'
+import { CLEANED_SUFFIX } from '../../file-names.ts'
+import { segmentBytes, type TopicConfig } from '../../topic-config.ts'
 import type { Volume, Writer } from './volume.ts'
 
 /** The data directories of a node. */

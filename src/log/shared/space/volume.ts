@@ -1,7 +1,7 @@
-import { DiskError, knownSpace } from '../../base/disk.ts'
-import type { Logger } from '../../base/logger.ts'
-import type { System } from '../../base/ports.ts'
-import type { LogConfig } from '../log-config.ts'
+import { DiskError, knownSpace } from '../../../base/disk.ts'
+import type { Logger } from '../../../base/logger.ts'
+import type { System } from '../../../base/ports.ts'
+import type { LogConfig } from '../../log-config.ts'
 import { ReserveFile } from './reserve-file.ts'
 import type { WriteBack } from './write-back.ts'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { DelayedRemovals } from '../../../src/log/space/delayed-removals.ts'
-import { ManualTime } from '../../../src/testing/manual-time.ts'
+import { DelayedRemovals } from '../../../../src/log/shared/space/delayed-removals.ts'
+import { ManualTime } from '../../../../src/testing/manual-time.ts'
 
 function waiting() {
   const time = new ManualTime()

@@ -1,7 +1,7 @@
-import { assert } from '../base/assert.ts'
-import { hold, lend, release } from '../base/slabs.ts'
-import { fitToMemory } from '../base/system/memory.ts'
-import type { Segment } from './segment/segment.ts'
+import { assert } from '../../base/assert.ts'
+import { hold, lend, release } from '../../base/slabs.ts'
+import { fitToMemory } from '../../base/system/memory.ts'
+import type { Segment } from '../segment/segment.ts'
 
 /** The most bytes of recent batches that one log keeps in memory. */
 export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024

@@ -1,13 +1,13 @@
 import fs from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
-import { defaultsOf } from '../../../src/base/config.ts'
-import { silentLogger } from '../../../src/base/logger.ts'
-import { createSystemDisk } from '../../../src/base/system/disk.ts'
-import { defaultReserveBytes, Volume } from '../../../src/log/space/volume.ts'
-import { fits, preallocatedBytes, Volumes } from '../../../src/log/space/volumes.ts'
-import { topicConfig } from '../../../src/log/topic-config.ts'
-import { createMemorySystem } from '../../../src/testing/memory-system.ts'
+import { defaultsOf } from '../../../../src/base/config.ts'
+import { silentLogger } from '../../../../src/base/logger.ts'
+import { createSystemDisk } from '../../../../src/base/system/disk.ts'
+import { defaultReserveBytes, Volume } from '../../../../src/log/shared/space/volume.ts'
+import { fits, preallocatedBytes, Volumes } from '../../../../src/log/shared/space/volumes.ts'
+import { topicConfig } from '../../../../src/log/topic-config.ts'
+import { createMemorySystem } from '../../../../src/testing/memory-system.ts'
 
 const MIB = 1 << 20
 const DIR = resolve('/data')

@@ -1,9 +1,9 @@
 import path from 'node:path'
-import { type Disk, DiskError, isDiskFull, unlessFailed } from '../base/disk.ts'
-import { fileIn } from '../base/file-in.ts'
-import { LOG_SUFFIX, segmentFile } from './file-names.ts'
-import { type ByteRange, copyRange } from './files/copy-range.ts'
-import { type DiskWork, syncDir } from './files/disk-work.ts'
+import { type Disk, DiskError, isDiskFull, unlessFailed } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { LOG_SUFFIX, segmentFile } from '../file-names.ts'
+import { type ByteRange, copyRange } from '../files/copy-range.ts'
+import { type DiskWork, syncDir } from '../files/disk-work.ts'
 
 /** A segment file, or a part of one. */
 export interface CutFile {

@@ -1,10 +1,10 @@
 import t from 'tap'
-import { batches } from '../../protocol/records/batch.ts'
-import { silentLogger } from '../../src/base/logger.ts'
-import { parseDirName } from '../../src/log/file-names.ts'
-import { runAtOnce } from '../../src/log/files/disk-work.ts'
-import { SET_ASIDE_DIR, SetAside } from '../../src/log/set-aside.ts'
-import { batchOf, cutAtOnce, DIR, LogWorld } from './world.ts'
+import { batches } from '../../../protocol/records/batch.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { parseDirName } from '../../../src/log/file-names.ts'
+import { runAtOnce } from '../../../src/log/files/disk-work.ts'
+import { SET_ASIDE_DIR, SetAside } from '../../../src/log/shared/set-aside.ts'
+import { batchOf, cutAtOnce, DIR, LogWorld } from '../world.ts'
 
 /** Returns a flushed log with the offsets 0 to 8, in three segments of 300 bytes. */
 async function filled(): Promise<LogWorld> {

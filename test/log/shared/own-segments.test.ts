@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { readSegmentEnds } from '../../../src/log/dirs/own-segments.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { runAtOnce } from '../../../src/log/files/disk-work.ts'
+import { readSegmentEnds } from '../../../src/log/shared/own-segments.ts'
 import { CountingDisk } from '../counting-disk.ts'
 import { batchOf, cutAtOnce, DIR, LogWorld, NOW_MS, threeSegments } from '../world.ts'
 

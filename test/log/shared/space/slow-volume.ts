@@ -1,7 +1,7 @@
-import type { DiskError, DiskFile } from '../../../src/base/disk.ts'
-import { pause } from '../../../src/base/time.ts'
-import type { ManualTime } from '../../../src/testing/manual-time.ts'
-import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import type { DiskError, DiskFile } from '../../../../src/base/disk.ts'
+import { pause } from '../../../../src/base/time.ts'
+import type { ManualTime } from '../../../../src/testing/manual-time.ts'
+import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 
 export const MIB = 1024 * 1024
 

@@ -1,5 +1,5 @@
-import type { System } from '../../base/ports.ts'
-import type { Timer } from '../../base/time.ts'
+import type { System } from '../../../base/ports.ts'
+import type { Timer } from '../../../base/time.ts'
 
 /** The speed is averaged over about this much of the disk's work. */
 const AVERAGE_MS = 500

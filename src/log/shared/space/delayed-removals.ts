@@ -1,4 +1,4 @@
-import type { Timer, Timers } from '../../base/time.ts'
+import type { Timer, Timers } from '../../../base/time.ts'
 
 /** The deleted segments and logs whose files wait for `file.delete.delay.ms`. */
 export class DelayedRemovals {

@@ -1,6 +1,6 @@
-import type { PacingEvidence } from '../../../protocol/observations.ts'
-import { RecentMap } from '../../base/budgets/recent-map.ts'
-import type { Clock } from '../../base/time.ts'
+import type { PacingEvidence } from '../../../../protocol/observations.ts'
+import { RecentMap } from '../../../base/budgets/recent-map.ts'
+import type { Clock } from '../../../base/time.ts'
 
 /** The backlog at which a burst is held, in the disk's time. */
 const BURST_MS = 4000

@@ -1,6 +1,6 @@
-import { type Disk, type DiskFile, unlessFailed } from '../../base/disk.ts'
-import { fileIn } from '../../base/file-in.ts'
-import type { Random } from '../../base/random.ts'
+import { type Disk, type DiskFile, unlessFailed } from '../../../base/disk.ts'
+import { fileIn } from '../../../base/file-in.ts'
+import type { Random } from '../../../base/random.ts'
 
 export const RESERVE_FILE = '.disk-reserve'
 /** ZFS and Btrfs compress in units of this size. */
