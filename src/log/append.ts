@@ -1,11 +1,11 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { parseMarker } from '../../protocol/records/control.ts'
 import { readRecords } from '../../protocol/records/record.ts'
-import type { LeaderEpochs } from './leader-epochs.ts'
-import { firstOffset } from './producers/producer-entry.ts'
-import type { AppendOrigin, ProducerState } from './producers/producer-state.ts'
+import { firstOffset } from './state/producers/producer-entry.ts'
+import type { AppendOrigin, ProducerState } from './state/producers/producer-state.ts'
+import type { Verification } from './state/producers/verifications.ts'
+import type { LeaderEpochs } from './state/side-files/leader-epochs.ts'
 import type { CheckRunner } from './validator.ts'
-import type { Verification } from './verifications.ts'
 
 export interface LeaderAppend extends ProducerChecks {
   leaderEpoch: number

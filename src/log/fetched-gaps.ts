@@ -1,8 +1,8 @@
 import type { SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
 import { type BatchView, batches } from '../../protocol/records/batch.ts'
-import type { Flusher } from './flusher.ts'
-import type { LogState } from './log-state.ts'
-import { mustRoll } from './roll.ts'
+import type { Flusher } from './state/flusher.ts'
+import type { LogState } from './state/log-state.ts'
+import { mustRoll } from './state/roll.ts'
 import { validateForFollower } from './validator.ts'
 
 /**

@@ -1,10 +1,10 @@
 import { ageMs } from '../base/time.ts'
 import { isFutureDir } from './file-names.ts'
-import type { LogState } from './log-state.ts'
 import type { LogTruncator } from './log-truncator.ts'
-import type { Roller } from './roll.ts'
 import type { Segment } from './segment/segment.ts'
 import { hasDoubtfulAge, newestTimestampMs } from './segment/segment-age.ts'
+import type { LogState } from './state/log-state.ts'
+import type { Roller } from './state/roll.ts'
 import { isDeleted, localRetention } from './topic-config.ts'
 
 /**

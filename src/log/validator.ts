@@ -4,8 +4,8 @@ import { BatchView, batches, TimestampType } from '../../protocol/records/batch.
 import { invalidRecord } from '../../protocol/records/failures.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import { runSteps, type Steps } from '../../protocol/steps.ts'
-import type { AppendOrigin } from './producers/producer-state.ts'
 import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-checks.ts'
+import type { AppendOrigin } from './state/producers/producer-state.ts'
 import type { TopicConfig } from './topic-config.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../protocol/errors.ts'
 import { AssertionFailure } from '../base/assert.ts'
-import type { Verification } from '../log/verifications.ts'
+import type { Verification } from '../log/state/producers/verifications.ts'
 import type { ReplicaConfig } from './config.ts'
 import { errorCodeOf } from './error-code.ts'
 import type { Partition } from './partition.ts'

@@ -4,10 +4,10 @@ import type { Spender } from '../base/budgets/spenders.ts'
 import type { AcceptsRange, FileRange } from '../base/chunks.ts'
 import type { ClientConnection } from '../base/request.ts'
 import type { AppendInfo } from '../log/append.ts'
-import type { Verification } from '../log/verifications.ts'
+import type { Verification } from '../log/state/producers/verifications.ts'
 import type { Partition } from './partition.ts'
 
-export type { ProducerEntry } from '../log/producers/producer-entry.ts'
+export type { ProducerEntry } from '../log/state/producers/producer-entry.ts'
 
 /** The leader of a partition, as far as this broker knows (KIP-951). The leader id is -1 if there is no leader. */
 export interface CurrentLeader {

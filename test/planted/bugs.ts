@@ -115,7 +115,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--disk-damage'],
     patches: [
       {
-        file: 'src/log/load/log-start.ts',
+        file: 'src/log/state/load/log-start.ts',
         find: 'if (isMarked && noted === NONE)',
         replace: 'if (isMarked && !isMarked)',
       },
@@ -174,7 +174,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--tiered'],
     patches: [
       {
-        file: 'src/log/load/survey.ts',
+        file: 'src/log/state/load/survey.ts',
         find: 'this.remoteRange ? 0 : firstBase',
         replace: 'firstBase',
       },
@@ -288,7 +288,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         replace: 'if (replaces()) this.#home.disk.replaceFile(this.path, text)',
       },
       {
-        file: 'src/log/load/epoch-recovery.ts',
+        file: 'src/log/state/load/epoch-recovery.ts',
         find: 'if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return',
         replace: 'if (epochsProblem === undefined) return',
       },
@@ -299,7 +299,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'a log still has its topic id after a power loss',
     simulatorFlags: ['--disk-crashes'],
     patches: [
-      { file: 'src/log/topic-id-file.ts', find: 'this.#unsynced = true', replace: 'this.#unsynced = false' },
+      {
+        file: 'src/log/state/side-files/topic-id-file.ts',
+        find: 'this.#unsynced = true',
+        replace: 'this.#unsynced = false',
+      },
       // A start restores the id from its other copies, which would hide the bug.
       { file: 'src/log/dirs/topic-ids.ts', find: '    log.writeTopicId(topicId)', replace: '' },
     ],
@@ -446,12 +450,12 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'a batch that an idempotent producer sends again is not appended twice (KIP-98)',
     patches: [
       {
-        file: 'src/log/producers/producer-state.ts',
+        file: 'src/log/state/producers/producer-state.ts',
         find: '?.findDuplicate(batch.producerEpoch, batch.baseSequence, batch.lastSequence)',
         replace: '?.findDuplicate(-7, batch.baseSequence, batch.lastSequence)',
       },
       {
-        file: 'src/log/producers/producer-state.ts',
+        file: 'src/log/state/producers/producer-state.ts',
         find: "if (origin === 'client') checkSequence(entry, batch)",
         replace: '',
       },
@@ -596,7 +600,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--transactions'],
     patches: [
       {
-        file: 'src/log/log-state.ts',
+        file: 'src/log/state/log-state.ts',
         find: 'if (unstable === undefined || unstable >= highWatermark) return highWatermark',
         replace: 'if (unstable !== Number.NaN) return highWatermark',
       },
@@ -757,7 +761,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'roll-not-marked',
     breaks: 'a power failure just after a roll does not look like damage',
     simulatorFlags: ['--disk-crashes'],
-    patches: [{ file: 'src/log/roll.ts', find: 'this.#log.unsyncedMarks?.add(active)', replace: '' }],
+    patches: [{ file: 'src/log/state/roll.ts', find: 'this.#log.unsyncedMarks?.add(active)', replace: '' }],
   },
   {
     name: 'truncation-leaves-hole',

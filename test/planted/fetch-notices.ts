@@ -1,4 +1,4 @@
-const LOG = 'src/log/log-state.ts'
+const LOG = 'src/log/state/log-state.ts'
 const PARTITION = 'src/replica/partition.ts'
 const REMOTE = 'src/replica/isr/remote-replica.ts'
 const FETCH = 'src/replica/serve/fetch.ts'
@@ -11,7 +11,7 @@ const NOTICES = [
   ['log-start', LOG, '#logStartOffset = offset\n    «this.onChange?.()»'],
   ['log-end', LOG, '#logEndOffset = offset\n    «this.onChange?.()»'],
   ['high-watermark', LOG, '#clamp(offset)\n    «this.onChange?.()»'],
-  ['epochs', 'src/log/leader-epochs.ts', '«this.onChange?.()»'],
+  ['epochs', 'src/log/state/side-files/leader-epochs.ts', '«this.onChange?.()»'],
   ['metadata', PARTITION, '«this.#changed()»\n    return newEpoch'],
   ['isr', PARTITION, 'decision.partitionEpoch\n    «this.#changed()»'],
   ['end', PARTITION, 'this.#state = state\n    «this.#changed()»'],

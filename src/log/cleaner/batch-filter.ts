@@ -4,7 +4,7 @@ import { filterRecords } from '../../../protocol/records/filter.ts'
 import type { RecordView } from '../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../protocol/records/walk.ts'
 import type { Steps } from '../../../protocol/steps.ts'
-import type { ProducerEntry } from '../producers/producer-entry.ts'
+import type { ProducerEntry } from '../state/producers/producer-entry.ts'
 import type { KeyOffsets } from './key-offsets.ts'
 import type { TransactionTracker } from './transaction-tracker.ts'
 

@@ -5,10 +5,10 @@ import type { Slices } from '../../base/slices.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { headerAt, type Reading } from '../files/disk-reader.ts'
-import type { Job } from '../job-slot.ts'
-import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment/segment.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
+import type { Job } from '../state/job-slot.ts'
+import type { LogState } from '../state/log-state.ts'
 
 /** Thrown to end a compaction if the log was truncated, moved or closed while it was being compacted. */
 export class CompactionCancelled extends Error {

@@ -1,6 +1,6 @@
 import { NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import type { Log } from '../log.ts'
-import { filler, type Piece } from './copies.ts'
+import { filler, type Piece } from '../state/damage/copies.ts'
 
 /** Gives up the records in the known damage of a log. Empty batches take their place, which other replicas can copy. */
 export async function acceptLoss(log: Log): Promise<void> {

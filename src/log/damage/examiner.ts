@@ -4,12 +4,12 @@ import { DiskError } from '../../base/disk.ts'
 import { takeMark } from '../changes.ts'
 import { briefly, inFile, type Reading } from '../files/disk-reader.ts'
 import { type DiskWork, reads } from '../files/disk-work.ts'
-import { readEpochs } from '../load/epoch-recovery.ts'
-import type { LogState } from '../log-state.ts'
-import type { Roller } from '../roll.ts'
 import type { Segment } from '../segment/segment.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
-import { checkSegment } from './check-segment.ts'
+import { checkSegment } from '../state/damage/check-segment.ts'
+import { readEpochs } from '../state/load/epoch-recovery.ts'
+import type { LogState } from '../state/log-state.ts'
+import type { Roller } from '../state/roll.ts'
 
 const MAX_CHECKED_OFFSETS = 16
 

@@ -1,8 +1,8 @@
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import { findBatch, type Reading } from '../files/disk-reader.ts'
-import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment/segment.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
+import type { LogState } from '../state/log-state.ts'
 
 /** What the batches of a segment are checked against, beside their checksums. */
 export interface ReadBounds {

@@ -1,7 +1,7 @@
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { isFirstSegmentMark } from '../damage/first-segment-mark.ts'
 import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, SIDE_FILES } from '../file-names.ts'
+import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
 
 const isFileOfLog = (name: string): boolean =>
   offsetOfFile(name) !== undefined ||

@@ -4,8 +4,8 @@ import { fileIn } from '../../base/file-in.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { LOG_SUFFIX, PARTITION_METADATA_FILE, parseDirName, segmentFile, type TopicPartition } from '../file-names.ts'
 import { eachBatch, runSync } from '../files/disk-reader.ts'
-import { LogFiles } from '../load/log-files.ts'
-import { TopicIdFile } from '../topic-id-file.ts'
+import { LogFiles } from '../state/load/log-files.ts'
+import { TopicIdFile } from '../state/side-files/topic-id-file.ts'
 import type { LogDir } from './log-dir.ts'
 
 /** A `-stray` directory that holds records. Its name may have only the beginning of a long topic name. */

@@ -5,7 +5,7 @@ import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { PARTITION_METADATA_FILE, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
-import { TopicIdFile } from '../topic-id-file.ts'
+import { TopicIdFile } from '../state/side-files/topic-id-file.ts'
 import type { LogDir } from './log-dir.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */

@@ -1,8 +1,8 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isUnreadable } from '../../base/disk.ts'
-import type { LogState } from '../log-state.ts'
 import type { AbortedTxn } from '../segment/indexes/txn-index.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { LogState } from '../state/log-state.ts'
 
 /** Each attempt may copy a whole segment. */
 const RETRY_MS = 60_000

@@ -1,8 +1,8 @@
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
 import type { DiskWork } from '../files/disk-work.ts'
-import type { LogState } from '../log-state.ts'
-import { intactSnapshot } from './intact-snapshot.ts'
+import type { LogState } from '../state/log-state.ts'
+import { intactSnapshot } from '../state/producers/intact-snapshot.ts'
 
 const NO_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0 }
 

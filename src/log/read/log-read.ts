@@ -6,13 +6,13 @@ import { lend } from '../../base/slabs.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
 import { headerAt, type LocatedBatch, type Reading } from '../files/disk-reader.ts'
 import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
-import type { LogState } from '../log-state.ts'
 import type { OffsetPosition } from '../segment/indexes/offset-index.ts'
 import { walk } from '../segment/locate.ts'
 import { isValidAt } from '../segment/scan-segment.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Segments } from '../segment/segments.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
+import type { LogState } from '../state/log-state.ts'
 
 export interface ReadOptions {
   /** True if damage must fail the read at once. Replicas that wait for each other's repairs would never end. */

@@ -7,14 +7,14 @@ import { DiskError, type DiskFile } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { takeMark } from '../changes.ts'
 import type { Examiner } from '../damage/examiner.ts'
-import { unreadable } from '../damage/log-damage.ts'
 import type { Reading } from '../files/disk-reader.ts'
 import { runAtOnce } from '../files/disk-work.ts'
 import type { TxnIndexReader } from '../indexes/txn-index-reader.ts'
-import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment/segment.ts'
 import { loadMaxTimestamps, readInheritedMax, readNewestTimestampMs } from '../segment/segment-age.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
+import { unreadable } from '../state/damage/log-damage.ts'
+import type { LogState } from '../state/log-state.ts'
 import {
   abortedTransactions,
   type FetchSlice,

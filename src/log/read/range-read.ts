@@ -4,8 +4,8 @@
 import type { AcceptsRange } from '../../base/chunks.ts'
 import { DiskError, type DiskFile } from '../../base/disk.ts'
 import { briefly, findBatch, runSync } from '../files/disk-reader.ts'
-import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { LogState } from '../state/log-state.ts'
 import { bytesToReturn, type ReadOptions, type SegmentSlice } from './log-read.ts'
 
 /**

@@ -3,8 +3,8 @@
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import { FILE_CHANGES, takeMark } from '../changes.ts'
-import type { LogState } from '../log-state.ts'
-import type { RemoteRange } from './remote-range-file.ts'
+import type { LogState } from '../state/log-state.ts'
+import type { RemoteRange } from '../state/side-files/remote-range-file.ts'
 
 /** What an empty log needs to continue at `offset`, when all earlier records are in the store. */
 export interface RemoteHistory {

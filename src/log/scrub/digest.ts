@@ -2,11 +2,11 @@
 
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { Attribute, type BatchView } from '../../../protocol/records/batch.ts'
-import { isFiller } from '../damage/copies.ts'
 import type { Reading } from '../files/disk-reader.ts'
 import type { Log } from '../log.ts'
 import { walk } from '../segment/locate.ts'
 import type { Segment } from '../segment/segment.ts'
+import { isFiller } from '../state/damage/copies.ts'
 import { isCompacted } from '../topic-config.ts'
 
 /** What the header of a batch says of its content. */

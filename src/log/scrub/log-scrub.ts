@@ -1,8 +1,8 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError } from '../../base/disk.ts'
-import { AbortChecks } from '../indexes/abort-checks.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
+import { AbortChecks } from '../state/damage/abort-checks.ts'
 import type { Pace } from './pace.ts'
 import { type Flaw, SegmentChanged } from './segment-scrub.ts'
 

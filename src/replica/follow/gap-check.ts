@@ -2,7 +2,7 @@
 // topic that was once compacted, or loaded from a dump. The other replicas show the difference (ADR 23).
 
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
-import { hasGaps } from '../../log/purge.ts'
+import { hasGaps } from '../../log/state/purge.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'

@@ -1,5 +1,5 @@
 import type { BrokerEpoch, Offset } from '../../base/brand.ts'
-import type { Purge } from '../../log/purge.ts'
+import type { Purge } from '../../log/state/purge.ts'
 
 /**
  * Stands for an unknown log end offset. It is below every real offset, so the high watermark cannot advance while an

@@ -1,8 +1,8 @@
 // Operators remove the oldest segments to free a disk. If no replica has them, the log begins after them, and readers
 // of those offsets get OFFSET_OUT_OF_RANGE as after retention.
 import type { Logger } from '../../base/logger.ts'
-import type { DamagedRange } from '../../log/damage/log-damage.ts'
 import type { Log } from '../../log/log.ts'
+import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
 import { isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'

@@ -1,8 +1,8 @@
 import { batches } from '../../../protocol/records/batch.ts'
 import { giveBack } from '../../base/slabs.ts'
-import { type CopySource, pieceOf } from '../../log/damage/copies.ts'
-import type { DamagedRange } from '../../log/damage/log-damage.ts'
 import type { Log } from '../../log/log.ts'
+import { type CopySource, pieceOf } from '../../log/state/damage/copies.ts'
+import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
 
 const READ_BYTES = 1024 * 1024
 

@@ -5,7 +5,7 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
-import { hasGaps } from '../../log/purge.ts'
+import { hasGaps } from '../../log/state/purge.ts'
 import { isCompacted, isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'

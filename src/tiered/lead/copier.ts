@@ -1,6 +1,6 @@
 import { ageMs, type Clock } from '../../base/time.ts'
-import { AbortChecks } from '../../log/indexes/abort-checks.ts'
 import type { Log } from '../../log/log.ts'
+import { AbortChecks } from '../../log/state/damage/abort-checks.ts'
 import { localRetention } from '../../log/topic-config.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'

@@ -1,7 +1,7 @@
-import { unreadable } from '../../log/damage/log-damage.ts'
 import type { Log } from '../../log/log.ts'
 import type { AbortedTransaction } from '../../log/read/log-read.ts'
 import { type AbortedTxn, abortsFrom } from '../../log/segment/indexes/txn-index.ts'
+import { unreadable } from '../../log/state/damage/log-damage.ts'
 import { pieceAt } from '../metadata/lineage.ts'
 import type { MetadataTopic } from '../metadata/metadata-topic.ts'
 import type { CachedStore } from './cached-store.ts'

@@ -4,7 +4,7 @@ import { BatchView, batches } from '../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
-import { type CopySource, pieceOf } from '../../../src/log/damage/copies.ts'
+import { type CopySource, pieceOf } from '../../../src/log/state/damage/copies.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { batch, batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
 

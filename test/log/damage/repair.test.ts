@@ -3,8 +3,8 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
-import type { CopySource } from '../../../src/log/damage/copies.ts'
 import { Segment } from '../../../src/log/segment/segment.ts'
+import type { CopySource } from '../../../src/log/state/damage/copies.ts'
 import { batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../world.ts'
 
 /** Returns a source of the batches that the log has now. */

@@ -2,8 +2,8 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
-import { filler } from '../../../src/log/damage/copies.ts'
 import { digestOf, fingerprintOf } from '../../../src/log/scrub/digest.ts'
+import { filler } from '../../../src/log/state/damage/copies.ts'
 import { batch, flipBit, holesOf, LogWorld, threeSegments } from '../world.ts'
 
 t.test('only a batch that compaction cannot have changed is compared with other replicas', async (t) => {

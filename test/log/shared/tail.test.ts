@@ -2,7 +2,7 @@ import t from 'tap'
 import { giveBack, release, SlabPool } from '../../../src/base/slabs.ts'
 import type { Segment } from '../../../src/log/segment/segment.ts'
 import { Tail, TailMemory } from '../../../src/log/shared/tail.ts'
-import { WriteQueue } from '../../../src/log/write-queue.ts'
+import { WriteQueue } from '../../../src/log/state/write-queue.ts'
 
 const KIB = 1024
 const segment = (name: string) => ({ path: name }) as unknown as Segment

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { LeaderEpochs } from '../../../src/log/leader-epochs.ts'
+import { LeaderEpochs } from '../../../src/log/state/side-files/leader-epochs.ts'
 import { fetcherIndex } from '../../../src/replica/follow/fetcher-manager.ts'
 import {
   type FollowerLog,

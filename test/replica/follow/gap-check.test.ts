@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { BatchView } from '../../../protocol/records/batch.ts'
-import { filler } from '../../../src/log/damage/copies.ts'
+import { filler } from '../../../src/log/state/damage/copies.ts'
 import { checkGaps, hasUnexplainedGap } from '../../../src/replica/follow/gap-check.ts'
 import { offsets, storedAt } from '../world.ts'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import { filler } from '../../../src/log/damage/copies.ts'
+import { filler } from '../../../src/log/state/damage/copies.ts'
 import type { Partition } from '../../../src/replica/partition.ts'
 import { PeerCopies } from '../../../src/replica/repair/peer-copies.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'

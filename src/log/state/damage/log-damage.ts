@@ -1,0 +1,172 @@
+import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import type { Comparison, RepairedRange } from '../../../../protocol/observations.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { SIDE_FILES } from '../../file-names.ts'
+import { type LogHome, SideFile } from '../../files/side-file.ts'
+import type { Segment } from '../../segment/segment.ts'
+import type { Segments } from '../../segment/segments.ts'
+import type { SegmentGaps } from '../side-files/segment-gaps.ts'
+import { LostEnds } from './lost-ends.ts'
+
+/** The offsets [start, end), which this replica cannot read. */
+export interface DamagedRange {
+  readonly start: number
+  readonly end: number
+  readonly file: string
+  readonly reason: string
+  /** True if compaction may have removed these offsets, because the list of its gaps is missing or outdated. */
+  readonly mayBeCompacted: boolean
+  /** True if the retention of another program may have removed these offsets from the start of the log. */
+  readonly mayBeExpired: boolean
+}
+
+/** Such a range counts as damage only if another replica has records there. */
+export const isDoubtful = (range: DamagedRange): boolean => range.mayBeCompacted || range.mayBeExpired
+
+export const isAmong = ({ start, end }: DamagedRange, ranges: readonly DamagedRange[]): boolean =>
+  ranges.some((other) => other.start <= start && end <= other.end)
+
+const MAX_LAST_REPAIRS = 100
+
+/**
+ * The known damage of a log (ADR 23). Damage stays in its segment until a repair replaces the file. A start reads no
+ * old segments, so `damage-checkpoint` tells it which ones to scan again.
+ */
+export class LogDamage {
+  /** The number of ranges that were found since the log was opened, without the doubtful ones. */
+  found = 0
+  repaired = 0
+  /** What the last comparison with the other replicas has left open. */
+  comparison: Comparison | undefined
+  lastRepairs: readonly RepairedRange[] = []
+  /** Why the last attempt at a repair has failed. It is undefined until the present damage has had an attempt. */
+  obstacle: string | undefined
+  /** True while the broker keeps trying to repair the log. */
+  hasRepairJob = false
+  onFound: (() => void) | undefined
+  /** Set while the broker will repair or give up the damage by itself. Resolves when it has tried once more. */
+  settle: (() => Promise<void>) | undefined
+  /** The replicas that had not said whether they have the damaged records, by the file. Undefined if none was asked. */
+  storedUnanswered: readonly number[] | undefined
+  readonly losses: LostEnds
+  readonly #logger: Logger
+  readonly #segments: Segments
+  readonly #gaps: SegmentGaps
+  readonly #file: SideFile<GapList>
+  readonly #unansweredFile: SideFile<readonly number[]>
+  readonly #proven: SegmentGap[] = []
+  #ranges: readonly DamagedRange[] = []
+
+  constructor(logger: Logger, home: LogHome, { segments, gaps }: { segments: Segments; gaps: SegmentGaps }) {
+    this.#logger = logger
+    this.#segments = segments
+    this.#gaps = gaps
+    this.#file = new SideFile(home, SIDE_FILES.damage)
+    this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
+    this.losses = new LostEnds(home, logger)
+  }
+
+  /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
+  load(names: ReadonlySet<string>): readonly SegmentGap[] {
+    this.losses.load(names)
+    this.storedUnanswered = this.#unansweredFile.read(names)
+    const list = this.#file.read(names)
+    if (list?.isVerified) this.#proven.push(...list.gaps)
+    return list?.gaps ?? (this.#file.exists ? [{ from: 0, to: Number.POSITIVE_INFINITY }] : [])
+  }
+
+  /** Notes that the log has had records at these offsets, so that a gap there is beyond doubt. */
+  prove(offsets: SegmentGap): void {
+    this.#proven.push(offsets)
+  }
+
+  /** The damaged ranges in ascending order. */
+  get ranges(): readonly DamagedRange[] {
+    return this.#ranges
+  }
+
+  /** The ranges that an operator should know of. A gap of compaction is one of them only if it cannot be settled. */
+  get reported(): readonly DamagedRange[] {
+    return this.#ranges.filter((range) => !isDoubtful(range) || this.obstacle !== undefined)
+  }
+
+  at(offset: number): DamagedRange | undefined {
+    return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
+  }
+
+  noteRepair(range: RepairedRange): void {
+    this.repaired++
+    this.lastRepairs = [...this.lastRepairs, range].slice(-MAX_LAST_REPAIRS)
+  }
+
+  /** Returns the ranges that the segments have now. */
+  find(logStartOffset: number): DamagedRange[] {
+    return this.#segments.all.flatMap((segment) => this.#rangesOf(segment, logStartOffset))
+  }
+
+  /** Collects the ranges from the segments, and reports the new ones. Returns whether there are new ones. */
+  update(logStartOffset: number): boolean {
+    const known = this.#ranges
+    this.#ranges = this.find(logStartOffset)
+    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt(this.#segments)
+    const added = this.#ranges.filter((range) => !isAmong(range, known))
+    if (added.length === 0) return false
+    for (const range of added) this.#report(range)
+    this.#unansweredFile.saveNow(undefined)
+    this.save()
+    this.onFound?.()
+    return true
+  }
+
+  #rangesOf(segment: Segment, logStartOffset: number): DamagedRange[] {
+    return segment.damage.stretches
+      .map(({ from, to, start, end, disowned }) => {
+        const isUnproven = from === to && !this.#proven.some((proof) => proof.from < end && start < proof.to)
+        return {
+          start: Math.max(start, logStartOffset),
+          end,
+          file: segment.path,
+          reason: disowned
+            ? 'the other replicas have other records there'
+            : from < to
+              ? `no valid batch in the bytes ${from} to ${to - 1}`
+              : 'a segment is missing or cut short',
+          mayBeCompacted: isUnproven && end <= this.#gaps.doubtedTo,
+          mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#segments.first,
+        }
+      })
+      .filter(({ start, end }) => start < end)
+  }
+
+  #report(range: DamagedRange): void {
+    const { start, end, file, reason } = range
+    const fields = { file, firstOffset: start, lastOffset: end - 1 }
+    if (isDoubtful(range)) {
+      this.#logger.info(
+        'a log has a gap that compaction or retention may have left; asking the other replicas',
+        fields,
+        'doubtful-gap',
+      )
+      return
+    }
+    this.found++
+    const message = 'records are damaged; readers get CORRUPT_MESSAGE until they are repaired'
+    this.#logger.error(message, { ...fields, reason }, 'damage')
+  }
+
+  /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
+  save(): void {
+    const gaps = this.#ranges.map(({ start, end }) => ({ from: start, to: end }))
+    this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
+    if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
+  }
+
+  /** Tells `odradek storage accept-loss`, which runs on a stopped node, who may still have the damaged records. */
+  noteUnanswered(brokerIds: readonly number[]): void {
+    this.#unansweredFile.saveNow(brokerIds)
+  }
+}
+
+export const unreadable = ({ file, start, end }: DamagedRange): ProtocolError =>
+  new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `the offsets ${start} to ${end - 1} in ${file} are damaged`)

@@ -1,0 +1,151 @@
+import type { Steps } from '../../../../protocol/steps.ts'
+import type { Disk } from '../../../base/disk.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { writeInPlace } from '../../../base/replace-file.ts'
+import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../../file-names.ts'
+import { readOrDamage } from '../../files/bad-blocks.ts'
+import type { LogHome } from '../../files/side-file.ts'
+import { countWhile } from '../../segment/indexes/index-file.ts'
+
+/** The most that Node reads at once. */
+export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1
+
+const STEP_BYTES = 1024 * 1024
+
+/**
+ * Manages the `.snapshot` files of a log. Each file is named after an offset, and holds the producer state as of that
+ * offset.
+ */
+export class SnapshotFiles {
+  readonly #disk: Disk
+  readonly #home: LogHome
+  /** Offsets of all snapshots, ascending. */
+  #offsets: number[] = []
+
+  constructor(home: LogHome) {
+    this.#disk = home.disk
+    this.#home = home
+  }
+
+  /** Finds the snapshots among `names`, which lists all files in the log's directory. */
+  load(names: readonly string[]): void {
+    this.#offsets = names
+      .filter((name) => name.endsWith(SNAPSHOT_SUFFIX))
+      .map(offsetOfFile)
+      .filter((offset) => offset !== undefined)
+      .sort((a, b) => a - b)
+  }
+
+  get offsets(): readonly number[] {
+    return this.#offsets
+  }
+
+  /** Returns the largest snapshot offset at or below `offset`. */
+  latest(offset = Number.POSITIVE_INFINITY): number | undefined {
+    return this.#offsets.findLast((known) => known <= offset)
+  }
+
+  path(offset: number): string {
+    return segmentFile(this.#home.dir, offset, SNAPSHOT_SUFFIX)
+  }
+
+  read(offset: number): Buffer {
+    return readOrDamage(this.#disk, this.path(offset), MAX_SNAPSHOT_BYTES)
+  }
+
+  /**
+   * Writes a snapshot file without syncing it. If a crash leaves the file incomplete, recovery notices the wrong
+   * checksum and falls back to an older snapshot.
+   */
+  write(offset: number, bytes: Buffer): void {
+    writeInPlace(this.#disk, this.path(offset), bytes)
+    this.#add(offset)
+  }
+
+  /**
+   * Writes a snapshot file in several steps, so that the caller can yield to the event loop in between. The snapshot is
+   * listed in `offsets` only after the last step.
+   */
+  *writeInSteps(offset: number, bytes: Buffer): Steps<void> {
+    for (let at = 0; at < bytes.length; at += STEP_BYTES) {
+      yield STEP_BYTES
+      // Compute the path again in each step, since the log's directory may have been renamed in between.
+      const file = this.#disk.open(this.path(offset), { create: true })
+      try {
+        if (at === 0) file.truncate(0)
+        file.write(at, [bytes.subarray(at, at + STEP_BYTES)])
+      } finally {
+        file.close()
+      }
+    }
+    this.#add(offset)
+  }
+
+  /** Removes the partial file that a cancelled snapshot write has left behind. */
+  removeIncomplete(offset: number): void {
+    if (!this.#has(offset)) this.#disk.remove(this.path(offset))
+  }
+
+  #add(offset: number): void {
+    if (!this.#has(offset)) this.#offsets.splice(this.#below(offset), 0, offset)
+  }
+
+  /** Returns the number of snapshots below `offset`. */
+  #below(offset: number): number {
+    return countWhile(this.#offsets.length, (i) => this.#offsets[i]! < offset)
+  }
+
+  #has(offset: number): boolean {
+    return this.#offsets[this.#below(offset)] === offset
+  }
+
+  async sync(offset: number): Promise<void> {
+    if (!this.#has(offset)) return
+    const file = this.#disk.open(this.path(offset))
+    try {
+      await file.syncAsync()
+    } finally {
+      file.close()
+    }
+  }
+
+  remove(offset: number): void {
+    if (!this.#has(offset)) return
+    this.#disk.remove(this.path(offset))
+    this.#offsets.splice(this.#below(offset), 1)
+  }
+
+  removeUnreadable(offset: number, { message: reason }: Error, logger: Logger): void {
+    logger.warn('removing an unreadable producer snapshot', { file: this.path(offset), reason })
+    this.remove(offset)
+  }
+
+  /**
+   * Renames the producer snapshot of a segment that is being deleted. A later call of `removeMarked` deletes the file.
+   */
+  markDeleted(offset: number): void {
+    if (!this.#has(offset)) return
+    const path = this.path(offset)
+    if (this.#disk.exists(path)) this.#disk.rename(path, path + DELETED_SUFFIX)
+    this.#offsets.splice(this.#below(offset), 1)
+  }
+
+  removeMarked(offset: number): void {
+    this.#disk.remove(this.path(offset) + DELETED_SUFFIX)
+  }
+
+  removeWhere(matches: (offset: number) => boolean): void {
+    for (const offset of this.#offsets.filter(matches)) this.remove(offset)
+  }
+
+  /**
+   * Removes the producer snapshots that are not at the base offset of a segment. One exception: a clean shutdown writes
+   * a snapshot at the log end, so the newest snapshot inside the last segment is kept.
+   */
+  removeStrays(segmentBases: readonly number[]): void {
+    const bases = new Set(segmentBases)
+    const newest = segmentBases.at(-1) ?? 0
+    const largest = this.#offsets.at(-1)
+    this.removeWhere((offset) => !bases.has(offset) && !(offset === largest && offset > newest))
+  }
+}

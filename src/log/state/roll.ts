@@ -1,0 +1,176 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { assert } from '../../base/assert.ts'
+import { DiskError } from '../../base/disk.ts'
+import { Slices } from '../../base/slices.ts'
+import { Segment } from '../segment/segment.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
+import { preallocatedBytes } from '../shared/space/volumes.ts'
+import { isCompacted, segmentBytes, type TopicConfig } from '../topic-config.ts'
+import type { Flusher } from './flusher.ts'
+import type { LogState } from './log-state.ts'
+
+/**
+ * Rolling a segment writes a snapshot of the producer state. With this many producers, writing the snapshot blocks the
+ * event loop for about 10 ms. With more producers, the snapshot is written in several steps.
+ */
+const MAX_PRODUCERS_AT_ONCE = 5000
+
+/**
+ * Checks that the batches together fit into one segment. Throws a ProtocolError with RECORD_LIST_TOO_LARGE if they do
+ * not.
+ */
+export function ensureFitsSegment(batches: readonly BatchView[], config: TopicConfig): void {
+  let bytes = 0
+  for (const batch of batches) bytes += batch.sizeInBytes
+  const limit = segmentBytes(config)
+  if (bytes <= limit) return
+  throw new ProtocolError(
+    ErrorCode.RECORD_LIST_TOO_LARGE,
+    `${bytes} bytes of batches exceed the segment size of ${limit} bytes`,
+  )
+}
+
+/** Returns whether a new segment must begin before these batches are appended. */
+export function mustRoll(active: Segment, batches: readonly BatchView[], config: TopicConfig, nowMs: number): boolean {
+  let bytes = 0
+  let maxTimestamp = -1
+  for (const batch of batches) {
+    bytes += batch.sizeInBytes
+    maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp)
+  }
+  return (
+    (active.sizeBytes > 0 &&
+      (active.sizeBytes > segmentBytes(config) - bytes || isOld(active, maxTimestamp, config, nowMs))) ||
+    active.endsInSentRange ||
+    active.offsetIndex.isFull ||
+    active.timeIndex.isFull ||
+    !active.holdsOffset(batches.at(-1)!.lastOffset)
+  )
+}
+
+/**
+ * Returns whether the active segment is old enough to be rolled. The age is the difference between the timestamp of the
+ * segment's first batch and that of the batch being appended (`maxTimestamp`). The clock is used only if the first
+ * batch has no timestamp.
+ */
+function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs: number): boolean {
+  const compaction = isCompacted(config) ? config['max.compaction.lag.ms'] : Number.POSITIVE_INFINITY
+  const limit = Math.min(config['segment.ms'], compaction)
+  const first = active.firstTimestamp()
+  const waited = first >= 0 ? maxTimestamp - first : nowMs - active.createdMs
+  return waited > limit - active.rollJitterMs
+}
+
+/**
+ * Returns a Segment object with the topic's settings. If `fresh` is true, the segment ignores the content of any
+ * existing files.
+ */
+export function segmentOf(
+  environment: LogEnvironment,
+  dir: string,
+  baseOffset: number,
+  config: TopicConfig,
+  fresh: boolean,
+  suffix = '',
+): Segment {
+  const { disk, files, clock, random } = environment
+  const jitter = Math.min(config['segment.jitter.ms'], config['segment.ms'], 2 ** 31 - 1)
+  const segment = new Segment({
+    disk,
+    files,
+    dir,
+    baseOffset,
+    maxIndexBytes: config['segment.index.bytes'],
+    createdMs: clock.wallMs(),
+    fresh,
+    suffix,
+  })
+  // A random jitter keeps segments that were created at the same time from all rolling at the same time.
+  if (jitter > 0) segment.rollJitterMs = random.below(jitter)
+  return segment
+}
+
+/** Rolls a log: closes its active segment and begins a new one. */
+export class Roller {
+  readonly #log: LogState
+  readonly #flusher: Flusher
+  readonly #beforeRoll: () => void
+
+  constructor(log: LogState, flusher: Flusher, beforeRoll: () => void) {
+    this.#beforeRoll = beforeRoll
+    this.#log = log
+    this.#flusher = flusher
+  }
+
+  /** Closes the active segment, starts a new segment at `baseOffset`, and flushes the old segment in the background. */
+  roll(baseOffset: number): void {
+    const { segments, producers, gaps, logEndOffset } = this.#log
+    const { active } = segments
+    if (active.baseOffset === baseOffset) {
+      assert(active.sizeBytes === 0, 'cannot roll: the active segment has the same base offset and is not empty')
+      this.#recreate(active)
+      return
+    }
+    this.#log.assertOrder(this.#flusher.recoveryPoint)
+    this.#beforeRoll()
+    this.#log.writeQueued()
+    active.close()
+    this.#flusher.ended(active)
+    producers.advanceTo(baseOffset)
+    this.takeSnapshot()
+    // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
+    // were not lost: compaction on the leader has removed them.
+    if (baseOffset > logEndOffset) {
+      gaps.allow({ from: logEndOffset, to: baseOffset })
+      gaps.saveNow()
+    }
+    gaps.ensureFile()
+    this.#log.unsyncedMarks?.add(active)
+    this.addSegment(baseOffset)
+    this.#flusher.flush(baseOffset).catch(() => {
+      // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.
+    })
+  }
+
+  takeSnapshot(): void {
+    const { producers } = this.#log
+    if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
+    else void this.#snapshotInSlices()
+  }
+
+  async #snapshotInSlices(): Promise<void> {
+    const log = this.#log
+    const slices = new Slices(log.environment)
+    try {
+      for (const _ of log.producers.takeSnapshotInSteps()) {
+        if (slices.isOver) await slices.pause(0)
+        if (log.isClosed) return
+      }
+      this.#flusher.namesChanged()
+      await this.#flusher.flushNames()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      log.fail(error)
+    }
+  }
+
+  /**
+   * Replaces the empty active segment with a new one at the same base offset. This is needed if the empty segment
+   * cannot accept a batch, for example because its index file has no room.
+   */
+  #recreate(active: Segment): void {
+    this.#log.segments.remove([active])
+    active.release()
+    this.addSegment(active.baseOffset)
+  }
+
+  addSegment(baseOffset: number): void {
+    const { environment, dir, config, segments } = this.#log
+    const segment = segmentOf(environment, dir, baseOffset, config, true)
+    segment.removeLeftovers()
+    segment.create(preallocatedBytes(environment, dir, config))
+    segments.add(segment)
+    this.#flusher.namesChanged()
+  }
+}

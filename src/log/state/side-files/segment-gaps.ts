@@ -1,0 +1,143 @@
+import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import { SIDE_FILES } from '../../file-names.ts'
+import { type LogHome, SideFile } from '../../files/side-file.ts'
+import type { Segments } from '../../segment/segments.ts'
+
+/**
+ * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more
+ * than one segment has `segment-gap-checkpoint` even without gaps. If that file is verified and up to date, any other
+ * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell. A last entry without
+ * offsets says where the last compaction has ended, so that `cleaner-offset-checkpoint` exposes an earlier copy.
+ */
+export class SegmentGaps {
+  /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
+  trustedTo = 0
+  /** The list may lack legal gaps below this offset. Until `endDoubt`, it is saved without its checksum. */
+  doubtedTo = 0
+  /** True if the log has been compacted here, which may have left gaps inside its segments. */
+  wasCompacted = false
+  /** False for the metadata log, which has no legal gaps. */
+  needsFile = true
+  readonly #file: SideFile<GapList>
+  #legal: readonly SegmentGap[] = []
+  #compactedTo = 0
+  #isUnsaved = false
+
+  constructor(home: LogHome) {
+    this.#file = new SideFile(home, SIDE_FILES.gaps)
+  }
+
+  /** Returns whether the file is there, and has the right checksum. */
+  load(names: ReadonlySet<string>): boolean {
+    const list = this.#file.read(names)
+    const entries = list?.gaps ?? []
+    this.#legal = entries.filter(({ from, to }) => from < to)
+    this.#compactedTo = entries.find(({ from, to }) => from === to)?.to ?? 0
+    return list?.isVerified ?? false
+  }
+
+  /** Returns whether the file is from before the compaction that has ended at `offset`. */
+  predates(offset: number): boolean {
+    return this.#file.exists && this.#compactedTo < offset
+  }
+
+  /** Notes where a compaction has ended. The list must be saved before `cleaner-offset-checkpoint` gets that offset. */
+  noteCompaction(offset: number): void {
+    this.#isUnsaved ||= offset !== this.#compactedTo
+    this.#compactedTo = offset
+  }
+
+  get hasFile(): boolean {
+    return this.#file.exists
+  }
+
+  /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
+  explains(gap: SegmentGap, hasInvalidBytes: boolean): boolean {
+    if (!hasInvalidBytes && gap.to <= this.trustedTo) this.allow(gap)
+    return this.has(gap)
+  }
+
+  has(gap: SegmentGap): boolean {
+    return this.#legal.some((legal) => covers(legal, gap))
+  }
+
+  /** True if nothing suggests that the log has been compacted. */
+  get areUnknown(): boolean {
+    return this.#legal.length === 0 && this.doubtedTo === 0 && !this.wasCompacted
+  }
+
+  /** Returns whether a listed gap begins at or above `offset`, and ends by `end`. */
+  hasFrom(offset: number, end = Number.POSITIVE_INFINITY): boolean {
+    return this.#legal.some(({ from, to }) => from >= offset && to <= end)
+  }
+
+  overlapping(range: SegmentGap): SegmentGap[] {
+    return this.#legal.filter(({ from, to }) => from < range.to && range.from < to)
+  }
+
+  /** Removes a gap that `overlapping` has returned. */
+  forget(gap: SegmentGap): void {
+    this.#legal = this.#legal.filter((legal) => legal !== gap)
+    this.#isUnsaved = true
+  }
+
+  /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
+  allow(gap: SegmentGap): void {
+    if (this.has(gap)) return
+    this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
+    this.#isUnsaved = true
+  }
+
+  /** Call it when each gap of the log is either listed or known to be a hole. */
+  endDoubt(segments: Segments): void {
+    if (this.doubtedTo === 0) return
+    this.doubtedTo = 0
+    this.#isUnsaved ||= (segments.count > 1 || this.#file.exists) && !this.#file.has(this.#list)
+  }
+
+  /**
+   * Forgets the gaps above the new end of a truncated log, and saves the list at once. If the records that reuse those
+   * offsets were lost later, a stale entry would make the loss look like compaction.
+   */
+  truncateEnd(endOffset: number): void {
+    const isKept = ({ to }: SegmentGap) => to <= endOffset
+    if (this.#legal.every(isKept)) return
+    this.#legal = this.#legal.filter(isKept)
+    this.saveNow()
+  }
+
+  saveNow(): void {
+    this.#file.saveNow(this.#list)
+  }
+
+  /** Ensures that the file exists after the next `save`, even if there are no gaps to list. */
+  ensureFile(): void {
+    if (this.needsFile && !this.#file.exists) this.#isUnsaved = true
+  }
+
+  get isUnsaved(): boolean {
+    return this.#isUnsaved
+  }
+
+  /**
+   * Saves the list if it has changed. Gaps that no longer lie between two segments or in the active one are left out,
+   * except for the last one below `endOffset`, which shows that the log has gaps at all.
+   * @returns true if the file was replaced, in which case the caller must sync the directory
+   */
+  async save(segments: Segments, endOffset: number): Promise<boolean> {
+    if (!this.#isUnsaved) return false
+    this.#isUnsaved = false
+    const isNeeded = ({ from, to }: SegmentGap) =>
+      from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
+    const last = this.#legal.findLast(({ to }) => to <= endOffset)
+    this.#legal = this.#legal.filter((gap) => isNeeded(gap) || gap === last)
+    return this.#file.save(this.#list)
+  }
+
+  get #list(): GapList {
+    const end = this.#compactedTo > 0 ? [{ from: this.#compactedTo, to: this.#compactedTo }] : []
+    return { gaps: [...this.#legal, ...end], isVerified: this.doubtedTo === 0 }
+  }
+}
+
+const covers = (outer: SegmentGap, inner: SegmentGap): boolean => outer.from <= inner.from && inner.to <= outer.to

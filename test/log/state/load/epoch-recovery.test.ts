@@ -1,0 +1,113 @@
+import t from 'tap'
+import { batch, cutAtOnce, DIR, LogWorld, NOW_MS } from '../../world.ts'
+
+const SMALL = { 'internal.segment.bytes': 1500 }
+const FILE = `${DIR}/leader-epoch-checkpoint`
+
+/**
+ * Creates a log with several segments of records from the leader epochs 0, 2, 4 and 6. Further records from epoch 10
+ * lie above the recovery point.
+ */
+async function written(): Promise<{ world: LogWorld; recoveryPoint: number; epochs: unknown }> {
+  const world = new LogWorld(SMALL)
+  const append = (leaderEpoch: number, count: number) => {
+    world.log.assignEpoch(leaderEpoch, world.log.logEndOffset)
+    for (let i = 0; i < count; i++) {
+      world.log.appendAsLeader(batch({ count: 4 }), { leaderEpoch, origin: 'client', nowMs: NOW_MS })
+      world.log.write()
+    }
+  }
+  append(0, 20)
+  append(2, 8)
+  append(4, 8)
+  append(6, 6)
+  await world.log.flush()
+  const { recoveryPoint } = world.log
+  append(10, 3)
+  t.ok(world.log.segments.length > 3, 'several segments')
+  return { world, recoveryPoint, epochs: [...world.log.epochs.entries] }
+}
+
+for (const [what, text] of [
+  ['empty', ''],
+  ['full of zeros', '\0\0\0\0'],
+  ['left by an earlier recovery that found only the last epoch', '0\n1\n10 168\n'],
+] as const) {
+  t.test(`a leader-epoch-checkpoint that is ${what} is restored from the whole log`, async (t) => {
+    for (const clean of [false, true]) {
+      const { world, recoveryPoint, epochs } = await written()
+      t.same(epochs, [
+        { epoch: 0, startOffset: 0 },
+        { epoch: 2, startOffset: 80 },
+        { epoch: 4, startOffset: 112 },
+        { epoch: 6, startOffset: 144 },
+        { epoch: 10, startOffset: 168 },
+      ])
+      if (clean) await world.log.close()
+      else world.log.abandon()
+      world.disk.replaceFile(FILE, text)
+      const log = world.open({ clean, recoveryPoint })
+      t.same(log.epochs.entries, epochs)
+      t.same(
+        [0, 2, 4, 6].map((epoch) => log.endOffsetForEpoch(epoch).endOffset),
+        [80, 112, 144, 168],
+        'end offsets',
+      )
+      await log.close()
+      t.same(world.open({ clean: true }).epochs.entries, epochs, 'after another restart')
+    }
+  })
+}
+
+t.test(
+  'moving the log start offset past the first leader epoch does not cause a rebuild of leader-epoch-checkpoint when the log is next opened',
+  async (t) => {
+    const { world } = await written()
+    world.log.advanceLogStart(100)
+    await world.log.close()
+    const before = world.disk.readFile(FILE).toString()
+    const log = world.open({ clean: true, logStartOffset: 100 })
+    t.same(log.epochs.entries[0], { epoch: 2, startOffset: 100 })
+    t.equal(world.disk.readFile(FILE).toString(), before)
+  },
+)
+
+t.test(
+  'leader epochs that a log truncation has removed do not reappear in the leader epoch cache after a crash',
+  async (t) => {
+    for (const kind of ['written', 'synced'] as const) {
+      const { world } = await written()
+      cutAtOnce(world.log, 120)
+      const append = (leaderEpoch: number) => {
+        world.log.appendAsFollower(follower(world.log.logEndOffset, leaderEpoch), { leaderEpoch })
+        world.log.write()
+      }
+      for (const epoch of [4, 4, 5, 5, 5]) append(epoch)
+      const epochs = [...world.log.epochs.entries]
+      t.same(epochs.at(-1), { epoch: 5, startOffset: 128 })
+      const { recoveryPoint } = world.log
+      t.equal(recoveryPoint, 120)
+      if (kind === 'synced') await world.log.flush()
+      world.log.abandon()
+      world.disk.crash(kind)
+      t.same(world.open({ recoveryPoint }).epochs.entries, epochs, kind)
+    }
+  },
+)
+
+function follower(baseOffset: number, leaderEpoch: number): Buffer {
+  return batch({ count: 4, baseOffset, leaderEpoch })
+}
+
+t.test('a log whose records were all deleted lacks no leader epoch at its next starts', async (t) => {
+  const { world } = await written()
+  const end = world.log.logEndOffset
+  world.log.highWatermark = end
+  world.log.advanceLogStart(end)
+  const warnings = t.capture(world.environment.logger, 'warn')
+  for (let start = 0; start < 3; start++) {
+    await world.log.close()
+    world.open({ clean: true, logStartOffset: end, recoveryPoint: end })
+  }
+  t.strictSame(warnings(), [])
+})
