@@ -3,7 +3,7 @@ import type { Int64 } from '../../protocol/records/integers.ts'
 import type { Spender } from '../base/budgets/spenders.ts'
 import type { AcceptsRange, FileRange } from '../base/chunks.ts'
 import type { ClientConnection } from '../base/request.ts'
-import type { AppendInfo } from '../log/append.ts'
+import type { AppendInfo } from '../log/operations/append/append.ts'
 import type { Verification } from '../log/state/producers/verifications.ts'
 import type { Partition } from './partition.ts'
 

@@ -1,7 +1,7 @@
 import { ErrorCode, errorName, ProtocolError } from '../../protocol/errors.ts'
 import { DiskError } from '../base/disk.ts'
 import { ObjectStoreError, type StoreFailure } from '../base/object-store.ts'
-import { SegmentChanged } from '../log/scrub/segment-scrub.ts'
+import { SegmentChanged } from '../log/operations/scrub/segment-scrub.ts'
 
 /** Returns an error that clients retry. */
 export const unavailable = (reason: string, cause?: unknown): ProtocolError =>

@@ -3,7 +3,7 @@ import { decodeLeaderEpochCheckpoint } from '../../protocol/checkpoint/leader-ep
 import { DecodeError } from '../../protocol/errors.ts'
 import { ObjectStoreError } from '../base/object-store.ts'
 import type { Log } from '../log/log.ts'
-import type { RemoteHistory } from '../log/remote/remote-part.ts'
+import type { RemoteHistory } from '../log/operations/remote/remote-part.ts'
 import type { TieringContext } from './context.ts'
 import { check, unavailable } from './failures.ts'
 import type { Catalog, RemoteSegment } from './metadata/catalog.ts'

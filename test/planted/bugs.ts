@@ -145,12 +145,12 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--disk-damage'],
     patches: [
       {
-        file: 'src/log/read/log-reader.ts',
+        file: 'src/log/operations/read/log-reader.ts',
         find: 'this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)',
         replace: 'if (log.damage.at(Math.max(options.offset, segment.baseOffset))) return undefined',
       },
       {
-        file: 'src/log/read/log-reader.ts',
+        file: 'src/log/operations/read/log-reader.ts',
         find: 'this.#ensureIntact(options.offset, segments.next(segment)?.baseOffset ?? options.upTo)',
         replace: '',
       },
@@ -203,7 +203,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'a follower that starts from the store takes the producer state there',
     tests: ['test/tiered/replicas.long.test.ts'],
     patches: [
-      { file: 'src/log/remote/remote-part.ts', find: 'if (producerSnapshot !== undefined)', replace: 'if (false)' },
+      {
+        file: 'src/log/operations/remote/remote-part.ts',
+        find: 'if (producerSnapshot !== undefined)',
+        replace: 'if (false)',
+      },
     ],
   },
   {
@@ -612,7 +616,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--transactions'],
     patches: [
       {
-        file: 'src/log/read/log-read.ts',
+        file: 'src/log/operations/read/log-read.ts',
         find: 'if (firstOffset < upperBound)',
         replace: 'if (firstOffset >= fetchOffset && firstOffset < upperBound)',
       },
@@ -747,7 +751,13 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'expired-too-early',
     breaks: 'retention keeps a record for retention.ms',
     simulatorFlags: ['--cleanup'],
-    patches: [{ file: 'src/log/retention.ts', find: 'timestampMs) > limit', replace: 'timestampMs) > 5000' }],
+    patches: [
+      {
+        file: 'src/log/operations/truncate/retention.ts',
+        find: 'timestampMs) > limit',
+        replace: 'timestampMs) > 5000',
+      },
+    ],
   },
   {
     name: 'missed-deletions-ignored',
@@ -769,11 +779,15 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--disk-crashes'],
     patches: [
       {
-        file: 'src/log/log-truncator.ts',
+        file: 'src/log/operations/truncate/log-truncator.ts',
         find: 'const newestFirst = segments.toReversed()',
         replace: 'const newestFirst = [...segments]',
       },
-      { file: 'src/log/log-truncator.ts', find: 'filled.toReversed().map(', replace: 'filled.map(' },
+      {
+        file: 'src/log/operations/truncate/log-truncator.ts',
+        find: 'filled.toReversed().map(',
+        replace: 'filled.map(',
+      },
     ],
   },
   {
@@ -782,7 +796,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     tests: ['test/log/turns.long.test.ts'],
     patches: [
       {
-        file: 'src/log/truncate/truncation.ts',
+        file: 'src/log/operations/truncate/truncation.ts',
         find: 'await log.inSlices(this.#run(target), ALL_CHANGES, isWanted)',
         replace: 'runAtOnce(this.#run(target))',
       },
@@ -808,7 +822,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--cleanup'],
     patches: [
       {
-        file: 'src/log/cleaner/compaction.ts',
+        file: 'src/log/operations/compact/compaction.ts',
         find: 'await this.#flusher.flushNames()\n    reader.ensureUnchanged()\n    this.#log.compactedTo',
         replace: 'reader.ensureUnchanged()\n    this.#log.compactedTo',
       },
@@ -820,7 +834,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     simulatorFlags: ['--cleanup'],
     patches: [
       {
-        file: 'src/log/cleaner/batch-filter.ts',
+        file: 'src/log/operations/compact/batch-filter.ts',
         find: 'offset >= keys.get(bytes, start, end)',
         replace: 'offset > keys.get(bytes, start, end)',
       },
@@ -830,13 +844,19 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'compacted-segment-not-synced',
     breaks: 'a compacted segment is synced before it replaces others',
     simulatorFlags: ['--crash-points'],
-    patches: [{ file: 'src/log/cleaner/compaction.ts', find: 'await target.flush(true)', replace: '' }],
+    patches: [{ file: 'src/log/operations/compact/compaction.ts', find: 'await target.flush(true)', replace: '' }],
   },
   {
     name: 'replaced-before-renamed',
     breaks: 'segments are removed only when the compacted one has its .swap name, with which a start completes it',
     simulatorFlags: ['--crash-points'],
-    patches: [{ file: 'src/log/log-truncator.ts', find: 'compacted.renameTo(SWAP_SUFFIX)\n', replace: '\n' }],
+    patches: [
+      {
+        file: 'src/log/operations/truncate/log-truncator.ts',
+        find: 'compacted.renameTo(SWAP_SUFFIX)\n',
+        replace: '\n',
+      },
+    ],
   },
   {
     name: 'records-not-synced',

@@ -18,9 +18,9 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     breaks: 'a search by time skips no record',
     tests: ONE_LOG,
     patches: [
-      { file: 'src/log/read/log-reader.ts', find: 'if (segment.baseOffset < from) continue', replace: '' },
+      { file: 'src/log/operations/read/log-reader.ts', find: 'if (segment.baseOffset < from) continue', replace: '' },
       {
-        file: 'src/log/read/log-reader.ts',
+        file: 'src/log/operations/read/log-reader.ts',
         find: 'candidates.some((segment) => segment.hasChangedSince(mark))',
         replace: 'false',
       },

@@ -9,11 +9,11 @@ import { listed } from '../../base/words.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
+import { CompactionCancelled } from '../operations/compact/batch-reader.ts'
+import type { CompactionPlan } from '../operations/compact/compaction.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 import { isCompacted, segmentBytes } from '../topic-config.ts'
-import { CompactionCancelled } from './batch-reader.ts'
-import type { CompactionPlan } from './compaction.ts'
 
 /**
  * How long the cleaner normally works before it yields to the event loop. The time is kept short, because incoming

@@ -12,7 +12,7 @@ import { futureDirName, NAME_PROBLEMS, partitionDirName } from '../file-names.ts
 import type { DiskWork } from '../files/disk-work.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
-import { NO_REMOTE_LOGS, type RemoteLogs } from '../remote/remote-logs.ts'
+import { NO_REMOTE_LOGS, type RemoteLogs } from '../operations/remote/remote-logs.ts'
 import { createLogEnvironment, type LogEnvironment } from '../shared/environment.ts'
 import { readSegmentEnds, type SegmentEnds } from '../shared/own-segments.ts'
 import { writerOf } from '../shared/space/volume.ts'

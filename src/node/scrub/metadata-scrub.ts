@@ -1,7 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
-import { type LogScrubOptions, scrubLog } from '../../log/scrub/log-scrub.ts'
-import { reread } from '../../log/scrub/reread.ts'
+import { type LogScrubOptions, scrubLog } from '../../log/operations/scrub/log-scrub.ts'
+import { reread } from '../../log/operations/scrub/reread.ts'
 import type { MetadataDamage } from '../../quorum/damage/metadata-damage.ts'
 import type { MetadataQuorum } from '../../quorum/metadata-quorum.ts'
 

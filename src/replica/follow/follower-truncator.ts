@@ -1,7 +1,7 @@
 import { type ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
+import type { TruncationTarget } from '../../log/operations/truncate/truncation.ts'
 import { isCompacted } from '../../log/topic-config.ts'
-import type { TruncationTarget } from '../../log/truncate/truncation.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
+import type { TruncationTarget } from '../../log/operations/truncate/truncation.ts'
 import type { SetAsideReason } from '../../log/shared/set-aside.ts'
-import type { TruncationTarget } from '../../log/truncate/truncation.ts'
 
 /** The information about a follower's log that is needed to decide where to truncate the log. */
 export interface FollowerLog {

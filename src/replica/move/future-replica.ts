@@ -3,9 +3,9 @@ import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
-import type { FetchSlice } from '../../log/read/log-read.ts'
+import type { FetchSlice } from '../../log/operations/read/log-read.ts'
+import type { TruncationOptions, TruncationTarget } from '../../log/operations/truncate/truncation.ts'
 import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
-import type { TruncationOptions, TruncationTarget } from '../../log/truncate/truncation.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
 import {
   type Truncation,

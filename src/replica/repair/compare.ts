@@ -11,8 +11,8 @@ import {
   type Fingerprint,
   fingerprintOf,
   type StoredFingerprint,
-} from '../../log/scrub/digest.ts'
-import type { Pace } from '../../log/scrub/pace.ts'
+} from '../../log/operations/scrub/digest.ts'
+import type { Pace } from '../../log/operations/scrub/pace.ts'
 import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Stretch } from '../../log/segment/scan-segment.ts'
 import type { Segment } from '../../log/segment/segment.ts'

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type Digest, digestOf } from '../../log/scrub/digest.ts'
+import { type Digest, digestOf } from '../../log/operations/scrub/digest.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition } from '../partition.ts'
 

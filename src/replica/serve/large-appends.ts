@@ -7,7 +7,7 @@ import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
-import type { CheckedRecords } from '../../log/record-checks.ts'
+import type { CheckedRecords } from '../../log/operations/append/record-checks.ts'
 import type { Partition } from '../partition.ts'
 
 type Check = Steps<CheckedRecords>

@@ -3,7 +3,7 @@
 
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { assert } from '../../base/assert.ts'
-import type { RemoteHistory } from '../../log/remote/remote-part.ts'
+import type { RemoteHistory } from '../../log/operations/remote/remote-part.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { isLoss } from '../failures.ts'

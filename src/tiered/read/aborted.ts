@@ -1,5 +1,5 @@
 import type { Log } from '../../log/log.ts'
-import type { AbortedTransaction } from '../../log/read/log-read.ts'
+import type { AbortedTransaction } from '../../log/operations/read/log-read.ts'
 import { type AbortedTxn, abortsFrom } from '../../log/segment/indexes/txn-index.ts'
 import { unreadable } from '../../log/state/damage/log-damage.ts'
 import { pieceAt } from '../metadata/lineage.ts'

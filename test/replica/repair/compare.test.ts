@@ -1,6 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { Digest } from '../../../src/log/scrub/digest.ts'
+import type { Digest } from '../../../src/log/operations/scrub/digest.ts'
 import { compareReplicas } from '../../../src/replica/repair/compare.ts'
 import { replicasWith } from './replicas.ts'
 

@@ -5,7 +5,7 @@ import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { DiskError } from '../../../src/base/disk.ts'
-import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
+import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { TaskQueue } from '../../../src/base/task-queue.ts'
-import { digestOf } from '../../../src/log/scrub/digest.ts'
+import { digestOf } from '../../../src/log/operations/scrub/digest.ts'
 import type { PartitionAnswer } from '../../../src/replica/ports.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'
 import { storedAt, World } from '../world.ts'

@@ -1,0 +1,106 @@
+import type { BatchView } from '../../../../protocol/records/batch.ts'
+import { emptyBatchLike } from '../../../../protocol/records/build.ts'
+import { filterRecords } from '../../../../protocol/records/filter.ts'
+import type { RecordView } from '../../../../protocol/records/record-view.ts'
+import { walkRecords } from '../../../../protocol/records/walk.ts'
+import type { Steps } from '../../../../protocol/steps.ts'
+import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
+import type { KeyOffsets } from './key-offsets.ts'
+import type { TransactionTracker } from './transaction-tracker.ts'
+
+export interface FilterOptions {
+  readonly keys: KeyOffsets
+  /** Compaction has built its key-to-offset map up to this offset. All records from here on are kept. */
+  readonly keysEnd: number
+  readonly transactions: TransactionTracker
+  readonly producers: ReadonlyMap<number, ProducerEntry>
+  /**
+   * The end offset of the range being compacted. To preserve this offset in the log, a v2 batch that ends here is kept
+   * even if it loses all its records.
+   */
+  readonly end: number
+  readonly nowMs: number
+  /** How long tombstones and transaction markers are kept (`delete.retention.ms`). */
+  readonly deleteRetentionMs: number
+  /**
+   * Whether compaction may remove expired tombstones and transaction markers. If false, they are kept even after their
+   * retention time.
+   */
+  readonly mayPurge: boolean
+  /** Called with the end offset of each batch from which a tombstone or transaction marker is removed. */
+  onPurged(offset: number): void
+}
+
+/**
+ * Compacts one batch. Returns the bytes to keep, or undefined to drop the batch.
+ * Removing a tombstone takes two compactions, so that slow consumers can still see the tombstone (KIP-534). The first
+ * compaction stamps the batch with an expiry time, called the delete horizon. A compaction after that time removes the
+ * tombstone. A transaction marker is removed in the same way once the transaction's records are gone.
+ * Only v2 batches can store a delete horizon, so older formats are converted (KIP-724).
+ */
+export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
+  const canDiscard = options.transactions.canDiscard(batch)
+  const mustStay = isLastOfProducer(batch, options.producers) || batch.nextOffset === options.end
+  const isDue = options.mayPurge && batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
+  if (canDiscard && isDue && batch.isControl && batch.recordCount > 0) options.onPurged(batch.nextOffset)
+  if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
+  const stays = (record: RecordView): boolean => {
+    if (batch.isControl || record.offset >= options.keysEnd) return true
+    return isNewest(record, options.keys) && (record.hasValue || !isDue)
+  }
+  let kept = 0
+  let keepsTombstone = false
+  const count = (record: RecordView): void => {
+    if (!stays(record)) {
+      if (!record.hasValue && isDue) options.onPurged(batch.nextOffset)
+      return
+    }
+    kept++
+    keepsTombstone ||= !record.hasValue
+  }
+  if (isDue || !isSuperseded(batch, options)) yield* walkRecords(batch, count)
+  if (kept === 0) return mustStay && batch.magic === 2 ? emptyBatchLike(batch) : undefined
+  const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
+  const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
+  if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
+  return yield* filterRecords(batch, stays, { deleteHorizonMs })
+}
+
+/**
+ * A quick check for whether a whole batch can be dropped without decoding it. Returns true if all its records are known
+ * to be superseded by newer records with the same keys.
+ */
+function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boolean {
+  if (batch.magic !== 2 || batch.isControl || batch.lastOffset >= keysEnd) return false
+  return !keys.mayHaveNewest(batch.baseOffset, batch.lastOffset)
+}
+
+/**
+ * Returns whether the record is the newest one with its key in the range that is being compacted. Returns false for a
+ * record without a key, so that compaction removes it.
+ */
+function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: RecordView, keys: KeyOffsets): boolean {
+  return bytes !== null && offset >= keys.get(bytes, start, end)
+}
+
+/**
+ * Returns the delete horizon: the time from which tombstones may be removed. The horizon must be exact, because record
+ * timestamps are stored relative to it. So if the horizon exceeds the largest safe integer, this function returns
+ * undefined, and the tombstones are kept forever.
+ */
+function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefined {
+  const horizonMs = nowMs + deleteRetentionMs
+  return Number.isSafeInteger(horizonMs) ? horizonMs : undefined
+}
+
+/**
+ * Returns whether compaction must keep this batch so that the producer's state can be rebuilt after a restart. Normally
+ * the producer's last data batch is kept. If the producer has no data batches, a transaction marker with the producer's
+ * current epoch is kept instead.
+ */
+function isLastOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
+  const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined
+  if (producer === undefined) return false
+  if (producer.lastOffset >= 0) return batch.lastOffset === producer.lastOffset
+  return batch.isControl && batch.producerEpoch === producer.epoch
+}

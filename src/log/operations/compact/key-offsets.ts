@@ -1,0 +1,126 @@
+import type { Slices } from '../../../base/slices.ts'
+import { KeyHash } from './key-hash.ts'
+
+/** The memory needed for each key, which is stored as a 128-bit hash plus an offset. */
+const BYTES_PER_KEY = 24
+const GROUP_OFFSETS = 16
+const MAX_GROUPS = 4 * 1024 * 1024
+/** Usual size of a page of memory. */
+const PAGE_BYTES = 4096
+
+/**
+ * A fixed-size table that maps each record key to its newest offset. As in Apache Kafka, it stores only hashes of the
+ * keys. The hashes have 128 bits, so accidental collisions are negligible. The hash function uses a secret, so clients
+ * cannot craft collisions.
+ */
+export class KeyOffsets {
+  readonly #slots: number
+  readonly #maxKeys: number
+  readonly #hashes: Int32Array
+  /** For each slot, the key's newest offset plus 1. A free slot holds 0. */
+  readonly #offsets: Float64Array
+  readonly #hash: KeyHash
+  /**
+   * The log's offsets are divided into ranges of equal size. For each range, this counts the records that are the
+   * newest for their key.
+   */
+  readonly #newest: Uint8Array
+  #firstOffset = -1
+  #count = 0
+
+  /**
+   * Creates an empty hash table that maps record keys to offsets. The key hashes and offsets take at most `maxBytes` of
+   * memory.
+   * @param records the maximum number of keys that will be added; a small number saves memory
+   * @param loadFactor the fraction of the table's slots that may be filled
+   * @param secret 16 random bytes that seed the hash function
+   */
+  constructor(
+    { records, maxBytes, loadFactor }: { records: number; maxBytes: number; loadFactor: number },
+    secret: Buffer,
+  ) {
+    this.#hash = new KeyHash(secret)
+    this.#slots = Math.max(2, Math.min(Math.floor(maxBytes / BYTES_PER_KEY), Math.ceil(records / loadFactor) + 1))
+    this.#maxKeys = Math.max(1, Math.min(Math.floor(this.#slots * loadFactor), this.#slots - 1))
+    this.#hashes = new Int32Array(4 * this.#slots)
+    this.#offsets = new Float64Array(this.#slots)
+    this.#newest = new Uint8Array(Math.min(Math.ceil(records / GROUP_OFFSETS), MAX_GROUPS))
+  }
+
+  /**
+   * Warms up the hash table by touching each of its memory pages, with pauses for other work. The first access to a
+   * page is slow. In a cold table, even a small batch of keys would hit enough new pages to block the event loop.
+   */
+  async usePages(slices: Pick<Slices, 'isOver' | 'rest'>): Promise<void> {
+    for (let slot = 0; slot < this.#slots; slot += PAGE_BYTES / (4 * Int32Array.BYTES_PER_ELEMENT)) {
+      this.#hashes[4 * slot] = 0
+      this.#offsets[slot] = 0
+      if (slices.isOver) await slices.rest()
+    }
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /**
+   * Stores `offset` as the newest offset of a key. The key is `bytes.subarray(start, end)`. Returns false if the table
+   * is full, even if it already contains the key.
+   */
+  set(offset: number, bytes: Buffer, start = 0, end = bytes.length): boolean {
+    if (this.#count >= this.#maxKeys) return false
+    const slot = this.#find(bytes, start, end)
+    if (this.#offsets[slot] === 0) {
+      this.#hashes.set(this.#hash.words, 4 * slot)
+      this.#count++
+    } else {
+      this.#countNewest(this.#offsets[slot]! - 1, -1)
+    }
+    if (this.#firstOffset < 0) this.#firstOffset = offset
+    this.#countNewest(offset, 1)
+    this.#offsets[slot] = offset + 1
+    return true
+  }
+
+  /**
+   * Returns false if every record in [first, last] is known to be superseded by a newer one with the same key.
+   * Compaction can then drop the range without decoding it. All keys up to offset `last` must already be in this table.
+   */
+  mayHaveNewest(first: number, last: number): boolean {
+    if (this.#firstOffset < 0 || first < this.#firstOffset) return true
+    for (let group = this.#groupOf(first); group <= this.#groupOf(last); group++) {
+      if (group >= this.#newest.length || this.#newest[group]! > 0) return true
+    }
+    return false
+  }
+
+  #groupOf(offset: number): number {
+    return Math.floor((offset - this.#firstOffset) / GROUP_OFFSETS)
+  }
+
+  #countNewest(offset: number, change: number): void {
+    const group = this.#groupOf(offset)
+    if (group < this.#newest.length) this.#newest[group]! += change
+  }
+
+  /** Returns the newest offset of a key, or -1 for an unknown key. */
+  get(bytes: Buffer, start = 0, end = bytes.length): number {
+    return this.#offsets[this.#find(bytes, start, end)]! - 1
+  }
+
+  /** Returns the slot that holds the key or, for a new key, the free slot where it belongs. */
+  #find(bytes: Buffer, start: number, end: number): number {
+    this.#hash.compute(bytes, start, end)
+    const hash = this.#hash.words
+    const a = hash[0]!
+    let slot = (a & 0x7fffffff) % this.#slots
+    while (this.#offsets[slot] !== 0) {
+      const at = 4 * slot
+      const hashes = this.#hashes
+      if (hashes[at] === a && hashes[at + 1] === hash[1] && hashes[at + 2] === hash[2] && hashes[at + 3] === hash[3])
+        break
+      slot = slot + 1 === this.#slots ? 0 : slot + 1
+    }
+    return slot
+  }
+}

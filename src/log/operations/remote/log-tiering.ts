@@ -1,0 +1,121 @@
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import type { Int64 } from '../../../../protocol/records/integers.ts'
+import { FILE_CHANGES, takeMark } from '../../changes.ts'
+import { runFilesAsync } from '../../files/disk-reader.ts'
+import type { Log } from '../../log.ts'
+import type { LogState } from '../../state/log-state.ts'
+import { intactSnapshot } from '../../state/producers/intact-snapshot.ts'
+import { replayProducers, scratchProducers } from '../../state/replay.ts'
+import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
+import type { LogTruncator } from '../truncate/log-truncator.ts'
+import type { Retention } from '../truncate/retention.ts'
+import type { RemoteLogs } from './remote-logs.ts'
+import { type RemoteHistory, saveRangeAhead } from './remote-part.ts'
+
+/** Connects one log to tiered storage (KIP-405). The first seven methods ask `RemoteLogs`, which describes them. */
+export class LogTiering {
+  readonly #owner: Log
+  readonly #remote: () => RemoteLogs
+  readonly #log: LogState
+  readonly #retention: Retention
+  readonly #truncator: LogTruncator
+
+  constructor(owner: Log, log: LogState, retention: Retention, truncator: LogTruncator, remote: () => RemoteLogs) {
+    this.#remote = remote
+    this.#owner = owner
+    this.#log = log
+    this.#retention = retention
+    this.#truncator = truncator
+  }
+
+  uploadedEnd(): number {
+    return this.#remote().uploadedEnd(this.#owner)
+  }
+
+  refresh(): Promise<void> {
+    return this.#remote().refresh(this.#owner)
+  }
+
+  read(options: ReadOptions): Promise<FetchSlice> {
+    return this.#remote().read(this.#owner, options)
+  }
+
+  offsetForTimestamp(timestamp: Int64, timeoutMs?: number): Promise<FoundRecord | undefined> {
+    return this.#remote().offsetForTimestamp(this.#owner, timestamp, timeoutMs)
+  }
+
+  historyFor(leadership: { readonly leader: number; readonly leaderEpoch: number }): Promise<RemoteHistory> {
+    return this.#remote().historyFor(this.#owner, leadership)
+  }
+
+  compareEnd(): boolean {
+    return this.#remote().compareEnd(this.#owner)
+  }
+
+  noteStart(): Promise<void> {
+    return this.#remote().noteStart(this.#owner)
+  }
+
+  /** Returns the offset below which segments are due to leave the disk. Only a flush saves their leader epochs. */
+  planOffload(maxSegments: number): number {
+    const wanted = this.#log.guard(() => this.#retention.localStart(maxSegments))
+    return Math.min(wanted, this.#owner.recoveryPoint)
+  }
+
+  /** Call it before `offloadBelow`, which then need not block for its syncs. */
+  async expectOffload(offset: number): Promise<void> {
+    const { segments, logStartOffset: from } = this.#log
+    const to = segments.holding(offset)?.baseOffset ?? 0
+    if (to > Math.max(from, segments.first.baseOffset)) await saveRangeAhead(this.#log, { from, to })
+  }
+
+  /** Does the same before retention removes up to `maxSegments` below the log start offset. */
+  async expectRemoval(maxSegments: number): Promise<void> {
+    const { segments, logStartOffset } = this.#log
+    const next = segments.all.slice(1, maxSegments + 1).findLast(({ baseOffset }) => baseOffset <= logStartOffset)
+    if (next !== undefined) await saveRangeAhead(this.#log, { from: next.baseOffset, to: next.baseOffset })
+  }
+
+  /** Removes the segments that end at or below `offset`, whose records stay in the log. Returns their size. */
+  offloadBelow(offset: number): number {
+    const { segments, environment } = this.#log
+    const { isSurplus } = segments.first
+    const count = segments.all.indexOf(segments.holding(offset) ?? segments.first)
+    const bytes = this.#log.guard(() => this.#truncator.removeOldest(count, true))
+    if (isSurplus && bytes > 0) environment.removals.runNow()
+    return bytes
+  }
+
+  /** Returns what a copy of the local segments begins with. */
+  history(): RemoteHistory {
+    const { logStartOffset, localLogStartOffset: offset, epochs, dir } = this.#log
+    const producerSnapshot = this.#log.guard(() => intactSnapshot(this.#log, offset))
+    // Without it, the copy would not know where the transactions begin that it sees aborted.
+    if (producerSnapshot === undefined)
+      throw new ProtocolError(
+        ErrorCode.CORRUPT_MESSAGE,
+        `${dir} lacks the producer snapshot at offset ${offset}; move it when that segment has left the disk`,
+      )
+    return { logStartOffset, offset, epochs: epochs.entries, producerSnapshot }
+  }
+
+  /** Returns the producer state at the base offset of a segment, or undefined if it cannot be derived now. */
+  async producerSnapshot(offset: number): Promise<Buffer | undefined> {
+    return intactSnapshot(this.#log, offset) ?? rebuildSnapshot(this.#log, offset)
+  }
+}
+
+/** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */
+async function rebuildSnapshot(log: LogState, offset: number): Promise<Buffer | undefined> {
+  const mark = takeMark()
+  const scratch = scratchProducers(log, log.producers)
+  try {
+    await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
+    log.ensureOnline()
+    log.damageChanged()
+    if (!log.changes.since(mark, [...FILE_CHANGES, 'damage'])) scratch.writeSnapshot()
+    return intactSnapshot(log, offset)
+  } finally {
+    scratch.release()
+  }
+}

@@ -1,0 +1,207 @@
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
+import type { BatchView } from '../../../../protocol/records/batch.ts'
+import { DiskError } from '../../../base/disk.ts'
+import { takeMark } from '../../changes.ts'
+import type { Reading } from '../../files/disk-reader.ts'
+import type { Stretch } from '../../segment/scan-segment.ts'
+import type { Segment } from '../../segment/segment.ts'
+import { SuspectedDamage } from '../../segment/suspected-damage.ts'
+import { fits } from '../../shared/space/volumes.ts'
+import type { AbortChecks } from '../../state/damage/abort-checks.ts'
+import type { CopySource } from '../../state/damage/copies.ts'
+import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
+import type { Job } from '../../state/job-slot.ts'
+import type { LogReader } from '../read/log-reader.ts'
+import type { Pace } from '../scrub/pace.ts'
+import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
+import type { Retention } from '../truncate/retention.ts'
+import { type RepairParts, SegmentRepair } from './segment-repair.ts'
+
+interface Parts extends RepairParts {
+  readonly retention: Retention
+  readonly reader: LogReader
+}
+
+const NO_COPIES: CopySource = { read: async (_, end) => ({ batches: [], next: end, isMissing: true }) }
+
+/** Finds the damage of a log, and replaces it with copies (ADR 23). One repair of a log runs at a time. */
+export class Repair {
+  readonly #parts: Parts
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** The first offset that is known to be damaged or lost, if there is one. */
+  get holeOffset(): number | undefined {
+    return this.#parts.log.damage.ranges[0]?.start
+  }
+
+  /** Returns whether the log has cut this batch off, and has had another one in its place. */
+  hasReplaced(batch: BatchView): boolean {
+    return this.#parts.log.truncated?.wasReplaced(batch) ?? false
+  }
+
+  /** Returns a promise if the leader epochs around `offset` may be damaged. Judge a divergence there anew after it. */
+  checkEpochsAt(offset: number): Promise<void> | undefined {
+    const { log, examiner } = this.#parts
+    log.ensureOnline()
+    return log.guard(() => examiner.checkEpochsAt(offset))
+  }
+
+  /** Returns whether a gap that is now filled was no damage, but the work of compaction or retention. */
+  wasLegal({ mayBeCompacted, mayBeExpired, end }: DamagedRange): boolean {
+    const { log, retention } = this.#parts
+    return mayBeCompacted || (mayBeExpired && log.guard(() => retention.keepsNothingBelow(end)))
+  }
+
+  /** Reads the oldest segment if retention does not trust its time index. Returns undefined otherwise. */
+  readDoubtfulAge(): Promise<void> | undefined {
+    const { log, retention, reader } = this.#parts
+    return log.guard(() => retention.awaitsAge) ? reader.readAge(log.segments.first) : undefined
+  }
+
+  /** Runs a read on each segment that holds a part of the range. @throws ProtocolError if it is damaged or changes */
+  async readIntact({ start, end }: Offsets, read: (segment: Segment) => Reading<void>): Promise<void> {
+    const { log, examiner } = this.#parts
+    const mark = takeMark()
+    const segments = log.segments.from(start).filter(({ baseOffset }) => baseOffset < end)
+    const ensureUnchanged = (): void => {
+      log.ensureOnline()
+      const damaged = log.damage.ranges.find((range) => range.start < end && start < range.end)
+      if (damaged !== undefined) throw unreadable(damaged)
+      if (log.changes.since(mark, ['rename']) || segments.some((segment) => segment.hasChangedSince(mark)))
+        throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `${log.dir} has changed meanwhile`)
+    }
+    for (const segment of segments) {
+      ensureUnchanged()
+      try {
+        await segment.readAsync(read(segment))
+      } catch (error) {
+        ensureUnchanged()
+        if (error instanceof SuspectedDamage) await examiner.examine(segment)
+        throw error
+      }
+    }
+    ensureUnchanged()
+  }
+
+  /** Counts valid batches as damage, because the other replicas have other records there. A scan forgets that. */
+  disown(segment: Segment, stretches: readonly Stretch[]): void {
+    const { log, roller } = this.#parts
+    if (log.isClosed || segment.isRemoved || !segment.damage.isEmpty) return
+    if (segment === log.segments.active) log.guard(() => roller.roll(log.logEndOffset))
+    segment.damage.set(stretches)
+    log.tail.releaseBelow(log.segments.next(segment)!.baseOffset)
+    log.damageChanged()
+  }
+
+  scrub(segment: Segment, pace: Pace, aborts: AbortChecks): Promise<Flaw | undefined> {
+    return new SegmentScrub(this.#parts.log, segment, pace, aborts).run(this.#parts.examiner)
+  }
+
+  /** Writes a segment anew from its own records, with new indexes. It throws as `run` does. */
+  rewrite(segment: Segment): Promise<void> {
+    const { log, roller, flusher } = this.#parts
+    return this.#inSlot(async (job) => {
+      if (segment.isRemoved) return
+      // The transaction index needs every batch since the last producer snapshot.
+      const replayed = log.producers.snapshots.latest(segment.baseOffset) ?? 0
+      const missing = log.damage.ranges.find(({ start, end }) => end > replayed && start < segment.baseOffset)
+      if (missing !== undefined) throw unreadable(missing)
+      this.#ensureRoom([segment])
+      if (segment === log.segments.active) log.guard(() => roller.roll(log.logEndOffset))
+      await flusher.flush(log.segments.active.baseOffset)
+      await new SegmentRepair(this.#parts, segment, NO_COPIES, job).run()
+      await flusher.flushNames()
+    })
+  }
+
+  async #inSlot(work: (job: Job) => Promise<void>): Promise<void> {
+    const { log } = this.#parts
+    // The caller may be in the middle of a read, and a repair may begin with a roll.
+    await Promise.resolve()
+    await log.slot.run('repair', (job) => {
+      log.ensureOnline()
+      return work(job)
+    })
+  }
+
+  /** Scans a segment, so that the log knows all its damage. */
+  examine(segment: Segment): Promise<void> {
+    return this.#parts.examiner.examine(segment)
+  }
+
+  /** Scans the segments that begin below `offset`, so that the log knows all their damage. */
+  async examineBelow(offset: number): Promise<void> {
+    const { log, examiner } = this.#parts
+    for (const segment of log.segments.all.filter(({ baseOffset }) => baseOffset < offset))
+      await examiner.examine(segment)
+  }
+
+  /** Lists the gaps that may be the work of compaction as legal. */
+  acceptCompactedGaps(): void {
+    const { log } = this.#parts
+    const accepted = log.damage.ranges.filter(({ mayBeCompacted }) => mayBeCompacted)
+    if (accepted.length === 0) return
+    for (const { start, end } of accepted) {
+      const segment = log.segments.holding(start)!
+      log.gaps.allow({ from: segment.damage.last!.start, to: end })
+      segment.damage.dropLast()
+    }
+    log.damageChanged()
+    log.guard(() => log.gaps.saveNow())
+  }
+
+  /**
+   * Rewrites the segments that hold `ranges`. Offsets that the source lacks stay damaged.
+   *
+   * @throws ProtocolError if the log was truncated, moved or closed meanwhile, or if more damage was found
+   * @throws DiskError if the disk fails
+   */
+  run(source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+    return this.#inSlot((job) => this.#replace(job, source, ranges))
+  }
+
+  async #replace(job: Job, source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+    const { log, roller, flusher } = this.#parts
+    const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
+    if (damaged.size === 0) return
+    this.#ensureRoom(source.readReference === undefined ? [...damaged] : log.segments.all)
+    const { active } = log.segments
+    const mustClose = damaged.has(active) || log.producers.isPartial || source.readReference !== undefined
+    if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
+    // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
+    log.compactedTo &&= log.logStartOffset
+    this.#parts.onUncompacted()
+    const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
+    await flusher.flush(log.segments.active.baseOffset)
+    for (const first of order) {
+      for (let segment: Segment | undefined = first; segment !== undefined; )
+        segment = await new SegmentRepair(this.#parts, segment, source, job).run()
+    }
+    await flusher.flushNames()
+    if (!log.isClosed) log.damageChanged()
+  }
+
+  /** A repair that filled the disk would make the appends of healthy logs fail. Replaced files stay for a while. */
+  #ensureRoom(segments: readonly Segment[]): void {
+    const { environment, dir } = this.#parts.log
+    const neededBytes = Math.ceil(1.25 * segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
+    if (!fits(environment, dir, 'replica', neededBytes))
+      throw new DiskError('ENOSPC', `the disk of ${dir} has too little free space to write the segments anew`)
+  }
+
+  /**
+   * Replicas compact at different times. A range from another replica may lack a tombstone whose value is still here,
+   * or have a value whose tombstone is gone here. So a compacted log takes all closed segments from that replica. The
+   * damaged ones come last: until then the log is not compacted, and a restart begins the repair again.
+   */
+  #wholeLog(damaged: ReadonlySet<Segment>): Segment[] {
+    const { log } = this.#parts
+    log.purged(log.logEndOffset)
+    const closed = log.segments.from(log.logStartOffset).slice(0, -1)
+    return [...closed.filter((segment) => !damaged.has(segment)), ...damaged]
+  }
+}

@@ -1,0 +1,104 @@
+import t from 'tap'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { BatchField } from '../../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../../protocol/records/build.ts'
+import { DiskError } from '../../../../src/base/disk.ts'
+import { batch, batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, threeSegments } from '../../world.ts'
+
+const CORRUPT = { code: ErrorCode.CORRUPT_MESSAGE }
+const read = async ({ log }: LogWorld, offset: number) =>
+  log.read({ offset, maxBytes: 200, upTo: log.logEndOffset, minOneBatch: true })
+
+t.test('a search by time finds the first match among the records that are not deleted', async (t) => {
+  const w = new LogWorld()
+  const segments = [[[9], [1], [8, 2], [3]], [[4], [7]], [[9]]]
+  for (const segment of segments) {
+    for (const times of segment)
+      w.append(buildBatch({ records: times.map((timestamp) => ({ timestamp, key: null, value: null })) }))
+    w.log.roll()
+  }
+  const times = segments.flat(2)
+  for (const start of times.keys()) {
+    w.log.advanceLogStart(start)
+    const found = await Promise.all(times.map((time) => w.log.offsetForTimestamp(time)))
+    t.same(
+      found.map((one) => one?.offset),
+      times.map((time) => times.findIndex((other, at) => at >= start && other >= time)),
+      `from ${start}`,
+    )
+  }
+})
+
+t.test('the largest timestamp is found after a restart, also if a time index has a bad block', async (t) => {
+  for (const bad of [undefined, { start: 0, end: 12 }]) {
+    const w = await threeSegments()
+    w.log.roll()
+    w.append(batch())
+    await w.log.close()
+    w.disk.failReads(w.log.segments[2]!.timeIndex.path, bad)
+    t.match(await w.open({ clean: true }).maxTimestamp(), { offset: 8, timestamp: NOW_MS + 8 })
+  }
+})
+
+t.test('a search for the largest timestamp begins again if its segment is truncated or removed', async (t) => {
+  for (const end of [8, 5]) {
+    const { log } = await threeSegments()
+    const search = log.maxTimestamp()
+    cutAtOnce(log, end)
+    t.equal((await search)?.offset, end - 1)
+  }
+})
+
+t.test('a search by time does not pass over a damaged batch that may match', async (t) => {
+  const { log, disk } = await threeSegments()
+  flipBit(disk, log.segments[1]!.path, 300)
+  await t.rejects(log.offsetForTimestamp(NOW_MS + 4), CORRUPT)
+})
+
+t.test('a read that ends with a batch after a gap checks its offset against the next batch', async (t) => {
+  const w = await threeSegments()
+  flipBit(w.disk, w.log.segments[1]!.path, 207)
+  await t.rejects(read(w, 4), CORRUPT)
+  const compacted = new LogWorld()
+  const fetched = [0, 2, 3].map((baseOffset) => batchOf(200, { baseOffset, leaderEpoch: 0 }))
+  compacted.log.appendAsFollower(Buffer.concat(fetched), { leaderEpoch: 0 })
+  compacted.log.write()
+  compacted.forgetTail()
+  t.same((await read(compacted, 1)).records, [fetched[1]])
+})
+
+t.test('a sequential reader is refused at a damaged header', async (t) => {
+  const w = await threeSegments()
+  await read(w, 3)
+  flipBit(w.disk, w.log.segments[1]!.path, 200 + BatchField.MAGIC, 6)
+  await t.rejects(read(w, 4), CORRUPT)
+  t.same(holesOf(w.log), [{ from: 4, to: 5 }])
+})
+
+t.test('a read does not skip damage that a replay finds before or during it', async (t) => {
+  for (const isDuring of [false, true]) {
+    const w = await threeSegments()
+    await read(w, 3)
+    const early = isDuring ? read(w, 4) : undefined
+    w.log.segments[1]!.damage.set([{ from: 200, to: 400, start: 4, end: 5 }])
+    await t.rejects(early ?? read(w, 4), CORRUPT)
+  }
+})
+
+t.test('a failed read takes the log offline, unless its segment or the log has gone meanwhile', async (t) => {
+  const cases: [meanwhile: (w: LogWorld) => unknown, code: string | number][] = [
+    [() => {}, 'EBADF'],
+    [({ log }) => log.removeOldest(1), ErrorCode.OFFSET_OUT_OF_RANGE],
+    [({ log }) => log.abandon(), ErrorCode.NOT_LEADER_OR_FOLLOWER],
+  ]
+  for (const [meanwhile, code] of cases) {
+    const w = await threeSegments()
+    w.environment.files.use(w.log.segments[0]!.path, ({ underlying }) => {
+      underlying.readAsync = () => Promise.reject(new DiskError('EBADF', 'cannot read'))
+    })
+    const reading = read(w, 0)
+    meanwhile(w)
+    await t.rejects(reading, { code })
+    t.same([w.log.failure !== undefined, holesOf(w.log)], [code === 'EBADF', []])
+  }
+})
