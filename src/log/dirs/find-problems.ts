@@ -10,9 +10,6 @@ import { defaultsOf } from '../../base/config.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
-import { CLEAN_SHUTDOWN_FILE } from '../dirs/log-dir.ts'
-import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from '../dirs/stored-dir.ts'
-import { KAFKA_TIERING_DIR, readFacts } from '../dirs/stored-logs.ts'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -42,6 +39,9 @@ import { MAX_SNAPSHOT_BYTES } from '../state/producers/producer-snapshots.ts'
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
 import { isUnsyncedMark } from '../state/side-files/unsynced-marks.ts'
 import { topicConfig } from '../topic-config.ts'
+import { CLEAN_SHUTDOWN_FILE } from './log-dir.ts'
+import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from './stored-dir.ts'
+import { KAFKA_TIERING_DIR, readFacts } from './stored-logs.ts'
 
 export interface Problem {
   /** The name of the file, without its directory. */

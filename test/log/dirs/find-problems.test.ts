@@ -1,6 +1,6 @@
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
-import { findProblems, findSharedProblems } from '../../../src/log/load/find-problems.ts'
+import { findProblems, findSharedProblems } from '../../../src/log/dirs/find-problems.ts'
 import { batch, DIR, LogWorld, NOW_MS } from '../world.ts'
 
 /** Returns a closed log with several segments, indexes, an aborted transaction and a producer snapshot. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { DirLimit } from '../../../src/log/space/dir-limit.ts'
+import { DirLimit } from '../../../src/log/dirs/dir-limit.ts'
 import { configWith, threeSegments } from '../world.ts'
 
 t.test('the limit removes nothing before the topic configs are known', async (t) => {
