@@ -235,6 +235,31 @@ t.test('each folder imports only folders that are listed above it in the table o
   }
 })
 
+/** The files and folders of each layer of src/log, the lowest layer first. */
+const LOG_LAYERS = [...read('ARCHITECTURE.md').matchAll(/^\| \d+ \| (`src\/log\/[^|]+)\|/gm)].map(
+  ([, cell = '']): string[] => cell.match(/src[^`]+/g) ?? [],
+)
+
+function layerViolations(path: string, source: string): string[] {
+  const layerOf = (file: string) => LOG_LAYERS.findIndex((all) => all.some((one) => `${file}/`.startsWith(`${one}/`)))
+  if (layerOf(path) < 0) return [`${path} is in no layer of ARCHITECTURE.md`]
+  return importsOf(source)
+    .map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+    .filter((target) => layerOf(target) > layerOf(path))
+    .map((target) => `${path} imports ${target} from a higher layer`)
+}
+
+t.test('no import in src/log runs to a higher layer, types included', async (t) => {
+  const files = sources.filter((path) => path.startsWith('src/log/'))
+  t.same(
+    files.flatMap((path) => layerViolations(path, read(path))),
+    [],
+  )
+  t.ok(files.filter((path) => posix.dirname(path) === 'src/log').length <= 10, 'at most ten files are in no folder')
+  t.match(layerViolations('src/log/state/a.ts', "import type { Log } from '../log.ts'"), [/a higher layer/])
+  t.match(layerViolations('src/log/states/a.ts', ''), [/in no layer/])
+})
+
 t.test('no circle of imports in src/log has more than nine files, types included', async (t) => {
   const files = sources.filter((path) => path.startsWith('src/log/'))
   const targetsOf = (path: string) =>
