@@ -1,7 +1,7 @@
 import { DiskError as Disk } from '../../base/disk.ts'
 import { NetworkError as Network } from '../../base/network.ts'
 import { ConfigError as Config } from '../../node/config/config-sources.ts'
-import { WaitTimeout as Timeout } from '../../tools/initial-data/local-cluster/waits.ts'
+import { WaitTimeout as Timeout } from '../../tools/local-cluster/waits.ts'
 
 // Exports the package's error classes. Their types are declared again here, so that the published type declarations do
 // not depend on the broker's internal modules.

@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.ts'
 import { endOfTurn, type Timers } from '../../base/time.ts'
-import type { ClusterView, FaultyNodes } from '../../tools/initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView, FaultyNodes } from '../../tools/local-cluster/cluster-view.ts'
 import {
   anyPartition,
   backlogOf,
@@ -9,7 +9,7 @@ import {
   lateBroker,
   lateForReplacement,
   type PartitionFilter,
-} from '../../tools/initial-data/local-cluster/readiness.ts'
+} from '../../tools/local-cluster/readiness.ts'
 import type { ClusterMember } from './cluster-member.ts'
 import type { NodeLinks } from './node-links.ts'
 

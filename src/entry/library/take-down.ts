@@ -1,6 +1,6 @@
 // With controllers of their own, a test's kill or stop of a broker has the same outcome at any speed of the machine.
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import type { ClusterView } from '../../tools/initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView } from '../../tools/local-cluster/cluster-view.ts'
 
 /** Twice the default of `replica.fetch.wait.max.ms`. An isolated follower never answers. */
 const FETCHED_WITHIN_MS = 1000

@@ -1,12 +1,12 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Faults } from '../../api/faults/fault.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
-import { applied } from '../initial-data/local-cluster/cluster-admin.ts'
-import { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
-import { Waits } from '../initial-data/local-cluster/waits.ts'
 import type { RunningNode } from '../instruments/controls.ts'
 import { brokersOf, memberOf } from '../instruments/members.ts'
 import type { ObservedCluster } from '../instruments/observed-cluster.ts'
+import { applied } from '../local-cluster/cluster-admin.ts'
+import { ClusterView } from '../local-cluster/cluster-view.ts'
+import { Waits } from '../local-cluster/waits.ts'
 
 const LOOK_AGAIN_MS = 50
 /** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */

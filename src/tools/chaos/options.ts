@@ -1,6 +1,6 @@
 import { durationMs } from '../../base/duration.ts'
 import type { Random } from '../../base/random.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { ChaosOptions } from './controls.ts'
 import { type FeedSource, feedSource } from './feed-source.ts'
 import {

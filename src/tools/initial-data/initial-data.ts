@@ -2,10 +2,10 @@ import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 import type { NodeSetup } from '../../node/config/options.ts'
+import { prepareRegistry } from '../local-cluster/cluster-admin.ts'
+import { ClusterView } from '../local-cluster/cluster-view.ts'
+import { Waits } from '../local-cluster/waits.ts'
 import { type Backup, refuseUnfinishedLoad } from './backup.ts'
-import { prepareRegistry } from './local-cluster/cluster-admin.ts'
-import { ClusterView } from './local-cluster/cluster-view.ts'
-import { Waits } from './local-cluster/waits.ts'
 import { writeSeeds } from './seeds.ts'
 
 /**

@@ -12,11 +12,11 @@ import type { PlannedTopic, RestoreChoices, RestorePlan } from '../../tiered/res
 import type { Tail } from '../../tiered/restore/restore.ts'
 import type { Client } from '../client/client.ts'
 import type { Dump } from '../dump/reader.ts'
+import { applied } from '../local-cluster/cluster-admin.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import { FillError, fillPartition } from '../local-cluster/fill-partition.ts'
 import { clientOf, releaseClients } from './load-dump/load-client.ts'
 import { withLocalLeaders } from './load-dump/local-leaders.ts'
-import { applied } from './local-cluster/cluster-admin.ts'
-import type { ClusterView } from './local-cluster/cluster-view.ts'
-import { FillError, fillPartition } from './local-cluster/fill-partition.ts'
 
 /** The load of a dump that follows a restore. */
 export interface ComingLoad {

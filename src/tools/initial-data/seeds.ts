@@ -5,9 +5,9 @@ import type { Logger } from '../../base/logger.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { isDeleted, type TopicConfig } from '../../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
-import type { ClusterView } from './local-cluster/cluster-view.ts'
-import { inSteps, recordsToWrite } from './local-cluster/given-records.ts'
-import { prepareWrite, type Write } from './local-cluster/produce.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import { inSteps, recordsToWrite } from '../local-cluster/given-records.ts'
+import { prepareWrite, type Write } from '../local-cluster/produce.ts'
 
 /** A topic to create, together with the initial records that are written to it at startup and after each reset. */
 interface SeededTopic extends TopicToCreate {

@@ -4,8 +4,8 @@ import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { TransactionDescription } from '../../coordinator/transaction/ports.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import { transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
-import type { Subject } from '../initial-data/local-cluster/waits.ts'
+import { transactionsOf } from '../local-cluster/cluster-view.ts'
+import type { Subject } from '../local-cluster/waits.ts'
 import type {
   Activity,
   ConnectedClient,

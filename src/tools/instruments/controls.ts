@@ -10,7 +10,7 @@ import type {
   ProducedRecord,
   StoredMessage,
   WaitOptions,
-} from '../initial-data/local-cluster/types.ts'
+} from '../local-cluster/types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
 // with the package, and so are the types that they import. So the file must not import the broker's implementation.

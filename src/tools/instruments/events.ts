@@ -6,7 +6,7 @@ import { lineOf } from '../../journal/line.ts'
 import { JournalMerge } from '../../journal/merge.ts'
 import { writesFirst } from '../../journal/order.ts'
 import { EVENT_KINDS, textOf } from '../../journal/text.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { EventSelection, SeenEvent } from './controls.ts'
 import type { NodePages } from './journals.ts'
 

@@ -9,9 +9,9 @@ import { Client, type Transport } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
 import { FINDING_KINDS, type Finding, type FindingKind, published } from '../findings/finding.ts'
-import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
-import { transportTo } from '../initial-data/local-cluster/local-connection.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import { transportTo } from '../local-cluster/local-connection.ts'
+import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { FindingsOptions } from './controls.ts'
 
 /** How long to wait for a coordinator that is being elected or is loading its state. */

@@ -1,8 +1,8 @@
 import type { Positions } from '../../api/activity/positions.ts'
 import type { GroupInfo } from '../client/group-types.ts'
-import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
-import { findGroup, groupsWithMembers } from '../initial-data/local-cluster/groups.ts'
-import { type Cause, checkNames, checkOptionNames, WaitTimeout, wordsOf } from '../initial-data/local-cluster/waits.ts'
+import { type ClusterView, withRefusal } from '../local-cluster/cluster-view.ts'
+import { findGroup, groupsWithMembers } from '../local-cluster/groups.ts'
+import { type Cause, checkNames, checkOptionNames, WaitTimeout, wordsOf } from '../local-cluster/waits.ts'
 import {
   GroupProgress,
   type GroupSources,

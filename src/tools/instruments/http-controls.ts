@@ -4,7 +4,7 @@ import { longJsonReply } from '../../http/long-reply.ts'
 import { openApiOf } from '../../http/openapi.ts'
 import { jsonReply, type Route, type RouteTable, statusOf } from '../../http/routes.ts'
 import { VERSION } from '../../node/version.ts'
-import { WaitTimeout } from '../initial-data/local-cluster/waits.ts'
+import { WaitTimeout } from '../local-cluster/waits.ts'
 import { ALL_ROUTES, type ControlEndpoint, type Controlled } from './http-routes.ts'
 import { SCHEMAS } from './http-schemas.ts'
 

@@ -9,7 +9,7 @@ import { type InputOf, optional, required } from '../../http/fields.ts'
 import { PagedList } from '../../http/long-reply.ts'
 import { list } from '../../http/shape.ts'
 import type { FindingKind } from '../findings/finding.ts'
-import { DEFAULT_TIMEOUT_MS } from '../initial-data/local-cluster/waits.ts'
+import { DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
 import type {

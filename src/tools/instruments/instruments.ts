@@ -10,17 +10,17 @@ import { endOfTurn } from '../../base/time.ts'
 import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
-import { moveLeader, replaceTopics } from '../initial-data/local-cluster/cluster-admin.ts'
-import { ClusterView, type FaultyNodes } from '../initial-data/local-cluster/cluster-view.ts'
-import { produce } from '../initial-data/local-cluster/produce.ts'
+import { moveLeader, replaceTopics } from '../local-cluster/cluster-admin.ts'
+import { ClusterView, type FaultyNodes } from '../local-cluster/cluster-view.ts'
+import { produce } from '../local-cluster/produce.ts'
 import {
   CAUGHT_UP_WITHIN_MS,
   coordinatorsReady,
   isUnthrottled,
   lateBroker,
   lateForReplacement,
-} from '../initial-data/local-cluster/readiness.ts'
-import { checkOptionNames, Waits } from '../initial-data/local-cluster/waits.ts'
+} from '../local-cluster/readiness.ts'
+import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import { goneServices } from './application/departed-groups.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'

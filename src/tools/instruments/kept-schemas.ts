@@ -4,8 +4,8 @@ import { ValueError } from '../../registry/formats/schema.ts'
 import type { RecordCodec } from '../../registry/records/codec.ts'
 import { type RecordPart, schemaHeader } from '../../registry/records/framing.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
-import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
-import { asRangeError, encodedRecords } from '../initial-data/local-cluster/framed-records.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import { asRangeError, encodedRecords } from '../local-cluster/framed-records.ts'
 
 const LOOKUP_ATTEMPTS = 20
 const LOOK_AGAIN_MS = 500

@@ -1,8 +1,8 @@
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { type ClusterView, withRefusal } from '../initial-data/local-cluster/cluster-view.ts'
-import { codecOf, decodedMessages } from '../initial-data/local-cluster/framed-records.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import { type ClusterView, withRefusal } from '../local-cluster/cluster-view.ts'
+import { codecOf, decodedMessages } from '../local-cluster/framed-records.ts'
+import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from './controls.ts'
 import { committedPages, countCommitted } from './messages.ts'
 

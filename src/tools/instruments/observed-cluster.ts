@@ -2,7 +2,7 @@ import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Facts } from '../../api/witness/facts.ts'
 import type { System } from '../../base/ports.ts'
 import type { AppendListener } from '../../replica/types.ts'
-import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
 import type { Journals } from './journals.ts'
 

@@ -1,6 +1,6 @@
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
-import type { ClusterView } from '../initial-data/local-cluster/cluster-view.ts'
-import { checkOptionNames } from '../initial-data/local-cluster/waits.ts'
+import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { PartitionState, PartitionWaitOptions } from './controls.ts'
 
 const ascending = (ids: Iterable<number>): number[] => [...new Set(ids)].sort((one, other) => one - other)

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { isDone, NO_START_OFFSET, type Progress } from '../../../protocol/share/state.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
-import { type ClusterView, expectNone } from '../initial-data/local-cluster/cluster-view.ts'
+import { type ClusterView, expectNone } from '../local-cluster/cluster-view.ts'
 import type { CommittedOffset } from './controls.ts'
 
 // This module lets a test inspect, save and restore share groups (KIP-932), which store delivery state instead of

@@ -3,8 +3,8 @@ import type { Logger } from '../../base/logger.ts'
 import { ageMs } from '../../base/time.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
-import { type ClusterView, transactionsOf } from '../initial-data/local-cluster/cluster-view.ts'
-import { checkOptionNames, DEFAULT_TIMEOUT_MS } from '../initial-data/local-cluster/waits.ts'
+import { type ClusterView, transactionsOf } from '../local-cluster/cluster-view.ts'
+import { checkOptionNames, DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
 import type { TestClock } from './controls.ts'
 
 /**

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
-import { Waits } from '../../../src/tools/initial-data/local-cluster/waits.ts'
+import { Waits } from '../../../src/tools/local-cluster/waits.ts'
 import { Wire } from '../../api/harness.ts'
 import { until } from '../../until.ts'
 import { consume } from '../findings/setup.ts'

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
-import { Waits } from '../../../src/tools/initial-data/local-cluster/waits.ts'
 import { testClock } from '../../../src/tools/instruments/test-clock.ts'
+import { Waits } from '../../../src/tools/local-cluster/waits.ts'
 
 const UNENDED = 'the clock has advanced, but transaction payments has not ended'
 

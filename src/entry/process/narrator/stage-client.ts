@@ -9,8 +9,8 @@ import { examine } from '../../../tools/findings/examine.ts'
 import type { Finding } from '../../../tools/findings/finding.ts'
 import { detailsText } from '../../../tools/findings/report-text.ts'
 import { startView } from '../../../tools/initial-data/initial-data.ts'
-import { transportTo } from '../../../tools/initial-data/local-cluster/local-connection.ts'
 import { withQuorum } from '../../../tools/instruments/findings.ts'
+import { transportTo } from '../../../tools/local-cluster/local-connection.ts'
 import type { Stage } from './attend.ts'
 
 const TIMEOUT_MS = 2000

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/time.ts'
 import type { Partition } from '../../../replica/partition.ts'
-import type { ClusterView } from '../../initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import type { Match } from '../verdicts/verdict.ts'
 import type { Client } from './clients.ts'
 import { Failures } from './failures.ts'

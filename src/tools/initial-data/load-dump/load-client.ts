@@ -7,9 +7,9 @@ import { Client } from '../../client/client.ts'
 import { alterConfigs } from '../../client/configs.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { retrying } from '../../client/retry.ts'
-import { applied } from '../local-cluster/cluster-admin.ts'
-import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { transportTo } from '../local-cluster/local-connection.ts'
+import { applied } from '../../local-cluster/cluster-admin.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
+import { transportTo } from '../../local-cluster/local-connection.ts'
 
 /** How long a step is repeated while leaders or coordinators are not ready. */
 export const RETRY_FOR_MS = 60_000

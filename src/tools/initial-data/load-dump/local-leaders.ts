@@ -7,7 +7,7 @@ import type { Client } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { electLeaders, reassignPartitions } from '../../client/replicas.ts'
 import { partitionKey, type TopicPartition } from '../../client/topic-partitions.ts'
-import type { ClusterView } from '../local-cluster/cluster-view.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 
 const MOVED_WITHIN_MS = 60_000
 

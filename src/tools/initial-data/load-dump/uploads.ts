@@ -2,8 +2,8 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { pause, type Timers } from '../../../base/time.ts'
 import type { Dump } from '../../dump/reader.ts'
-import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { FillError } from '../local-cluster/fill-partition.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
+import { FillError } from '../../local-cluster/fill-partition.ts'
 
 const MAX_SEGMENT_BYTES = 256 * 1024 * 1024
 /** The partitions that are being filled take this share of the free space together. */

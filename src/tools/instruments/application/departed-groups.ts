@@ -1,6 +1,6 @@
 // Decides what a group that has left means for a waitForIdle without `groups`. The requests of a crashed service, of
 // one that the test has stopped, and of a consumer of the test itself can be the same.
-import { findGroup } from '../../initial-data/local-cluster/groups.ts'
+import { findGroup } from '../../local-cluster/groups.ts'
 import { GroupProgress, type GroupSources, leftWith, NO_COORDINATOR } from './group-progress.ts'
 import type { Input, KnownGroup, KnownGroups } from './known-groups.ts'
 import { describeRecord } from './unread.ts'

@@ -1,6 +1,6 @@
 import type { Commit, Facts, Link, Member, Place } from '../../../api/witness/facts.ts'
 import { BoundedMap, shortened } from '../../../base/bounded.ts'
-import type { ClusterView } from '../../initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { type Client, clientOf } from './commit-advice.ts'
 import type { Deliveries } from './deliveries.ts'
 

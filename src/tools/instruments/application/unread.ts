@@ -2,7 +2,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
 import type { Partition } from '../../../replica/partition.ts'
-import type { ClusterView } from '../../initial-data/local-cluster/cluster-view.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { committedBatches } from '../messages.ts'
 
 /** The number of bytes to read in order to find the first batch after an offset. */

@@ -1,8 +1,8 @@
 // Tells what a cluster still has to do after a node has gone or returned. Undefined means that nothing is left.
-import { INTERNAL_TOPICS } from '../../../api/internal-topics.ts'
-import type { PartitionImage } from '../../../metadata/image.ts'
-import type { BrokerPart } from '../../../node/broker/broker-part.ts'
-import type { Partition } from '../../../replica/partition.ts'
+import { INTERNAL_TOPICS } from '../../api/internal-topics.ts'
+import type { PartitionImage } from '../../metadata/image.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import type { Partition } from '../../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /** A follower that is throttled, or whose fetches a test fails, may never catch up. */

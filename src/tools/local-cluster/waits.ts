@@ -1,6 +1,6 @@
-import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import type { Timers } from '../../../base/time.ts'
-import { pause } from '../../../base/time.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import type { Timers } from '../../base/time.ts'
+import { pause } from '../../base/time.ts'
 import type { WaitOptions } from './types.ts'
 
 /** The error that a method such as `waitForMessages` rejects with when it times out. */

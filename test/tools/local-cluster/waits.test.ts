@@ -1,6 +1,6 @@
 import t from 'tap'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
-import { Waits, WaitTimeout } from '../../../src/tools/initial-data/local-cluster/waits.ts'
+import { Waits, WaitTimeout } from '../../../src/tools/local-cluster/waits.ts'
 import { QUICK, start, valuesOf } from '../instruments/setup.ts'
 
 const SOON = { timeoutMs: 1 }

@@ -2,9 +2,9 @@
 // JavaScript objects or as JSON.
 
 import { types } from 'node:util'
-import type { PlacedRecord } from '../../../base/json/record-file.ts'
-import { fromRecordJson, RecordJsonError } from '../../../base/json/record-json.ts'
-import { isObject } from '../../../base/json/value.ts'
+import type { PlacedRecord } from '../../base/json/record-file.ts'
+import { fromRecordJson, RecordJsonError } from '../../base/json/record-json.ts'
+import { isObject } from '../../base/json/value.ts'
 import type { StoredMessage } from './types.ts'
 
 /**

@@ -1,15 +1,15 @@
 // Connects the built-in Kafka client to a broker in the same process, without sockets. Odradek's testing API uses these
 // connections, so its requests are not affected by logins, injected faults or advertised addresses.
-import { type Api, type ApiKey, apiByKey } from '../../../../protocol/api/index.ts'
-import { ProtocolError } from '../../../../protocol/errors.ts'
-import type { Message } from '../../../../protocol/schema/message.ts'
-import { Reader } from '../../../../protocol/wire/reader.ts'
-import { Writer } from '../../../../protocol/wire/writer.ts'
-import { giveBack } from '../../../base/slabs.ts'
-import type { BrokerPart } from '../../../node/broker/broker-part.ts'
-import { Connection, type Transport } from '../../client/client.ts'
-import { ClientError } from '../../client/client-error.ts'
-import { TOPIC_CHANGES } from '../../client/topic-changes.ts'
+import { type Api, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
+import { ProtocolError } from '../../../protocol/errors.ts'
+import type { Message } from '../../../protocol/schema/message.ts'
+import { Reader } from '../../../protocol/wire/reader.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
+import { giveBack } from '../../base/slabs.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import { Connection, type Transport } from '../client/client.ts'
+import { ClientError } from '../client/client-error.ts'
+import { TOPIC_CHANGES } from '../client/topic-changes.ts'
 
 /** The time limit for a request that waits for the controller. */
 const TIMEOUT_MS = 5000

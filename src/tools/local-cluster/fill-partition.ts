@@ -1,6 +1,6 @@
-import type { BatchView } from '../../../../protocol/records/batch.ts'
-import type { Offset } from '../../../base/brand.ts'
-import type { Partition } from '../../../replica/partition.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import type { Offset } from '../../base/brand.ts'
+import type { Partition } from '../../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /**

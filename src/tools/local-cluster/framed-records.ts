@@ -1,7 +1,7 @@
-import type { RecordHeader } from '../../../../protocol/records/record.ts'
-import type { PlacedRecord } from '../../../base/json/record-file.ts'
-import type { RecordCodec } from '../../../registry/records/codec.ts'
-import type { SchemaLookup } from '../../../registry/records/lookup.ts'
+import type { RecordHeader } from '../../../protocol/records/record.ts'
+import type { PlacedRecord } from '../../base/json/record-file.ts'
+import type { RecordCodec } from '../../registry/records/codec.ts'
+import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { DecodedMessage, StoredMessage } from './types.ts'
 
@@ -15,8 +15,7 @@ export async function codecOf(view: ClusterView, user: string): Promise<RecordCo
   const lookup = view.nodes().find(({ registry }) => registry !== undefined)?.registry?.lookup
   if (lookup === undefined)
     throw new RangeError(`${user} needs a schema registry: start with schemaRegistry: true, or with --schema-registry`)
-  if (!codecs.has(lookup))
-    codecs.set(lookup, new (await import('../../../registry/records/codec.ts')).RecordCodec(lookup))
+  if (!codecs.has(lookup)) codecs.set(lookup, new (await import('../../registry/records/codec.ts')).RecordCodec(lookup))
   return codecs.get(lookup)!
 }
 

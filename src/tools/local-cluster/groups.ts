@@ -1,11 +1,11 @@
 // Looks up and deletes consumer groups through the brokers of this process. Each broker knows only the groups that it
 // coordinates.
-import { ErrorCode } from '../../../../protocol/errors.ts'
-import type { BrokerPart } from '../../../node/broker/broker-part.ts'
-import { type CommittedOffset, committedOffsets } from '../../client/group-offsets.ts'
-import type { GroupInfo } from '../../client/group-types.ts'
-import { deleteGroups, type ListedGroup, listGroupsAt, tryDescribeGroup, tryListGroups } from '../../client/groups.ts'
-import { hasSucceeded } from '../../client/outcomes.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
+import type { GroupInfo } from '../client/group-types.ts'
+import { deleteGroups, type ListedGroup, listGroupsAt, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
+import { hasSucceeded } from '../client/outcomes.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import { connectionTo } from './local-connection.ts'
 
