@@ -80,6 +80,15 @@ export interface ConnectionOptions {
  */
 type Step = 'started' | 'needs data' | 'blocked'
 
+/**
+ * A connection goes through these states in order, and may skip any.
+ * - `lingering`: the client has closed its socket, and the requests that it has sent still start.
+ * - `draining`: running requests finish, and no new ones start.
+ * - `ending`: the last responses are sent.
+ * - `destroyed`: nothing more is sent, and the socket has yet to report its close.
+ */
+type State = 'open' | 'lingering' | 'draining' | 'ending' | 'destroyed' | 'closed'
+
 /** The state of one request that has started and whose response has not been sent yet. */
 interface Slot {
   readonly frameBytes: number
@@ -108,9 +117,6 @@ interface Failure {
  *
  * As in Apache Kafka, requests normally run one at a time. Two kinds are pipelined instead: Produce requests, and
  * client requests that a broker forwards to the controller.
- *
- * A graceful close goes from `open` to `draining` (running requests finish, no new ones start), `ending` (the last
- * responses are sent) and `closed`. Any state can also jump straight to `closed`.
  */
 export class Connection implements ClientConnection {
   readonly listener: string
@@ -134,7 +140,7 @@ export class Connection implements ClientConnection {
   #countedHeld = 0
   /** Whether `#next` is in the queue of clients, or has just come out of it. */
   #turn: 'awaited' | 'granted' | undefined
-  #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
+  #state: State = 'open'
   #next: ReceivedRequest | Token | undefined
   /** The budget of the frame that is arriving, once it has been chosen. */
   #budget: RequestBudget | undefined
@@ -153,9 +159,6 @@ export class Connection implements ClientConnection {
   #hasRequest = false
   #hasProduced = false
   #isBlocked = false
-  /** True if the socket has closed, and the connection stays open until its waiting requests have started. */
-  #isCloseDeferred = false
-  #isDestroyed = false
   #endTimer: Timer | undefined
   /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
   #muteTimer: Timer | undefined
@@ -185,15 +188,22 @@ export class Connection implements ClientConnection {
         this.advance()
       },
       onClose: (error) => {
-        this.#isCloseDeferred = error === undefined && this.isOpen && !this.#isDestroyed && this.#hasBacklog
-        if (!this.#isCloseDeferred) this.#closed()
-        else if (this.#turn === 'awaited' && this.#options.turns.admitsLast()) this.#grantTurn()
+        if (error === undefined && this.#state === 'open' && this.#hasBacklog) this.#linger()
+        else this.#closed()
       },
     })
   }
 
   get isOpen(): boolean {
-    return this.#state === 'open'
+    return this.#state === 'open' || this.#state === 'lingering'
+  }
+
+  get #takesResponses(): boolean {
+    return this.isOpen || this.#state === 'draining'
+  }
+
+  get #isGone(): boolean {
+    return this.#state === 'destroyed' || this.#state === 'closed'
   }
 
   whenClosed(task: () => void): void {
@@ -234,7 +244,7 @@ export class Connection implements ClientConnection {
 
   /** Stops handling new requests on this connection for `durationMs`. Requests in flight still get their responses. */
   mute(durationMs: number): void {
-    if (this.#state !== 'open') return
+    if (!this.isOpen) return
     this.#muteTimer?.cancel()
     this.#muteTimer = this.#options.timers.after(durationMs, () => {
       this.#muteTimer = undefined
@@ -311,15 +321,15 @@ export class Connection implements ClientConnection {
    * response.
    */
   close(): void {
-    if (this.#state === 'ending' || this.#state === 'closed') return
-    this.#end()
+    if (this.#takesResponses) this.#end()
   }
 
   /** Closes at once, without sending responses. */
   destroy(): void {
-    this.#isDestroyed = true
+    if (this.#isGone) return
+    this.#stopLingering()
+    this.#state = 'destroyed'
     this.#socket.destroy()
-    this.#completeDeferredClose()
   }
 
   #touch(): void {
@@ -355,16 +365,15 @@ export class Connection implements ClientConnection {
     this.#countUnsent()
     this.#isBlocked = step === 'blocked'
     this.#readOrPause()
-    if (this.#isCloseDeferred && !this.#hasBacklog) this.#completeDeferredClose()
+    if (this.#state === 'lingering' && !this.#hasBacklog) this.#stopLingering()
   }
 
   #countUnsent(): void {
     const { unsent } = this.#options
-    const isGone = this.#state === 'closed' || this.#isDestroyed
-    const bytes = isGone ? 0 : this.#outbox.bytes
+    const bytes = this.#isGone ? 0 : this.#outbox.bytes
     unsent.total += bytes - this.#countedUnsent
     this.#countedUnsent = bytes
-    const heldBytes = isGone || this.isOfNode ? 0 : this.#outbox.heldBytes
+    const heldBytes = this.#isGone || this.isOfNode ? 0 : this.#outbox.heldBytes
     if (heldBytes !== this.#countedHeld) unsent.hold(this, heldBytes)
     this.#countedHeld = heldBytes
   }
@@ -381,7 +390,7 @@ export class Connection implements ClientConnection {
 
   #send(reply: Reply | Failure): void {
     const chunks = 'chunks' in reply ? reply.chunks : undefined
-    if (this.#state === 'ending' || this.#state === 'closed') {
+    if (!this.#takesResponses) {
       giveBack(chunks ?? [])
       return
     }
@@ -392,7 +401,7 @@ export class Connection implements ClientConnection {
   }
 
   #startNext(): Step {
-    if (this.#state !== 'open' || this.isMuted) return 'blocked'
+    if (!this.isOpen || this.isMuted) return 'blocked'
     if (this.#startedThisTurn >= MAX_STARTS_A_TURN) {
       this.#scheduleTurn()
       return 'blocked'
@@ -563,9 +572,9 @@ export class Connection implements ClientConnection {
    * behind a blocked request. It also pauses while the connection is throttled or closing.
    */
   #readOrPause(): void {
-    if (this.#state === 'closed') return
+    if (this.#isGone) return
     const isFull = this.#isBlocked && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    const pause = this.#state !== 'open' || isFull || this.isMuted
+    const pause = !this.isOpen || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause
     if (pause) this.#socket.pause()
@@ -573,18 +582,17 @@ export class Connection implements ClientConnection {
   }
 
   #drain(): void {
-    if (this.#state !== 'open') return
-    this.#state = 'draining'
-    if (this.#inFlight.length === 0) this.#end()
+    if (this.#state === 'open' && this.#inFlight.length > 0) this.#state = 'draining'
+    else if (this.isOpen) this.#end()
   }
 
   #end(): void {
+    this.#stopLingering()
     this.#state = 'ending'
     this.#forget()
     this.#outbox.flush()
     this.#socket.end()
     this.#endTimer = this.#options.timers.after(MAX_ENDING_MS, () => this.#socket.destroy())
-    this.#completeDeferredClose()
   }
 
   /**
@@ -597,14 +605,19 @@ export class Connection implements ClientConnection {
     return this.#hasProduced || this.#frames.peekApiKey() === API_KEY.PRODUCE
   }
 
-  #completeDeferredClose(): void {
-    if (!this.#isCloseDeferred) return
-    this.#isCloseDeferred = false
-    this.#options.timers.soon(() => this.#closed())
+  #linger(): void {
+    this.#state = 'lingering'
+    if (this.#turn === 'awaited' && this.#options.turns.admitsLast()) this.#grantTurn()
+  }
+
+  /** The socket of a lingering connection has closed already, and will not report that again. */
+  #stopLingering(): void {
+    if (this.#state === 'lingering') this.#options.timers.soon(() => this.#closed())
   }
 
   #closed(): void {
-    this.isEndedByClient = this.#state === 'open' && !this.#isDestroyed
+    if (this.#state === 'closed') return
+    this.isEndedByClient = this.isOpen
     this.#state = 'closed'
     this.#endTimer?.cancel()
     const refusal = this.#options.authenticator?.refusal
