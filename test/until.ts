@@ -4,8 +4,8 @@ const LIMIT_MS = 120_000
 const POLL_MS = 10
 
 /** Calls `look` until it returns a truthy value, and returns that value. */
-export async function until<T>(look: () => T | Promise<T>): Promise<Exclude<NonNullable<T>, false>> {
-  for (const deadline = performance.now() + LIMIT_MS; performance.now() < deadline; await pause(POLL_MS)) {
+export async function until<T>(look: () => T | Promise<T>, pollMs = POLL_MS): Promise<Exclude<NonNullable<T>, false>> {
+  for (const deadline = performance.now() + LIMIT_MS; performance.now() < deadline; await pause(pollMs)) {
     const found = await look()
     if (found) return found as Exclude<NonNullable<T>, false>
   }

@@ -21,6 +21,8 @@ const SETUPS = {
 }
 /** A service passes a value on while it has a character left. The first order ends with billing, the last in the dlq. */
 const VALUES = ['xx', 'xxx', 'xxxx']
+/** The brokers share this process, and a comparison takes longer than the usual pause. */
+const POLL_MS = 250
 
 function startThree(options) {
   return startCluster({ ...options, brokers: 3, config: { 'broker.session.timeout.ms': 9000 } })
@@ -38,10 +40,15 @@ async function play({ start, change, without = [] }, wanted, isWhole) {
   const libraries = wanted.filter((library) => !without.includes(library))
   const applications = libraries.flatMap((library) => [true, false].map((own) => new Application(library, own)))
   const topics = Object.assign({}, ...applications.map((one) => one.topics))
-  const cluster = await start({ topics })
+  // On a busy machine a session of 10 s may end. A member without a commit would then begin at the end, and miss orders.
+  const cluster = await start({ topics, breakpoints: true })
   const bootstrap = cluster.bootstrapServers.split(',')[0]
   const watch = new Program({ args: ['watch', '-b', bootstrap, '--json'] })
-  const events = () => watch.stdout.split('\n').slice(0, -1).map(JSON.parse)
+  const parsed = []
+  const events = () => {
+    for (const line of watch.stdout.split('\n').slice(parsed.length, -1)) parsed.push(JSON.parse(line))
+    return parsed
+  }
   const hosts = new Map()
   const hostOf = (library) => {
     const program = PROGRAMS[library]
@@ -49,7 +56,9 @@ async function play({ start, change, without = [] }, wanted, isWhole) {
   }
   /** Gives up with the names of what is still missing. */
   const untilNone = (what, missing) =>
-    until(() => missing().length === 0).catch(() => console.log(`# ${what} is missing for ${missing().join(', ')}`))
+    until(() => missing().length === 0, POLL_MS).catch(() =>
+      console.log(`# ${what} is missing for ${missing().join(', ')}`),
+    )
 
   async function startServices(...names) {
     for (const application of applications) application.start(hostOf, bootstrap, names)
@@ -95,7 +104,7 @@ async function play({ start, change, without = [] }, wanted, isWhole) {
       await trace.exited
       traces.set(key, JSON.parse(trace.stdout).records)
     }
-    const all = events()
+    const all = [...events()]
     if (process.env.VERBOSE) console.log(all.map(({ text }) => `# ${text}`).join('\n'))
     const receipts = all.filter(({ kind }) => kind === 'received')
     console.log(
