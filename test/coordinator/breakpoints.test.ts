@@ -41,7 +41,7 @@ const EXPELLED = /removed a member from its group: sent no heartbeat for 100 ms/
 for (const [type, join] of Object.entries({ classic: joinClassic, consumer: JOINS.consumer, streams: JOINS.streams })) {
   t.test(`a silent member of a ${type} group stays until the test's clock ends its session`, async (t) => {
     const { test, wire, members, logged } = await startWithClient(t, { breakpoints: true })
-    await join(wire, 'paused')
+    await until(async () => (await join(wire, 'paused')) && (await members()).length === 1)
     await logged(KEPT)
     await test.broker.clock.advance('1m', { keepSessions: true })
     t.equal((await members()).length, 1)

@@ -28,7 +28,12 @@ async function membersOf({ wire }: TestBroker): Promise<string[]> {
 }
 
 export async function start(t: Test, options: BrokerOptions = {}) {
-  const test = await TestBroker.start(t, { topics: { orders: 2 }, ...options })
+  const config = {
+    'offsets.topic.num.partitions': 1,
+    'share.coordinator.state.topic.num.partitions': 1,
+    ...options.config,
+  }
+  const test = await TestBroker.start(t, { topics: { orders: 2 }, ...options, config })
   // The first request decides which client a connection belongs to, and the members are of the client `test`.
   await test.wire.send(API_KEY.FIND_COORDINATOR, 3, { key: groupId }, { clientId: 'admin' })
   const members = async () => membersOf(test)
