@@ -6,6 +6,8 @@ import { array, boolean, int8, int16, int32, string } from '../schema/types.ts'
  * remove items from a list value (KIP-339). v1 is flexible.
  */
 
+export const CONFIG_OPERATION = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const
+
 export const IncrementalAlterConfigsRequest = message(
   'IncrementalAlterConfigsRequest',
   { key: 44, versions: [0, 1], flexible: 1 },

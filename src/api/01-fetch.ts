@@ -20,6 +20,7 @@
 import { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { toBigInt64 } from '../../protocol/records/integers.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { giveBack } from '../base/slabs.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
 import type { FetchPartitionResult } from '../replica/types.ts'
@@ -50,7 +51,7 @@ export const fetch = (services: Services) =>
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
       const { partitions } = session
-      const refused = authorizeFetch(services, partitions, isBroker, context)
+      const refused = authorizeFetch(services, partitions, { isBroker, byTopicId }, context)
       const { usage } = context
       if (isBroker && refused.length === 0) usage?.exempt()
       const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
@@ -110,6 +111,12 @@ function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): b
   return false
 }
 
+/** The replicas take the zero topic id for a request by name. */
+function errorOf({ errorCode, topicId }: FetchPartitionResult, apiVersion: number): ErrorCode {
+  const isUnknown = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  return isUnknown && apiVersion >= TOPIC_IDS_SINCE && topicId === ZERO_UUID ? ErrorCode.UNKNOWN_TOPIC_ID : errorCode
+}
+
 function response(
   services: Services,
   answer: {
@@ -127,7 +134,7 @@ function response(
       if (result.currentLeader && apiVersion >= ENDPOINTS_SINCE) leaders.push(result.currentLeader.leaderId)
       return {
         partitionIndex: result.partition,
-        errorCode: result.errorCode,
+        errorCode: errorOf(result, apiVersion),
         highWatermark: result.highWatermark,
         lastStableOffset: result.lastStableOffset,
         logStartOffset: result.logStartOffset,

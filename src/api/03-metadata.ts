@@ -10,6 +10,7 @@
  *   topic exists, and some clients do not retry after that error. `odradek.auto.create.topics.answer` chooses.
  *
  * Version notes:
+ * - v0 leaves out the replicas that are down, and then has REPLICA_NOT_AVAILABLE.
  * - v0 requests all topics with an empty list, v1 and later with null. v4 can disable auto-creation. v8-10 include
  *   authorized operations of the cluster.
  * - v10 adds topic ids (KIP-516); v12 requests topics by id; v13 adds a top-level error (KIP-1102), always NONE here.

@@ -12,7 +12,7 @@
  */
 import { AlterConfigsRequest, AlterConfigsResponse } from '../../protocol/api/33-alter-configs.ts'
 import { errorMessage } from '../../protocol/errors.ts'
-import { checkedByBroker, refusedConfigs, whereAllowed } from './alter-configs.ts'
+import { checkedByBroker, checkedByController, refusedConfigs, whereAllowed } from './alter-configs.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -23,6 +23,7 @@ export const alterConfigs = (services: Services) =>
     listeners: ['broker', 'controller'],
     forwarded: true,
     splitRequest: (request, context) => checkedByBroker(services, context, request),
+    splitUnforwarded: (request, context) => checkedByController(services, context, request),
     handle: (request, context) =>
       whereAllowed(services, context, request, (allowed) => services.controller.alterConfigs(allowed)),
     refuse: ({ resources }, errorCode) => refusedConfigs(resources, errorCode, errorMessage(errorCode)),

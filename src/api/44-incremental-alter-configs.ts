@@ -9,7 +9,7 @@
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
  * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  * - The broker applies changes to its log levels (resource type 8, KIP-412) without the controller. The new levels last
- *   until the broker stops.
+ *   until the broker stops. A controller that is asked directly changes its own levels.
  *
  * Version notes:
  * - v1 uses the flexible encoding.
@@ -21,7 +21,7 @@ import {
 } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { errorMessage } from '../../protocol/errors.ts'
-import { checkedByBroker, refusedConfigs, whereAllowed } from './alter-configs.ts'
+import { checkedByBroker, checkedByController, refusedConfigs, whereAllowed } from './alter-configs.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -32,6 +32,8 @@ export const incrementalAlterConfigs = (services: Services) =>
     listeners: ['broker', 'controller'],
     forwarded: true,
     splitRequest: (request, context) => checkedByBroker(services, context, request, API_KEY.INCREMENTAL_ALTER_CONFIGS),
+    splitUnforwarded: (request, context) =>
+      checkedByController(services, context, request, API_KEY.INCREMENTAL_ALTER_CONFIGS),
     handle: (request, context) =>
       whereAllowed(services, context, request, (allowed) => services.controller.incrementalAlterConfigs(allowed)),
     refuse: ({ resources }, errorCode) => refusedConfigs(resources, errorCode, errorMessage(errorCode)),

@@ -1,5 +1,7 @@
+import { CONFIG_OPERATION } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
+import { CORDONED_LOG_DIRS, itemsOf } from '../metadata/broker-values.ts'
 import { problemOfSubscription } from '../metadata/client-metrics.ts'
 import { BROKER_LOGGER, RESOURCE, resourceKey } from '../metadata/image.ts'
 import { refusalOfConfigs } from './authorize.ts'
@@ -8,11 +10,6 @@ import type { RequestContext, SplitRequest } from './handler.ts'
 import type { Services } from './services.ts'
 
 const { NONE, INVALID_REQUEST, UNKNOWN_SERVER_ERROR } = ErrorCode
-/**
- * The operations with which IncrementalAlterConfigs changes log levels (KIP-412). AlterConfigs cannot change log
- * levels.
- */
-const OPERATION = { SET: 0, DELETE: 1 } as const
 
 /** A resource in an AlterConfigs or IncrementalAlterConfigs request. Only the latter has `configOperation`. */
 interface Resource {
@@ -67,6 +64,51 @@ export function checkedByBroker<R extends Resource>(
     else if (isLogger) outcomes.set(resource, changeLevels(services, context, resource, request.validateOnly))
     else if (resource.resourceType === BROKER_LOGGER) outcomes.set(resource, withoutConfiguration(resource))
   }
+  return split(request, outcomes)
+}
+
+/** Decides what a controller answers itself if no broker has checked the request: its log levels, and new cordons. */
+export function checkedByController<R extends Resource>(
+  services: Services,
+  context: RequestContext,
+  request: Request<R>,
+  apiKey?: typeof API_KEY.INCREMENTAL_ALTER_CONFIGS,
+): SplitRequest<Request<R>, Response> {
+  const refusalOf = refusalOfConfigs(services, context, 'ALTER_CONFIGS')
+  const outcomes = new Map<R, Outcome>()
+  for (const resource of request.resources) {
+    if (resource.resourceType === BROKER_LOGGER && apiKey === API_KEY.INCREMENTAL_ALTER_CONFIGS) {
+      const problem = problemOf(services, resource)
+      if (problem !== undefined) outcomes.set(resource, { errorCode: INVALID_REQUEST, errorMessage: problem })
+      else outcomes.set(resource, changeLevels(services, context, resource, request.validateOnly))
+    } else if (addsCordon(services, resource) && refusalOf(resource) === NONE) outcomes.set(resource, UNCHECKED_CORDON)
+  }
+  return split(request, outcomes)
+}
+
+/** Only a broker knows the paths of its directories. Lifting a cordon must also work while that broker is down. */
+const UNCHECKED_CORDON: Outcome = {
+  errorCode: ErrorCode.INVALID_CONFIG,
+  errorMessage: `A controller can only remove directories from ${CORDONED_LOG_DIRS}. To add one, ask its broker.`,
+}
+
+function addsCordon(services: Services, { resourceType, resourceName, configs }: Resource): boolean {
+  if (resourceType !== RESOURCE.BROKER) return false
+  const cordoned = new Set(
+    itemsOf(services.image().configs.of(resourceType, resourceName).get(CORDONED_LOG_DIRS) ?? ''),
+  )
+  return configs.some(
+    ({ name, value, configOperation = CONFIG_OPERATION.SET }) =>
+      name === CORDONED_LOG_DIRS &&
+      (configOperation === CONFIG_OPERATION.SET || configOperation === CONFIG_OPERATION.APPEND) &&
+      itemsOf(value ?? '').some((dir) => !cordoned.has(dir)),
+  )
+}
+
+function split<R extends Resource>(
+  request: Request<R>,
+  outcomes: ReadonlyMap<R, Outcome>,
+): SplitRequest<Request<R>, Response> {
   const resources = request.resources.filter((resource) => !outcomes.has(resource))
   return {
     forController: resources.length > 0 || outcomes.size === 0 ? { ...request, resources } : undefined,
@@ -99,7 +141,9 @@ function merged<R extends Resource>(
 function problemOf(services: Services, resource: Resource): string | undefined {
   const { resourceType, resourceName, configs } = resource
   if (new Set(configs.map(({ name }) => name)).size < configs.length) return 'The request changes a key more than once.'
-  const without = configs.filter(({ configOperation, value }) => configOperation !== OPERATION.DELETE && value === null)
+  const without = configs.filter(
+    ({ configOperation, value }) => configOperation !== CONFIG_OPERATION.DELETE && value === null,
+  )
   if (without.length > 0) return `No value for ${without.map(({ name }) => name).join(', ')}.`
   switch (resourceType) {
     case RESOURCE.BROKER:
@@ -131,7 +175,7 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   // store files. The controller will refuse the request anyway.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
-  for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)
+  for (const { name, configOperation } of configs) if (configOperation === CONFIG_OPERATION.DELETE) kept.delete(name)
   return services.problemOfTls?.(new Map([...kept, ...setBy(resource)]))
 }
 
@@ -146,7 +190,7 @@ function problemOfNodeId({ nodeId }: Services, name: string): string | undefined
 }
 
 function setBy({ configs }: Resource): ReadonlyMap<string, string> {
-  const set = configs.filter(({ configOperation = OPERATION.SET }) => configOperation === OPERATION.SET)
+  const set = configs.filter(({ configOperation = CONFIG_OPERATION.SET }) => configOperation === CONFIG_OPERATION.SET)
   return new Map(set.map(({ name, value }) => [name, value!]))
 }
 

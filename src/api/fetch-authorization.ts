@@ -9,7 +9,7 @@ import type { Services } from './services.ts'
 export function authorizeFetch(
   services: Services,
   set: FetchSet,
-  isBroker: boolean,
+  { isBroker, byTopicId }: { readonly isBroker: boolean; readonly byTopicId: boolean },
   context: RequestContext,
 ): PartitionName[] {
   if (isBroker) {
@@ -19,7 +19,7 @@ export function authorizeFetch(
   const mayRead = rightTo(services, context, 'READ', 'TOPIC')
   const { principal, remote } = context.connection
   const { acls } = services.image().security
-  return set.authorize((topic) => topic === '' || mayRead(topic), [acls, principal, remote.host])
+  return set.authorize((topic) => (byTopicId && topic === '') || mayRead(topic), [acls, principal, remote.host])
 }
 
 export const forbidden = ({ topic, topicId, partition }: PartitionName): FetchPartitionResult => ({

@@ -68,6 +68,7 @@ export interface Handler {
   readonly listeners: readonly ListenerKind[]
   readonly forwarded: boolean
   readonly splitRequest: ((request: unknown, context: RequestContext) => SplitRequest<unknown, unknown>) | undefined
+  readonly splitUnforwarded: Handler['splitRequest']
   handle(request: unknown, context: RequestContext): Answer<unknown>
   refuse(request: unknown, code: ErrorCode, context: RequestContext): unknown
 }
@@ -100,6 +101,8 @@ interface TypedHandler<Request, Response> {
    * the remaining request for the controller.
    */
   splitRequest?(request: Request, context: RequestContext): SplitRequest<Request, Response>
+  /** Takes the place of `splitRequest` if a client sends its request straight to a controller (KIP-919). */
+  splitUnforwarded?(request: Request, context: RequestContext): SplitRequest<Request, Response>
   handle(request: Request, context: RequestContext): Answer<Response>
   refuse(request: Request, code: ErrorCode, context: RequestContext): Response | CloseConnection
 }
@@ -120,6 +123,7 @@ export function handlerFor<Q extends AnyMessage, S extends AnyMessage>(
     listeners: ['broker'],
     forwarded: false,
     splitRequest: undefined,
+    splitUnforwarded: undefined,
     ...handler,
   } as Handler
 }

@@ -38,13 +38,17 @@ function describePartition(
     alive(partition.leader) && apiVersion >= LISTENER_NOT_FOUND_SINCE
       ? ErrorCode.LISTENER_NOT_FOUND
       : ErrorCode.LEADER_NOT_AVAILABLE
+  const shown = (ids: readonly number[]) =>
+    apiVersion > 0 ? ids : ids.filter((id) => brokerEndpoint(services.image(), id, connection) !== undefined)
+  const replicaNodes = shown(partition.replicas)
+  const ofReplicas = replicaNodes.length < partition.replicas.length ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE
   return {
-    errorCode: reachable ? ErrorCode.NONE : unreachable,
+    errorCode: reachable ? ofReplicas : unreachable,
     partitionIndex: partition.index,
     leaderId: reachable ? partition.leader : -1,
     leaderEpoch: partition.leaderEpoch,
-    replicaNodes: partition.replicas,
-    isrNodes: partition.isr,
+    replicaNodes,
+    isrNodes: shown(partition.isr),
     offlineReplicas: offlineReplicas(services.image(), partition),
   }
 }

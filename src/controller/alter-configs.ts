@@ -1,21 +1,19 @@
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../protocol/api/33-alter-configs.ts'
-import type {
-  IncrementalAlterConfigsRequest,
-  IncrementalAlterConfigsResponse,
+import {
+  CONFIG_OPERATION,
+  type IncrementalAlterConfigsRequest,
+  type IncrementalAlterConfigsResponse,
 } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { groupBy } from '../base/group-by.ts'
-import { CORDONED_LOG_DIRS } from '../metadata/broker-values.ts'
+import { CORDONED_LOG_DIRS, itemsOf } from '../metadata/broker-values.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { type MetadataImage, RESOURCE, resourceKey } from '../metadata/image.ts'
 import { STORE_NOTE } from '../metadata/tiered-topics.ts'
 import type { ConfigRules, Decision, DecisionContext } from './ports.ts'
 import { Refusal } from './refusal.ts'
 import { configRecords, isElrEnabled, MIN_ISR } from './topic-configs.ts'
-
-/** Operations of IncrementalAlterConfigs (KIP-339). */
-export const CONFIG_OPERATION = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const
 
 /** The changes to a resource's configs: the new value for each key, or null to remove the key's override. */
 type Changes = Map<string, string | null>
@@ -140,12 +138,6 @@ function operate(
   const append = operation === CONFIG_OPERATION.APPEND
   return (append ? [...new Set([...before, ...given])] : before.filter((item) => !given.has(item))).join(',')
 }
-
-const itemsOf = (list: string): string[] =>
-  list
-    .split(',')
-    .map((item) => item.trim())
-    .filter((item) => item !== '')
 
 function problemOfChanges(
   image: MetadataImage,

@@ -12,6 +12,7 @@ import { withoutLostDirectories } from './assign-replicas.ts'
 import { isAcceptable, topicChange } from './leadership.ts'
 import { type ChangeRequest, changePartition, type Election } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
+import { Refusal } from './refusal.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
 /** The maximum number of leader elections that one run of the controller's periodic election task performs. */
@@ -51,11 +52,22 @@ export function electLeaders(
         : elect(image, topic, partitionId, { election, ranking }, config, records)
       if (errorCode === ErrorCode.NONE) elected.add(name)
       if (topicPartitions === null && errorCode === ErrorCode.ELECTION_NOT_NEEDED) return []
-      return [{ partitionId, errorCode, errorMessage: errorMessage(errorCode) }]
+      return [{ partitionId, errorCode, errorMessage: causeOf(errorCode, image, topic, partitionId) }]
     })
     return topicPartitions === null && results.length === 0 ? [] : [{ topic, partitionResult: results }]
   })
   return { records, response: { throttleTimeMs: 0, errorCode: ErrorCode.NONE, replicaElectionResults } }
+}
+
+function causeOf(errorCode: ErrorCode, image: MetadataImage, topicName: string, index: number): string | null {
+  const topic = image.topics.byName.get(topicName)
+  const partition = topic?.partitions.get(index)
+  if (topic === undefined) return new Refusal(errorCode, `topic ${topicName} does not exist`).message
+  if (partition === undefined) return `topic ${topicName} has no partition ${index}`
+  if (errorCode !== ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE) return errorMessage(errorCode)
+  const id = partition.replicas[0]!
+  const state = isAcceptable(image, partition, id) ? 'not in the ISR' : 'offline or shutting down'
+  return `the preferred replica of ${topicName}-${index}, on broker ${id}, is ${state}`
 }
 
 const invalidType = (): Decision<Response> => ({

@@ -132,3 +132,9 @@ function problemOfLocalRetention(unit: 'ms' | 'bytes', local: number, whole: num
   if (local === SAME_AS_RETENTION || whole < 0 || (local >= 0 && local <= whole)) return undefined
   return `log.local.retention.${unit}=${local} is more than log.retention.${unit}, which is ${whole}.`
 }
+
+export const itemsOf = (list: string): string[] =>
+  list
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '')

@@ -3,6 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { messagesOf } from '../protocol/records/fixtures.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
@@ -175,6 +176,8 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
     t.equal((await one(12, { topic: 'missing' }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(12, { topic: 't' }, { partition: 3 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(13, { topicId: UNKNOWN_ID }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_ID)
+    t.equal((await one(13, { topicId: ZERO_UUID }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_ID)
+    t.equal((await one(12, { topic: '' }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(18, { topicId }, { partition: 3 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })
 

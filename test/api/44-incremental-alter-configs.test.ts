@@ -3,6 +3,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { temporaryDir } from '../temporary-dir.ts'
+import { GuardedNode } from './authorization.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 const TOPIC = 2
@@ -295,4 +296,29 @@ t.test('dynamic configs survive a restart', async (t) => {
   t.strictSame(await describe(TOPIC, 't', 'retention.ms'), ['222', 2])
   t.strictSame(await describe(BROKER, '1', 'log.segment.bytes'), ['1048576', 3])
   t.strictSame(await describe(TOPIC, 't', 'segment.bytes'), ['2097152', 1])
+})
+
+t.test('a controller that is asked directly lifts cordons but adds none, and changes its log levels', async (t) => {
+  const node = await GuardedNode.start(t)
+  await node.allowAllBut()
+  const alter = async (
+    on: 'broker' | 'controller',
+    resourceType: number,
+    [name, configOperation, value]: Operation,
+  ) => {
+    const resources = [{ resourceType, resourceName: '1', configs: [{ name, configOperation, value }] }]
+    const { responses } = await node.ask(API_KEY.INCREMENTAL_ALTER_CONFIGS, 1, { resources, validateOnly: false }, on)
+    return responses[0]!.errorCode
+  }
+  const key = 'cordoned.log.dirs'
+  t.equal(await alter('controller', BROKER, [key, SET, '*']), INVALID_CONFIG)
+  t.equal(await alter('broker', BROKER, [key, SET, '*']), NONE)
+  t.equal(await alter('controller', BROKER, [key, SET, '*']), NONE)
+  t.equal(await alter('controller', BROKER, [key, APPEND, '/other']), INVALID_CONFIG)
+  t.equal(await alter('controller', BROKER, [key, SET, '']), NONE)
+
+  t.equal(await alter('controller', BROKER_LOGGER, ['root', SET, 'FATAL']), NONE)
+  const resources = [{ resourceType: BROKER_LOGGER, resourceName: '1', configurationKeys: ['root'] }]
+  const { results } = await node.ask(API_KEY.DESCRIBE_CONFIGS, 4, { resources }, 'controller')
+  t.match(results[0]!.configs, [{ name: 'root', value: 'FATAL' }])
 })

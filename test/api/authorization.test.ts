@@ -366,3 +366,10 @@ t.test(
     t.doesNotThrow(start({ 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': ' User:a; User:CN=b,O=c ;' }))
   },
 )
+
+t.test('a Fetch of the empty topic name needs a permission like any other', async (t) => {
+  const node = await GuardedNode.start(t)
+  const topics = [{ topic: '', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }]
+  const answer = await node.ask(API_KEY.FETCH, 12, { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] })
+  t.same(refusalsIn(answer), [TOPIC])
+})

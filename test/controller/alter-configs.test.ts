@@ -1,6 +1,7 @@
 import t from 'tap'
+import { CONFIG_OPERATION } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { alterConfigs, CONFIG_OPERATION, incrementalAlterConfigs } from '../../src/controller/alter-configs.ts'
+import { alterConfigs, incrementalAlterConfigs } from '../../src/controller/alter-configs.ts'
 import { createTopics } from '../../src/controller/create-topics.ts'
 import { FEATURE } from '../../src/metadata/features.ts'
 import { type MetadataImage, RESOURCE } from '../../src/metadata/image.ts'

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { scenario } from './cluster.ts'
 
 t.test("a topic that a broker creates gets that broker's settings, and CreateTopics the controller's", async (t) => {
@@ -28,4 +29,31 @@ t.test('a broker that starts cordoned gets no replica, not at once and not from 
   c.node(3).kill('written')
   await c.until(() => !holders().includes(3), 'broker 3 is drained', 120_000)
   t.same(holders(), [1, 2])
+})
+
+t.test('Metadata v0 leaves out a replica that is down, and a refused election names it', async (t) => {
+  const c = await scenario(t, { controllers: 1, topics: { t: { replicas: [[3, 1, 2]] } } })
+  c.node(3).kill('written')
+  await c.until(() => c.partition().leader === 1, 'broker 1 leads', 120_000)
+  const topicPartitions = [
+    { topic: 't', partitions: [0, 7] },
+    { topic: 'missing', partitions: [0] },
+  ]
+  const elections = await c.ask(1, API_KEY.ELECT_LEADERS, { electionType: 0, topicPartitions, timeoutMs: 5000 })
+  t.same(
+    elections.replicaElectionResults.flatMap(({ partitionResult }) => partitionResult.map((one) => one.errorMessage)),
+    [
+      'the preferred replica of t-0, on broker 3, is offline or shutting down',
+      'topic t has no partition 7',
+      'topic missing does not exist',
+    ],
+  )
+  await c.createTopic('later', { replicas: [[1]] })
+  const shown = async (version: number) => {
+    const { topics } = await c.ask(1, API_KEY.METADATA, { topics: [{ name: 't' }] }, { version })
+    const { errorCode, replicaNodes } = topics[0]!.partitions[0]!
+    return [errorCode, replicaNodes]
+  }
+  t.same(await shown(0), [ErrorCode.REPLICA_NOT_AVAILABLE, [1, 2]])
+  t.same(await shown(1), [ErrorCode.NONE, [3, 1, 2]])
 })

@@ -22,7 +22,13 @@ import { isOfNode, mayBeOfNode } from '../of-cluster.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
 import { witnessOfController } from '../witness/witness.ts'
-import { encodeResponse, ForwardingToController, handleForwarded, smallResponse } from './forwarding.ts'
+import {
+  encodeResponse,
+  ForwardingToController,
+  handleForwarded,
+  handleUnforwarded,
+  smallResponse,
+} from './forwarding.ts'
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
 import { mayExceedPiece, RequestDecoder } from './request-decoder.ts'
@@ -87,10 +93,11 @@ export class Dispatcher {
    */
   #stages(): Respond {
     const { faults, logger } = this.#services
-    let respond: Respond = ({ handler, request, incoming, context }) =>
-      handler.forwarded && this.#forwarding !== undefined
-        ? this.#forwarding.handle(handler, request, incoming, context)
-        : this.#run(handler, request, context)
+    let respond: Respond = ({ handler, request, incoming, context }) => {
+      if (!handler.forwarded) return this.#run(handler, request, context)
+      if (this.#forwarding === undefined) return handleUnforwarded(handler, request, context, this.#run)
+      return this.#forwarding.handle(handler, request, incoming, context)
+    }
     respond = inParts(withWaitingRequests(respond), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
     return throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))

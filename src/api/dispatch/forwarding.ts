@@ -71,6 +71,18 @@ export class ForwardingToController {
   }
 }
 
+/** Handles a request that a broker would forward, and that a client has sent to a controller itself. */
+export async function handleUnforwarded(
+  handler: Handler,
+  request: unknown,
+  context: RequestContext,
+  run: RunHandler,
+): Promise<unknown> {
+  if (handler.splitUnforwarded === undefined) return run(handler, request, context)
+  const { forController, mergeResponse } = handler.splitUnforwarded(request, context)
+  return mergeResponse(forController && (await run(handler, forController, context)))
+}
+
 /**
  * Handles a client's request that a broker has forwarded in an Envelope. Returns the whole response, header included.
  * @throws ProtocolError for an error of the Envelope itself
