@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 import type { ApiKey } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { silentLogger } from '../../src/base/logger.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
+import { createLogger } from '../../src/base/system/logger.ts'
 import { ACL_CODES } from '../../src/metadata/acls.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { Node } from '../../src/node/node.ts'
@@ -88,7 +88,7 @@ export class GuardedNode {
     const dataDir = mkdtempSync(join(tmpdir(), 'odradek-guarded-'))
     const setup = setUp({ flags, dataDir })
     const node = new GuardedNode(
-      new Node(createSystem(), setup, silentLogger, (error) => {
+      new Node(createSystem(), setup, createLogger({ level: 'silent' }), (error) => {
         throw error
       }),
     )
