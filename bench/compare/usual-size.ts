@@ -11,8 +11,10 @@ import { warmUp, withJitShare } from './warm-up.ts'
 const CPU = 'CPU ms/write'
 /** V8 compiles the path of a write during these. Without them, a write alone would seem dearer than it is. */
 const WARM_UP_WRITES = 15_000
-/** Spans each periodic task of replication at least once. */
-const IDLE_SECONDS = 15
+/** New partitions cause work in the background for some seconds, and V8 shrinks its heap when a load has ended. */
+const REST_SECONDS = 30
+/** Spans each checkpoint at least once, and is long beside a full garbage collection. */
+const IDLE_SECONDS = 60
 
 interface Side {
   readonly nodes: Nodes
@@ -54,6 +56,7 @@ const writes =
 const writesAlone: Measure = async (sides) => sides[0]!.alone.map((_, round) => sides.map(({ alone }) => alone[round]!))
 
 const idle: Measure = async (sides) => {
+  await sleep(REST_SECONDS * 1000)
   const before = sides.map(({ nodes }) => cpuSecondsOf(nodes))
   await sleep(IDLE_SECONDS * 1000)
   const figuresOf = ({ nodes }: Side, at: number): Figures => ({
