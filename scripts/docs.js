@@ -159,7 +159,7 @@ ${GENERATED}
 
 The table says which steps of \`.ci/run\` have sent which versions in one run: the tests, the simulator, the soak tests
 and the [suites with real clients](README.md). Requests between the nodes of a suite count too. Among the tests,
-\`test/api/offered.test.ts\` sends every version.
+\`test/api/offered.long.test.ts\` sends every version.
 
 ${table(['API', 'Key', 'Versions, and the steps that have sent them'], rows)}
 `

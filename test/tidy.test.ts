@@ -315,7 +315,10 @@ t.test(
 
 t.test('every test file for an API handler is named after an existing handler', async (t) => {
   for (const path of filesUnder('test/api', /^\d\d-.*\.test\.ts$/)) {
-    t.ok(existsSync(path.replace(/^test/, 'src').replace('.test.ts', '.ts')), `${path} tests a handler that exists`)
+    t.ok(
+      existsSync(path.replace(/^test/, 'src').replace(/(\.long)?\.test\.ts$/, '.ts')),
+      `${path} tests a handler that exists`,
+    )
   }
 })
 

@@ -872,7 +872,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'expired-token-accepted',
-    tests: ['test/security/oauth.test.ts'],
+    tests: ['test/security/oauth.long.test.ts'],
     patches: [
       {
         file: 'src/security/oauth/signed.ts',
@@ -890,7 +890,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'member-waits-for-own-partition',
-    tests: ['test/api/68-consumer-group-heartbeat.test.ts', 'test/coordinator/group'],
+    tests: ['test/api/68-consumer-group-heartbeat.long.test.ts', 'test/coordinator/group'],
     patches: [
       {
         file: 'src/coordinator/group/consumer/reconcile.ts',
@@ -901,7 +901,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'second-revocation-keeps-epoch',
-    tests: ['test/api/88-streams-group-heartbeat.test.ts', 'test/coordinator/group'],
+    tests: ['test/api/88-streams-group-heartbeat.long.test.ts', 'test/coordinator/group'],
     patches: [
       {
         file: 'src/coordinator/group/streams/reconcile.ts',
@@ -912,7 +912,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'changed-topology-accepted',
-    tests: ['test/api/88-streams-group-heartbeat.test.ts', 'test/coordinator/group'],
+    tests: ['test/api/88-streams-group-heartbeat.long.test.ts', 'test/coordinator/group'],
     patches: [
       {
         file: 'src/coordinator/group/streams/admission.ts',
@@ -923,7 +923,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'non-member-commits-in-active-group',
-    tests: ['test/api/68-consumer-group-heartbeat.test.ts', 'test/coordinator/group'],
+    tests: ['test/api/68-consumer-group-heartbeat.long.test.ts', 'test/coordinator/group'],
     patches: [
       {
         file: 'src/coordinator/group/modern/offset-checks.ts',
@@ -945,7 +945,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'weak-certificates-enable-more-ciphers',
-    tests: ['test/node/tls.test.ts', 'test/node/tls-certificates.test.ts'],
+    tests: ['test/node/tls.test.ts', 'test/node/tls-certificates.long.test.ts'],
     patches: [
       {
         file: 'src/base/system/tls.ts',
@@ -1022,7 +1022,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'empty-key-warned-as-missing',
-    tests: ['test/entry/cli/produce/produce.test.ts'],
+    tests: ['test/entry/cli/produce/produce.long.test.ts'],
     patches: [
       {
         file: 'src/entry/cli/produce/produce-input.ts',

@@ -10,7 +10,7 @@ import { GROUP, ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from './sha
 import { TestProducer } from './test-producer.ts'
 
 // Tests the timing, connections, limits and failures of ShareFetch. The rest of ShareFetch's behavior is tested in
-// 76-share-group-heartbeat.test.ts, against recordings of Apache Kafka.
+// 76-share-group-heartbeat.long.test.ts, against recordings of Apache Kafka.
 
 const AT_ONCE = { maxWaitMs: 0 }
 const EARLIEST = { 'share.auto.offset.reset': 'earliest' }
