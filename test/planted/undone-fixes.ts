@@ -11,7 +11,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     name: 'close-drops-waiting-requests',
     breaks: 'the requests that a producer has sent before it closes are run',
     simulatorFlags: SHORT_RUNS,
-    patches: [{ file: 'src/net/connection.ts', find: '!this.#isDestroyed && this.#hasBacklog', replace: 'false' }],
+    patches: [{ file: 'src/net/connection.ts', find: '&& this.#hasBacklog', replace: '&& false' }],
   },
   {
     name: 'search-ends-at-deleted-records',
