@@ -26,14 +26,14 @@ const SAME_AS_RETENTION = -2
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs'
 
 /**
- * The prefix of the config keys that apply to a single listener. Of these, only the TLS keys may be changed at runtime.
- * The others are read only at startup, so setting them dynamically would have no effect.
+ * The prefix of the config keys that apply to a single listener. Of these, only the TLS keys and the rate of new
+ * connections may be changed at runtime. The others are read only at startup.
  */
 const LISTENER_PREFIX = 'listener.name.'
 
-/** Returns `ssl.x` for a name of the form `listener.name.<listener>.ssl.x`, if `ssl.x` is a known key. */
-export function tlsKeyOfListener(table: ConfigTable, name: string): string | undefined {
-  const key = /^listener\.name\.[^.]+\.(ssl\..+)$/.exec(name)?.[1]
+/** Returns the key in `listener.name.<listener>.<key>`, if it is known and may be changed at runtime. */
+export function dynamicKeyOfListener(table: ConfigTable, name: string): string | undefined {
+  const key = /^listener\.name\.[^.]+\.(ssl\..+|max\.connection\.creation\.rate)$/.exec(name)?.[1]
   return key !== undefined && Object.hasOwn(table, key) ? key : undefined
 }
 
@@ -52,7 +52,7 @@ export function problemOfBrokerValues(
 ): string | undefined {
   const after = { ...current }
   for (const [name, raw] of wanted) {
-    const keyName = tlsKeyOfListener(table, name) ?? name
+    const keyName = dynamicKeyOfListener(table, name) ?? name
     const key = Object.hasOwn(table, keyName) ? table[keyName]! : undefined
     const fixed = whyFixed(name, key)
     if (fixed !== undefined) return `${name} cannot be changed while the broker runs: ${fixed}.`

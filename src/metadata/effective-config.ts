@@ -8,7 +8,7 @@ import {
   parseValue,
   synonymOf,
 } from '../base/config.ts'
-import { problemOfBrokerValues, tlsKeyOfListener } from './broker-values.ts'
+import { dynamicKeyOfListener, problemOfBrokerValues } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
@@ -181,7 +181,7 @@ export class EffectiveConfig {
     })
     const others: string[] = []
     for (const [name, value] of own) {
-      const key = this.#allKeys()[tlsKeyOfListener(this.#allKeys(), name) ?? '']
+      const key = this.#allKeys()[dynamicKeyOfListener(this.#allKeys(), name) ?? '']
       const synonyms = [{ name, value: key?.sensitive ? null : value, source: CONFIG_SOURCE.DYNAMIC_BROKER }]
       if (key === undefined) others.push(name)
       else known.push(entry(name, key, value, synonyms, false))

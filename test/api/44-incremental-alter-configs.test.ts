@@ -42,6 +42,14 @@ t.test('IncrementalAlterConfigs', async (t) => {
   })
   const { resource, send, alter, describe } = clientOf(broker)
 
+  t.test('the rate of new connections can be changed for one listener', async (t) => {
+    const key = 'listener.name.plaintext.max.connection.creation.rate'
+    t.match(await alter(BROKER, '1', [key, SET, 'many']), { errorCode: INVALID_REQUEST })
+    t.match(await alter(BROKER, '1', [key, SET, '500']), { errorCode: NONE })
+    t.strictSame(await describe(BROKER, '1', key), ['500', 2])
+    await alter(BROKER, '1', [key, DELETE, null])
+  })
+
   t.test('every version supports the SET, DELETE and APPEND operations', async (t) => {
     for (const version of versionsOf(API_KEY.INCREMENTAL_ALTER_CONFIGS)) {
       const answer = await send([resource(TOPIC, 't', ['retention.ms', SET, `${version + 1000}`])], { version })
