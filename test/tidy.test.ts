@@ -293,7 +293,7 @@ t.test(
     const numbered = (folder: string) =>
       filesUnder(folder, /^\d+-.*\.ts$/)
         .filter((path) => dirname(path) === folder)
-        .map((path) => basename(path).replace(/(\.test)?\.ts$/, ''))
+        .map((path) => basename(path).replace(/(\.long)?(\.test)?\.ts$/, ''))
     const definitions = numbered('protocol/api')
     t.ok(definitions.length > 80, 'the definitions were found')
     for (const name of definitions) {
