@@ -3,23 +3,17 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { assert } from '../base/assert.ts'
 import type { AcceptsRange } from '../base/chunks.ts'
-import { DiskError, isBusy } from '../base/disk.ts'
+import { DiskError } from '../base/disk.ts'
 import type { Mark } from './changes.ts'
 import { isFutureDir } from './file-names.ts'
 import { runFilesAsync, runFilesSync } from './files/disk-reader.ts'
-import {
-  type AppendInfo,
-  appended,
-  checkProducers,
-  type LeaderAppend,
-  noteEpochs,
-  type ProducerChecks,
-} from './operations/append/append.ts'
+import { type AppendInfo, checkProducers, type LeaderAppend, type ProducerChecks } from './operations/append/append.ts'
+import { Appender, type FollowerAppend } from './operations/append/appender.ts'
 import { FetchedGaps } from './operations/append/fetched-gaps.ts'
-import { validateForFollower, validateForLeader } from './operations/append/validator.ts'
+import { closeLog } from './operations/close.ts'
 import { Compaction } from './operations/compact/compaction.ts'
+import { inheritState, renameLog } from './operations/move.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from './operations/read/log-read.ts'
 import { LogReader, type SliceToSend } from './operations/read/log-reader.ts'
 import { TxnIndexReader } from './operations/read/txn-index-reader.ts'
@@ -40,8 +34,8 @@ import { type LoadedLog, type LoadOptions, loadLog } from './state/load/loader.t
 import { LogState } from './state/log-state.ts'
 import type { ProducerState } from './state/producers/producer-state.ts'
 import type { Verification } from './state/producers/verifications.ts'
-import { hasGaps, type Purge } from './state/purge.ts'
-import { ensureFitsSegment, mustRoll, Roller } from './state/roll.ts'
+import type { Purge } from './state/purge.ts'
+import { Roller } from './state/roll.ts'
 import type { EpochEnd, LeaderEpochs } from './state/side-files/leader-epochs.ts'
 import type { TopicConfig } from './topic-config.ts'
 
@@ -114,6 +108,7 @@ export class Log {
   /** Undefined outside a node, as in a command. */
   readonly volume: Volume | undefined
   readonly #state: LogState
+  readonly #appender: Appender
   readonly #reader: LogReader
   readonly #flusher: Flusher
   readonly #roller: Roller
@@ -177,6 +172,7 @@ export class Log {
     }
     this.#roller = new Roller(this.#state, this.#flusher, checkpoints.lowerNow)
     this.fetchedGaps = new FetchedGaps(this.#state, this.#flusher)
+    this.#appender = new Appender(this.#state, this.#roller, this.fetchedGaps)
     this.#examiner = new Examiner(this.#state, this.#roller)
     this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, checkpoints)
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
@@ -388,32 +384,7 @@ export class Log {
    *   RecordValidationError that lists them.
    */
   appendAsLeader(records: Buffer, options: LeaderAppend): AppendInfo {
-    const state = this.#state
-    state.ensureOnline()
-    const { config, logStartOffset } = state
-    const { origin, nowMs, version, leaderEpoch } = options
-    const batches = validateForLeader(records, {
-      config,
-      origin,
-      version,
-      nowMs,
-      baseOffset: state.logEndOffset,
-      leaderEpoch,
-      runCheck: options.runCheck,
-    })
-    if (batches.length === 0) return appended(logStartOffset, -1, -1)
-    return state.guard(() => {
-      ensureFitsSegment(batches, config)
-      const bytes = this.#prepare(batches)
-      const duplicate = checkProducers(state.producers, batches, options, logStartOffset)
-      if (duplicate !== undefined) return duplicate
-      this.#appendAll(batches)
-      const stamped = config['message.timestamp.type'] === 'LogAppendTime' && origin !== 'raft'
-      return appended(logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, {
-        sizeBytes: bytes,
-        logAppendTimeMs: stamped ? nowMs : -1,
-      })
-    })
+    return this.#appender.asLeader(records, options)
   }
 
   /** Throws a ProtocolError if `appendAsLeader` would refuse the batch because of its producer's state. */
@@ -427,45 +398,8 @@ export class Log {
    *
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
-  appendAsFollower(
-    records: Buffer,
-    // Offset gaps in the batches normally suggest that compaction has removed tombstones. Set `isFilling` to ignore the
-    // gaps when importing records into a new log.
-    { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
-  ): AppendInfo {
-    const state = this.#state
-    state.ensureOnline()
-    // A follower must accept batches larger than `segment.bytes`. The leader can legitimately have such a batch:
-    // compaction may have enlarged it, or `segment.bytes` may have been lowered after the batch was written.
-    const batches = validateForFollower(records, state.logEndOffset, leaderEpoch)
-    if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
-    return state.guard(() => {
-      const bytes = this.#prepare(batches)
-      // If the fetched batches skip offsets, compaction on the leader may have removed tombstones there. Remember where
-      // the batches end. If this replica becomes leader, it must know that a follower behind that offset may have
-      // missed the tombstones (ADR 14).
-      if (hasGaps(batches, state.logEndOffset)) {
-        if (!isFilling) state.purged(batches.at(-1)!.nextOffset)
-        this.fetchedGaps.listNow(batches)
-      }
-      this.#appendAll(batches)
-      return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
-    })
-  }
-
-  /**
-   * Prepares an append: updates the leader epoch cache, and rolls the segment if needed. As in Apache Kafka, this
-   * happens before the producer state is checked. Returns the batches' total size in bytes.
-   */
-  #prepare(batches: readonly BatchView[]): number {
-    const { epochs, config, segments, environment, logEndOffset } = this.#state
-    segments.active.syncCut()
-    this.fetchedGaps.dropStale(batches)
-    const bytes = noteEpochs(epochs, batches)
-    if (mustRoll(segments.active, batches, config, environment.clock.wallMs())) {
-      this.#roller.roll(Math.max(batches[0]!.baseOffset, logEndOffset))
-    }
-    return bytes
+  appendAsFollower(records: Buffer, options: FollowerAppend): AppendInfo {
+    return this.#appender.asFollower(records, options)
   }
 
   /**
@@ -476,27 +410,6 @@ export class Log {
     const { producers, environment } = this.#state
     this.#state.ensureOnline()
     return producers.startVerification({ ...wanted, sinceMs: environment.clock.wallMs() })
-  }
-
-  #appendAll(batches: readonly BatchView[]): void {
-    const state = this.#state
-    const { config, tail, queue, producers, environment } = state
-    const segment = state.segments.active
-    const nowMs = environment.clock.monotonicMs()
-    state.changes.note('growth')
-    for (const batch of batches) {
-      state.truncated?.beforeAppend(batch)
-      const position = segment.append(batch, config['index.interval.bytes'])
-      const { baseOffset, lastOffset } = batch
-      const kept = tail.add(batch.bytes, baseOffset, lastOffset, segment, position, nowMs)
-      queue.add(segment, position, lastOffset, kept)
-      if (batch.hasProducerId) {
-        const completed = producers.append(batch)
-        if (completed?.isAborted) segment.txnIndex.append(completed)
-      }
-      state.logEndOffset = lastOffset + 1
-      producers.advanceTo(state.logEndOffset)
-    }
   }
 
   /** Begins a new segment at the log end, and flushes the old one in the background. */
@@ -713,19 +626,7 @@ export class Log {
    *   file was in use, the log stays online and unchanged.
    */
   relocate(dir: string): void {
-    const state = this.#state
-    if (state.failure !== undefined) state.ensureOnline()
-    state.slot.cancelCopying()
-    try {
-      for (const segment of state.segments.all) segment.closeFile()
-      state.environment.disk.rename(state.dir, dir)
-    } catch (error) {
-      throw isBusy(error) ? error : state.fail(error)
-    }
-    state.home.dir = dir
-    state.changes.note('rename')
-    for (const segment of state.segments.all) segment.movedTo(dir)
-    this.#flusher.renamed()
+    renameLog(this.#state, this.#flusher, dir)
   }
 
   /**
@@ -733,52 +634,14 @@ export class Log {
    * Called to complete a move between log directories, after the records have been copied.
    */
   inherit(other: Log): void {
-    const state = this.#state
-    state.ensureOnline()
-    assert(state.logEndOffset === other.logEndOffset, `${state.dir} and ${other.dir} end at different offsets`)
-    state.guard(() => {
-      state.segments.active.syncCut()
-      for (const { epoch, startOffset } of other.epochs.entries) {
-        if (epoch > state.epochs.latest) state.epochs.assign(epoch, startOffset)
-      }
-    })
-    state.advanceLogStart(other.logStartOffset)
-    state.changes.inheritCuts(other.#state.changes)
-    state.compactedTo = other.compactedTo
-    state.gaps.noteCompaction(other.compactedTo ?? 0)
-    state.guard(() => state.damage.losses.inherit(other.damage.losses))
-    state.highWatermark = other.highWatermark
-    state.producers.verifications = other.producers.verifications
+    inheritState(this.#state, other.#state)
   }
 
   // The following methods close the log or take it offline.
 
   /** Flushes and closes the log. Also trims the index files and writes a producer snapshot at the log end offset. */
-  async close(): Promise<void> {
-    const state = this.#state
-    if (state.isClosed) return
-    if (state.failure === undefined) {
-      state.guard(() => this.#finish())
-      await this.flush()
-    }
-    state.abandon()
-  }
-
-  #finish(): void {
-    this.#state.writeQueued()
-    const { segments, producers, epochs } = this.#state
-    const { active } = segments
-    // A stop saves syncs on a tiny log. If a power failure takes its time index, its snapshot or its first epochs, the next
-    // start notices that and reads the batches.
-    const isTiny = segments.isTiny && active.txnIndex.count === 0 && !this.#state.remoteRange
-    // If the active segment is empty, its indexes have no entries to lose, so they need no flush.
-    if (active.close() && active.sizeBytes > 0 && !isTiny) this.#flusher.ended(active)
-    if (isTiny && active.sizeBytes > 0) epochs.saveIfFirst(this.#state.writtenEndOffset)
-    const newest = producers.snapshots.latest()
-    producers.takeSnapshot()
-    // After a clean stop, a missing producer snapshot stands for an empty one, unless the start reads the batches.
-    const needsSnapshot = !isTiny || (active.sizeBytes === 0 && producers.producers.size > 0)
-    if (producers.snapshots.latest() !== newest && needsSnapshot) this.#flusher.namesChanged()
+  close(): Promise<void> {
+    return closeLog(this.#state, this.#flusher)
   }
 
   /** Closes the log without writing anything, as a crash would. */

@@ -806,7 +806,13 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'truncation-always-replays',
     breaks: 'the usual cost of a truncation follows what is cut',
     tests: ['test/log/turns.long.test.ts'],
-    patches: [{ file: 'src/log/log.ts', find: 'producers.append(batch)', replace: 'producers.update(batch)' }],
+    patches: [
+      {
+        file: 'src/log/operations/append/appender.ts',
+        find: 'producers.append(batch)',
+        replace: 'producers.update(batch)',
+      },
+    ],
   },
   {
     name: 'folder-removed-in-one-turn',
