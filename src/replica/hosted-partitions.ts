@@ -139,7 +139,7 @@ export class HostedPartitions {
     // A log with another topic id belongs to a deleted topic of the same name. The log still exists because a crash
     // interrupted the deletion of that topic.
     const isStray = found !== undefined && found.topicId !== ZERO_UUID && found.topicId !== topicId
-    if (isStray) this.#logs.retainOnly((log) => log.topicId !== found.topicId || log.partition !== index)
+    if (isStray) this.#logs.found.retainOnly((log) => log.topicId !== found.topicId || log.partition !== index)
     const { brokerId } = this.#context
     if (found === undefined || isStray) {
       const reason = whyAbsent(registration, brokerId, this.#logs, this.#mayBeOld(topicId, index))

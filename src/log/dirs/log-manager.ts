@@ -1,5 +1,3 @@
-import path from 'node:path'
-import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
 import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
@@ -7,28 +5,30 @@ import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
-import { futureDirName, NAME_PROBLEMS, partitionDirName } from '../file-names.ts'
+import { partitionDirName } from '../file-names.ts'
 import type { DiskWork } from '../files/disk-work.ts'
-import { Log, type LogOptions } from '../log.ts'
+import type { Log, LogOptions } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
 import { NO_REMOTE_LOGS, type RemoteLogs } from '../operations/remote/remote-logs.ts'
 import { createLogEnvironment, type LogEnvironment } from '../shared/environment.ts'
 import { readSegmentEnds, type SegmentEnds } from '../shared/own-segments.ts'
-import { writerOf } from '../shared/space/volume.ts'
 import type { Volumes } from '../shared/space/volumes.ts'
 import { TAIL_IDLE_MS } from '../shared/tail.ts'
 import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
+import { closeLogs } from './close-logs.ts'
 import { DirLimit } from './dir-limit.ts'
+import { FoundLogs } from './found-logs.ts'
 import { LogCleaner } from './log-cleaner.ts'
+import { LogCreator } from './log-creator.ts'
 import type { LogDir } from './log-dir.ts'
-import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { type DirInfo, type DirUsage, type Identity, LogDirs } from './log-dirs.ts'
+import { LogMoves } from './log-moves.ts'
+import { LogTable } from './log-table.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
-import { RetiredLogs, type Retirement, whenNotBusy } from './retired-logs.ts'
-import { loadStoredLogs } from './stored-logs.ts'
-import { type Stray, StrayLogs } from './stray-logs.ts'
-import { type StrayHost, takeBack } from './take-back.ts'
+import { RetiredLogs, type Retirement } from './retired-logs.ts'
+import { StrayLogs } from './stray-logs.ts'
 import { TopicIdRepair } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
@@ -58,19 +58,10 @@ export interface LogManagerOptions {
   volumes?: Volumes
 }
 
-/** The blocks that the directory and the first files of a log take. */
-const NEW_LOG_BYTES = 12 * 1024
 const TOPIC_ID_CHECKPOINT_MS = 5000
 const SET_ASIDE_CHECK_MS = 5000
 const OWN_SEGMENTS_CHECK_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
-/**
- * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
- * many of these choices, and forgets the oldest first.
- */
-const MAX_REQUESTED_DIRS = 100_000
-/** The maximum number of directories that are listed in one log message. */
-const MAX_NAMED = 10
 
 /**
  * Manages all logs of a node, in one or several log directories. It loads, creates and deletes logs, and writes
@@ -80,26 +71,13 @@ const MAX_NAMED = 10
 export class LogManager {
   readonly environment: LogEnvironment
   readonly #options: LogManagerOptions
-  readonly #logger: Logger
   /** A power failure can leave a file of every log empty. */
   readonly #lines: GatheredLines
   readonly #dirs: LogDirs
-  readonly #logs = new Map<string, Log>()
-  /**
-   * The future logs, at most one per partition. While a replica moves to another log directory, its future log is the
-   * copy that is being built in the destination directory (KIP-113).
-   */
-  readonly #futures = new Map<string, Log>()
-  /**
-   * If two logs of one partition are found at startup, this map holds the log that was found second.
-   * `resolveDuplicates` decides which log to keep.
-   */
-  readonly #duplicates = new Map<string, Log>()
-  /**
-   * For each partition, the log directory in which its replica is to be created. AlterReplicaLogDirs can choose the
-   * directory before the replica exists (KIP-113).
-   */
-  readonly #requestedDirs = new Map<string, string>()
+  readonly #table = new LogTable()
+  readonly #creator: LogCreator
+  readonly moves: LogMoves
+  readonly found: FoundLogs
   readonly #dirFailureListeners: ((dir: string, error: DiskError) => void)[] = []
   readonly #tasks: PeriodicTasks
   readonly #retired: RetiredLogs
@@ -111,13 +89,8 @@ export class LogManager {
   remote: RemoteLogs = NO_REMOTE_LOGS
   readonly topicIds: TopicIdRepair
   readonly strays: StrayLogs
-  /** Caches the number of logs in each log directory, by path. The cache is cleared when a log is deleted or moved. */
-  #counts: Map<string, number> | undefined
   #defaults: TopicConfig | undefined
-  #flushed: number | undefined
-  #hasLostRecords = false
-  /** The committed ends of the logs whose directories were gone at the start, by name and topic id. */
-  readonly #formerEnds = new Map<string, number>()
+  #closing: { flushed: number } | undefined
   readonly #removals: RemovalCheckpoints
 
   /**
@@ -131,7 +104,7 @@ export class LogManager {
     try {
       manager.#openDirs()
       manager.#lines.begin()
-      await manager.#loadAll().finally(() => manager.#lines.end())
+      await manager.found.load().finally(() => manager.#lines.end())
       manager.#dirs.ensureOnline()
       manager.#schedule()
     } catch (error) {
@@ -143,7 +116,6 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options
-    this.#logger = options.logger
     const { system, maxTailBytes, heapBytes, volumes } = options
     // An operator needs to know each log that has lost records.
     this.#lines = new GatheredLines(
@@ -153,7 +125,7 @@ export class LogManager {
     const { logger } = this.#lines
     this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
     this.limit = new DirLimit(this.environment)
-    this.#replaced = new ReplacedFiles(this.environment, () => this.#everyLog())
+    this.#replaced = new ReplacedFiles(this.environment, () => this.#table.every())
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.strays = new StrayLogs(this.environment.disk, () => this.#dirs.online)
@@ -167,7 +139,7 @@ export class LogManager {
     this.checkpoints = new Checkpoints({
       logger: options.logger,
       dirs: () => this.#dirs.online,
-      logs: () => this.#everyLog(),
+      logs: () => this.#table.every(),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
     this.#removals = new RemovalCheckpoints(this.checkpoints, this.environment.timers, this.#tasks)
@@ -185,9 +157,35 @@ export class LogManager {
       environment: this.environment,
       config: options.config,
       logger: options.logger,
-      logs: () => this.#everyLog(),
-      isMoving: (log) => this.#futures.has(partitionDirName(log)),
+      logs: () => this.#table.every(),
+      isMoving: (log) => this.#table.futures.has(partitionDirName(log)),
       onCompacted: () => this.checkpoints.writeIfRoom('compaction'),
+    })
+    const host = {
+      environment: this.environment,
+      checkpoints: this.checkpoints,
+      logger: options.logger,
+      table: this.#table,
+      retired: this.#retired,
+      dirOf: (log: Log) => this.dirOf(log),
+      guardDir: (dir: string, action: () => void) => this.#guardDir(dir, action),
+      failDir: (dir: string, error: DiskError) => this.failDir(dir, error),
+    }
+    this.#creator = new LogCreator({
+      ...host,
+      ignoresCase: () => this.ignoresCase,
+      logOptions: (dir) => this.#logOptions(dir),
+    })
+    this.moves = new LogMoves({ ...host, creator: this.#creator })
+    this.found = new FoundLogs({
+      ...host,
+      creator: this.#creator,
+      config: options.config,
+      dirs: this.#dirs,
+      strays: this.strays,
+      topicIds: this.topicIds,
+      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
+      retire: (log, kind) => this.#retire(log, kind),
     })
   }
 
@@ -217,7 +215,7 @@ export class LogManager {
   }
 
   usage(): DirUsage[] {
-    return this.#dirs.usage(this.#everyLog())
+    return this.#dirs.usage(this.#table.every())
   }
 
   /** Ids of the directories that get no new replicas (KIP-1066). */
@@ -231,31 +229,25 @@ export class LogManager {
    * leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
-    return this.#hasLostRecords || this.topicIds.hasDoubts ? undefined : this.#dirs.lastBrokerEpoch
+    return this.found.hasLostRecords || this.topicIds.hasDoubts ? undefined : this.#dirs.lastBrokerEpoch
   }
 
   /** The number of logs that `shutdown` has flushed so far, or undefined if the shutdown has not begun. */
   get flushed(): number | undefined {
-    return this.#flushed
+    return this.#closing?.flushed
   }
 
   get(topic: string, partition: number): Log | undefined {
-    return this.#logs.get(partitionDirName({ topic, partition }))
+    return this.#table.current.get(partitionDirName({ topic, partition }))
   }
 
   all(): IterableIterator<Log> {
-    return this.#logs.values()
+    return this.#table.current.values()
   }
 
   /** Returns a partition's future log: the copy that is built while the replica moves to another log directory. */
   future(topic: string, partition: number): Log | undefined {
-    return this.#futures.get(partitionDirName({ topic, partition }))
-  }
-
-  *#everyLog(): Generator<Log, void, undefined> {
-    yield* this.#logs.values()
-    yield* this.#futures.values()
-    yield* this.#duplicates.values()
+    return this.#table.futures.get(partitionDirName({ topic, partition }))
   }
 
   /** Returns the log directory of a log. */
@@ -273,43 +265,6 @@ export class LogManager {
     }
     if (identity) this.#dirs.identify(identity, failed)
     this.#dirs.removeCleanShutdownMarkers(failed)
-  }
-
-  #loadAll(): Promise<void> {
-    return loadStoredLogs(this.#dirs.online, {
-      environment: this.environment,
-      logsAtATime: this.#options.config['num.recovery.threads.per.data.dir'],
-      toleratesOtherDirs: this.config['odradek.auto.recover.enable'],
-      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
-      onLoaded: (log) => this.#loaded(log),
-      onMissing: () => {
-        this.#hasLostRecords = true
-      },
-      onGone: (name, topicId, formerEnd) => {
-        this.#formerEnds.set(`${name} ${topicId}`, formerEnd)
-        this.checkpoints.areHeld ||= formerEnd > 0 && topicId !== ZERO_UUID
-      },
-      onDeleted: (dir) => this.#retired.removeLater(dir),
-      onFailure: (dir, error) => this.failDir(dir.path, error),
-    })
-  }
-
-  #loaded(log: Log): void {
-    if (log.wasIncomplete && !log.isFuture) this.#hasLostRecords = true
-    const logs = log.isFuture ? this.#futures : this.#logs
-    const key = partitionDirName(log)
-    const other = logs.get(key)
-    if (other === undefined) {
-      logs.set(key, log)
-      return
-    }
-    const haveIds = log.topicId !== ZERO_UUID && other.topicId !== ZERO_UUID
-    const canBeResolved = !log.isFuture && (haveIds || this.config['odradek.auto.recover.enable'])
-    if (!canBeResolved || this.#duplicates.has(key)) {
-      log.abandon()
-      throw twoLogs(other, log)
-    }
-    this.#duplicates.set(key, log)
   }
 
   #logOptions(dir: string) {
@@ -349,74 +304,21 @@ export class LogManager {
    */
   getOrCreate(topic: string, partition: number, topicId: string, config: TopicConfig, preferredDirId?: string): Log {
     const name = partitionDirName({ topic, partition })
-    const known = this.#logs.get(name)
+    const known = this.#table.current.get(name)
     if (known !== undefined) {
       if (known.failure !== undefined) throw known.failure
       known.assignTopicId(topicId)
       known.config = config
       return known
     }
-    const counts = this.#counts ?? this.#countByDir()
-    this.#counts = counts
-    const dir = this.#dirs.forNew(preferredDirId, this.#requestedDirs.get(name), counts)
-    const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
-    const end = this.#formerEnds.get(`${name} ${topicId}`)
+    const dir = this.#dirs.forNew(preferredDirId, this.moves.requestedDir(name), this.#table.countsByDir)
+    const log = this.#creator.create(fileIn(dir.path, name), { topic, partition, topicId, config })
+    const end = this.found.formerEnd(name, topicId)
     if (end) this.#guardDir(log.dir, () => log.damage.losses.expect({ start: 0, end }))
-    this.#logs.set(name, log)
-    counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
+    this.#table.addNew(log)
     this.topicIds.saveSoon()
-    this.#requestedDirs.delete(name)
+    this.moves.forgetRequest(name)
     return log
-  }
-
-  #countByDir(): Map<string, number> {
-    const counts = new Map<string, number>()
-    for (const log of this.#everyLog()) {
-      const dir = log.parentDir
-      counts.set(dir, (counts.get(dir) ?? 0) + 1)
-    }
-    return counts
-  }
-
-  /**
-   * Creates a partition's log. A disk error normally takes the whole log directory offline. But if the partition's
-   * folder name is merely taken or invalid, only this partition fails.
-   */
-  #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
-    const isNew = !this.environment.disk.exists(dir)
-    if (!isNew) this.#ensureNameFree(dir)
-    if (this.environment.volumes.of(dir)?.admits(writerOf(what.topic), NEW_LOG_BYTES) === false)
-      throw new DiskError('ENOSPC', `cannot create a log in ${path.dirname(dir)}: the disk is full`)
-    try {
-      this.checkpoints.ensureNotListed({ dir, ...what })
-      return Log.open({ isNew, ...this.#logOptions(dir), ...what })
-    } catch (error) {
-      if (error instanceof DiskError && !NAME_PROBLEMS.has(error.code)) this.failDir(dir, error)
-      throw error
-    }
-  }
-
-  /** Throws a DiskError with the code EEXIST if the name of the new log's directory is already taken. */
-  #ensureNameFree(dir: string, { isRenamed } = { isRenamed: false }): void {
-    const { disk } = this.environment
-    if (!disk.exists(dir)) return
-    // A kill leaves an empty directory, and git or a file manager one with only hidden files.
-    const entries = disk.stat(dir)?.isDirectory ? disk.list(dir) : undefined
-    if (isRenamed && entries?.length === 0) disk.removeTree(dir)
-    if (isRenamed ? entries?.length === 0 : entries?.every(({ name }) => name.startsWith('.'))) return
-    const reason = this.ignoresCase
-      ? 'the disk ignores case, and has a directory of that name; delete one of two topics whose names differ only in case'
-      : 'a file or directory of that name is in the way'
-    throw new DiskError('EEXIST', `cannot create a log in ${path.dirname(dir)}: ${reason}`)
-  }
-
-  /** Remembers the log directory that AlterReplicaLogDirs has requested for a replica that does not exist yet. */
-  requestDir(topic: string, partition: number, dir: string): void {
-    const name = partitionDirName({ topic, partition })
-    this.#requestedDirs.delete(name)
-    this.#requestedDirs.set(name, dir)
-    for (const oldest of this.#requestedDirs.keys())
-      if (this.#requestedDirs.size > MAX_REQUESTED_DIRS) this.#requestedDirs.delete(oldest)
   }
 
   /**
@@ -425,7 +327,12 @@ export class LogManager {
    */
   delete(topic: string, partition: number, kind: 'delete' | 'moved' = 'delete'): void {
     this.deleteFuture(topic, partition)
-    this.#delete(this.#logs, partitionDirName({ topic, partition }), kind)
+    this.#delete(this.#table.current, partitionDirName({ topic, partition }), kind)
+  }
+
+  /** Deletes a partition's future log, which cancels the partition's move to another log directory. */
+  deleteFuture(topic: string, partition: number): void {
+    this.#delete(this.#table.futures, partitionDirName({ topic, partition }))
   }
 
   /** Removes what was set aside of deleted topics, unless it is a loss. A user may have to erase those records. */
@@ -456,82 +363,8 @@ export class LogManager {
     return this.#retired.renaming
   }
 
-  // The following methods move logs to other log directories.
-
-  /**
-   * Creates an empty future log in another log directory. The future log replaces `current` once it has caught up.
-   *
-   * @throws DiskError if the log cannot be created
-   */
-  createFuture(current: Log, dir: string): Log {
-    const { topic, partition, topicId, config } = current
-    const name = futureDirName(current, this.environment.random.bytes(16).toString('hex'))
-    const log = this.#make(fileIn(dir, name), { topic, partition, topicId, config })
-    this.#futures.set(partitionDirName(log), log)
-    current.compaction.cancel()
-    this.#counts = undefined
-    return log
-  }
-
-  /** Deletes a partition's future log, which cancels the partition's move to another log directory. */
-  deleteFuture(topic: string, partition: number): void {
-    this.#delete(this.#futures, partitionDirName({ topic, partition }))
-  }
-
-  /**
-   * Completes a move between log directories by replacing the current log with its caught-up copy, the future log.
-   * This takes two renames. First the current log is renamed for deletion, and then the future log gets the partition's
-   * name. In this order, a crash never leaves two logs with the same name. If the second rename fails, the first is
-   * undone. The old log stays readable until its files are removed.
-   * @throws DiskError if a disk operation fails. The call may be retried if `isBusy(error)` is true.
-   * @throws ProtocolError KAFKA_STORAGE_ERROR if either directory is offline
-   */
-  replaceWithFuture(topic: string, partition: number): Log {
-    const name = partitionDirName({ topic, partition })
-    const [current, future] = [this.#logs.get(name)!, this.#futures.get(name)!]
-    const home = current.dir
-    const target = fileIn(path.dirname(future.dir), name)
-    this.#ensureNameFree(target, { isRenamed: true })
-    future.inherit(current)
-    current.relocate(this.#retired.pathFor(current, 'moved'))
-    try {
-      future.relocate(target)
-    } catch (error) {
-      this.#guardDir(home, () => current.relocate(home))
-      throw error
-    }
-    this.#futures.delete(name)
-    this.#logs.set(name, future)
-    this.#counts = undefined
-    this.#retired.removeLater(current.dir, current)
-    void this.checkpoints.write('recoveryPoint')
-    void this.checkpoints.write('logStart')
-    void this.checkpoints.write('compaction')
-    return future
-  }
-
-  /**
-   * At startup, finishes the moves between log directories that a crash interrupted. A crash can leave a partition with
-   * only its future log (the copy in the destination directory). That copy becomes the partition's log if the cluster
-   * metadata already assigns the replica to the destination.
-   */
-  async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
-    for (const [name, future] of [...this.#futures]) {
-      if (this.#logs.has(name) || !isAssignedDirectory(future, this.dirOf(future)?.id)) continue
-      this.#logger.info('completing an interrupted move to another log directory', { dir: future.dir })
-      try {
-        await whenNotBusy(this.environment, () => future.relocate(fileIn(path.dirname(future.dir), name)))
-        this.#futures.delete(name)
-        this.#logs.set(name, future)
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        this.failDir(future.dir, error)
-      }
-    }
-  }
-
   #retire(log: Log, kind: Retirement): void {
-    this.#counts = undefined
+    this.#table.forgetCounts()
     this.#retired.retire(log, kind)
     this.#removals.logRemoved()
   }
@@ -539,56 +372,16 @@ export class LogManager {
   #forEachOnline(visit: (log: Log, dir: LogDir) => void): void {
     for (const dir of this.#dirs.online) {
       this.#guardDir(dir.path, () => {
-        for (const log of this.#everyLog()) if (log.parentDir === dir.path) visit(log, dir)
+        for (const log of this.#table.every()) if (log.parentDir === dir.path) visit(log, dir)
       })
     }
-  }
-
-  /**
-   * Handles each partition that has two logs at startup: keeps the log that better matches the cluster metadata, and
-   * marks the other as stray. A partition can have two logs if a directory was offline while the topic was recreated,
-   * or while the replica moved to another broker and back.
-   * @param rankOf how well a log matches: 0 = wrong broker, 1 = right broker, 2 = right broker and directory
-   * @throws LogDirError if both logs belong on this broker and have the same rank, unless the node accepts losses
-   */
-  resolveDuplicates(rankOf: (log: Log, dirId: string | undefined) => number): void {
-    const pairs = [...this.#duplicates].map(([name, duplicate]) => {
-      const log = this.#logs.get(name)!
-      let advantage = rankOf(duplicate, this.dirOf(duplicate)?.id) - rankOf(log, this.dirOf(log)?.id)
-      const areBothPlaced = rankOf(log, undefined) > 0 && rankOf(duplicate, undefined) > 0
-      const isOpen = advantage === 0 || log.logEndOffset === 0 || duplicate.logEndOffset === 0
-      if (areBothPlaced && isOpen && this.config['odradek.auto.recover.enable'])
-        advantage = duplicate.logEndOffset - log.logEndOffset
-      else if (areBothPlaced && advantage === 0) throw twoLogs(log, duplicate)
-      return advantage > 0 ? { stays: duplicate, goes: log } : { stays: log, goes: duplicate }
-    })
-    for (const { stays } of pairs) this.#logs.set(partitionDirName(stays), stays)
-    this.#duplicates.clear()
-    this.#markStray(pairs.map(({ goes }) => goes))
-  }
-
-  /**
-   * Stops serving the logs that the cluster metadata does not assign to this broker, and adds the suffix `-stray` to
-   * their directory names.
-   */
-  retainOnly(isPlacedHere: (log: Log) => boolean): void {
-    const strays: Log[] = []
-    this.checkpoints.areHeld = false
-    for (const logs of [this.#logs, this.#futures, this.#duplicates]) {
-      for (const [name, log] of logs) {
-        if (log.failure !== undefined || isPlacedHere(log)) continue
-        logs.delete(name)
-        strays.push(log)
-      }
-    }
-    this.#markStray(strays)
   }
 
   /** Takes the present segments for this node's own, in development. Call it before the logs take records. */
   listOwnSegments(ends?: SegmentEnds): void {
     const { ownSegments } = this.environment
     for (const { path: dir } of this.#dirs.online) {
-      const logs = [...this.#everyLog()].filter((log) => log.parentDir === dir)
+      const logs = [...this.#table.every()].filter((log) => log.parentDir === dir)
       this.#guardDir(dir, () =>
         this.config['odradek.auto.recover.enable'] ? ownSegments.list(dir, logs, ends) : ownSegments.forget(dir),
       )
@@ -597,48 +390,7 @@ export class LogManager {
 
   *#renewOwnSegments(): DiskWork {
     if (this.#dirs.online.some((dir) => this.environment.ownSegments.isDue(dir.path)))
-      this.listOwnSegments(yield* readSegmentEnds([...this.#everyLog()]))
-  }
-
-  /**
-   * Serves `-stray` directories again whose partitions have no records here, as after their metadata has come back.
-   *
-   * @param topicOf returns the name of the topic, if this broker is to have the partition with that topic id
-   */
-  takeBack(topicOf: (stray: Stray) => string | undefined): void {
-    // An offline directory may have a newer log.
-    if (this.dirs.some(({ isOnline }) => !isOnline)) return
-    const host: StrayHost = {
-      environment: this.environment,
-      checkpoints: this.checkpoints,
-      logs: this.#logs,
-      hasSecondLog: (name) => this.#duplicates.has(name) || this.#futures.has(name),
-      ensureNameFree: (dir) => this.#ensureNameFree(dir, { isRenamed: true }),
-      retire: (log) => (log.logEndOffset > 0 ? this.#markStray([log]) : this.#retire(log, 'delete')),
-      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
-      formerEnds: this.#formerEnds,
-    }
-    for (const stray of this.strays.find()) {
-      const topic = topicOf(stray)
-      if (topic === undefined) continue
-      this.#guardDir(stray.dir, () => {
-        if (takeBack(host, { ...stray, topic })) this.#hasLostRecords = true
-      })
-    }
-  }
-
-  #markStray(logs: readonly Log[]): void {
-    for (const log of logs)
-      if (!log.isClosed && log.logStartOffset < log.logEndOffset && this.topicIds.isUnidentified(log))
-        this.#guardDir(log.dir, () => log.moveAside('unidentified'))
-    const working = logs.filter(({ failure }) => failure === undefined)
-    if (working.length === 0) return
-    const names = working.slice(0, MAX_NAMED).map(({ dir }) => dir)
-    this.#logger.warn('found logs that are not assigned to this broker; renamed their directories to -stray', {
-      count: working.length,
-      dirs: names.join(', ') + (working.length > MAX_NAMED ? ', ...' : ''),
-    })
-    for (const log of working) this.#retire(log, 'stray')
+      this.listOwnSegments(yield* readSegmentEnds([...this.#table.every()]))
   }
 
   // The following methods handle log directories whose disk has failed.
@@ -655,8 +407,8 @@ export class LogManager {
     const dir = this.#dirs.fail(dirPath, error)
     if (dir === undefined) return
     this.environment.setAside.forget(dir.path)
-    for (const log of this.#everyLog()) if (log.parentDir === dir.path) log.markFailed(error)
-    for (const [name, log] of this.#futures) if (log.failure !== undefined) this.#futures.delete(name)
+    for (const log of this.#table.every()) if (log.parentDir === dir.path) log.markFailed(error)
+    for (const [name, log] of this.#table.futures) if (log.failure !== undefined) this.#table.futures.delete(name)
     for (const listener of this.#dirFailureListeners) listener(dir.path, error)
   }
 
@@ -715,7 +467,7 @@ export class LogManager {
   /** Applies the limit of the log directories. On a full disk, retention and deletions do not wait for their time. */
   async freeSpace(): Promise<void> {
     const limitBytes = this.#options.config['odradek.log.dir.retention.bytes']
-    if (limitBytes >= 0) await this.limit.apply(this.#everyLog(), limitBytes)
+    if (limitBytes >= 0) await this.limit.apply(this.#table.every(), limitBytes)
     if (!this.environment.volumes.isAnyFull) return
     await this.cleaner.removeOldUncompacted()
     this.environment.removals.runNow()
@@ -723,7 +475,7 @@ export class LogManager {
 
   #flushDue(): void {
     const nowMs = this.environment.clock.wallMs()
-    for (const log of this.#everyLog()) {
+    for (const log of this.#table.every()) {
       if (log.failure !== undefined || !log.isFlushDue(nowMs)) continue
       log.flush().catch(() => {
         // The error can be ignored here: the log has already reported the error, and the log directory is offline.
@@ -733,7 +485,7 @@ export class LogManager {
 
   #expireProducers(): void {
     const nowMs = this.environment.clock.wallMs()
-    for (const { producers } of this.#everyLog()) {
+    for (const { producers } of this.#table.every()) {
       producers.expirationMs = this.#options.config['producer.id.expiration.ms']
       producers.removeExpired(nowMs)
     }
@@ -755,7 +507,12 @@ export class LogManager {
     this.#tasks.stop()
     this.#retired.close()
     this.checkDirs('all')
-    await this.#closeAll()
+    this.#closing = { flushed: 0 }
+    await closeLogs(
+      [...this.#table.every()],
+      { timers: this.environment.timers, logger: this.#options.logger },
+      this.#closing,
+    )
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')
     await this.checkpoints.write('highWatermark')
@@ -764,46 +521,11 @@ export class LogManager {
     this.#dirs.release()
   }
 
-  async #closeAll(): Promise<void> {
-    const { timers } = this.environment
-    const logs = [...this.#everyLog()]
-    this.#flushed = 0
-    let next = 0
-    const closeSome = async (): Promise<void> => {
-      for (let log = logs[next++]; log !== undefined; log = logs[next++]) {
-        await log.close().catch((error: unknown) => {
-          if (!(error instanceof DiskError)) throw error
-        })
-        this.#flushed!++
-      }
-    }
-    const tell = () => {
-      this.#logger.warn('still flushing logs to disk', { flushed: this.#flushed, of: logs.length })
-      waiting = timers.after(STILL_FLUSHING_MS, tell)
-    }
-    let waiting = timers.after(STILL_FLUSHING_MS, tell)
-    await Promise.all(Array.from({ length: CLOSING_AT_A_TIME }, closeSome))
-    waiting.cancel()
-  }
-
   /** Closes all logs and releases the log directories without writing anything, as a crash would. */
   abandon(): void {
     this.#tasks.stop()
-    for (const log of this.#everyLog()) log.abandon()
+    for (const log of this.#table.every()) log.abandon()
     this.#retired.close()
     this.#dirs.release()
   }
 }
-
-const twoLogs = (one: Log, other: Log) =>
-  new LogDirError(
-    `partition ${one.topic}-${one.partition} has two logs: ${one.dir} and ${other.dir}; move one of them away`,
-  )
-
-/**
- * The number of logs that are closed in parallel at shutdown. Closing several at once keeps the thread pool busy and
- * lets the file system combine writes.
- */
-const CLOSING_AT_A_TIME = 16
-/** The interval between the progress messages that are logged during a slow shutdown. */
-const STILL_FLUSHING_MS = 5000

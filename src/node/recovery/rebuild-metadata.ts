@@ -59,7 +59,7 @@ export function maybeRebuildMetadata(
   // The directory of a node from a larger cluster is not this broker's to rebuild.
   if (nodes.length === 1 && brokers.some((id) => id !== nodes[0]!.id)) return
   if (found === undefined || brokers.length + found.image.topics.byId.size === 0) {
-    for (const node of nodes) node.logs.retainOnly(() => false)
+    for (const node of nodes) node.logs.found.retainOnly(() => false)
     const fields = { reason, ...goneTopics(logs, undefined), formerMetadata: quorum.clear().join() || 'none' }
     logger.warn('no metadata is left, so the broker starts empty', fields, 'damage')
   } else {

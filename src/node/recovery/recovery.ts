@@ -52,16 +52,16 @@ export async function beforeHosting(resources: NodeResources, broker: StartingBr
   const placement = new Placement(resources)
   // The registration says whether the last stop was clean, which these two can revoke.
   logs.topicIds.repair((log) => placement.byName(log))
-  logs.takeBack((stray) => placement.topicToRestore(stray))
+  logs.found.takeBack((stray) => placement.topicToRestore(stray))
   const brokerEpoch = await broker.register()
-  logs.resolveDuplicates((log, dirId) =>
+  logs.found.resolveDuplicates((log, dirId) =>
     placement.of(log) === undefined ? 0 : placement.isAssignedDirectory(log, dirId) ? 2 : 1,
   )
-  logs.retainOnly((log) => placement.of(log) !== undefined)
+  logs.found.retainOnly((log) => placement.of(log) !== undefined)
   logs.environment.ownSegments.brokerEpoch = Number(brokerEpoch)
   logs.listOwnSegments()
   logs.removePrecautions((topic) => !quorum.loader.image.topics.byName.has(topic))
-  await logs.promoteFutures((log, dirId) => placement.isAssignedDirectory(log, dirId))
+  await logs.moves.promoteFutures((log, dirId) => placement.isAssignedDirectory(log, dirId))
   await broker.host()
   logs.strays.report((stray) => placement.isMissed(stray))
 }

@@ -29,7 +29,7 @@ export function alterReplicaLogDir(
   if (!isThere && logs.cordonedDirs.includes(target.id!)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT
   if (typeof partition === 'number') {
     if (partition === ErrorCode.KAFKA_STORAGE_ERROR) return partition
-    logs.requestDir(topic, index, dir)
+    logs.moves.requestDir(topic, index, dir)
     return partition === ErrorCode.NOT_LEADER_OR_FOLLOWER ? ErrorCode.REPLICA_NOT_AVAILABLE : partition
   }
   if (partition.state === 'offline') return ErrorCode.KAFKA_STORAGE_ERROR
@@ -53,6 +53,6 @@ function moveTo(
   // No new copy is created while a log directory is offline, because the offline directory may already hold a copy of
   // this replica. If that directory came back online, the broker would have two copies.
   if (!isThere && logs.dirs.some(({ isOnline }) => !isOnline)) return ErrorCode.KAFKA_STORAGE_ERROR
-  moves.begin(partition, isThere ? future : logs.createFuture(log, dir))
+  moves.begin(partition, isThere ? future : logs.moves.createFuture(log, dir))
   return ErrorCode.NONE
 }

@@ -238,7 +238,7 @@ export class ReplicaMoves {
     const { partition } = move
     const { topic, index } = partition
     const from = path.dirname(partition.log.dir)
-    const log = logs.replaceWithFuture(topic, index)
+    const log = logs.moves.replaceWithFuture(topic, index)
     partition.moveTo(log)
     this.#remove(move)
     logger.info('replica moved to another log directory', { topic, partition: index, from, to: log.parentDir })

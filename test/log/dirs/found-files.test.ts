@@ -35,7 +35,7 @@ t.test('a start leaves alone the folders and files that no broker has written', 
   for (const dir of ['/a/backup-2025', '/a/hidden-0']) disk.makeDir(dir)
   for (const file of [...foreign, ...beside]) disk.replaceFile(file, 'mine')
   const manager = await open(disk)
-  manager.retainOnly(({ topic }) => topic === 'orders')
+  manager.found.retainOnly(({ topic }) => topic === 'orders')
   for (const file of [...foreign, ...beside]) t.ok(disk.exists(file), file)
   t.equal(disk.list('/a/backup-2025').length, 1)
   t.throws(() => manager.getOrCreate('backup', 2025, TOPIC_ID, configWith()), /of that name is in the way/)
@@ -67,20 +67,20 @@ t.test('an oversized file counts as damaged, and is not read', async (t) => {
 t.test('a crash at any step of taking back a stray directory leaves its records for the next start', async (t) => {
   const disk = await diskWithRecords()
   const middle = await open(disk)
-  middle.retainOnly(() => false)
+  middle.found.retainOnly(() => false)
   middle.getOrCreate('orders', 0, TOPIC_ID, configWith())
   await middle.shutdown()
   const manager = await open(disk)
   const copies: MemoryDisk[] = []
   disk.observer = () => void copies.push(disk.copy())
-  manager.takeBack(({ topic }) => topic)
+  manager.found.takeBack(({ topic }) => topic)
   t.ok(copies.length > 2)
   for (const [step, copy] of [...copies, disk.copy()].entries()) {
     for (const kind of ['written', 'synced', 'journaled'] as const) {
       const crashed = copy.copy()
       crashed.crash(kind)
       const next = await open(crashed)
-      next.takeBack(({ topic }) => topic)
+      next.found.takeBack(({ topic }) => topic)
       t.equal(next.get('orders', 0)?.logEndOffset, 3, `${kind} at step ${step}`)
     }
   }
@@ -94,7 +94,7 @@ t.test('a stray log that is taken back reports a loss if the partition had more 
     for (const name of ['recovery-point', 'replication'])
       disk.replaceFile(`/a/${name}-offset-checkpoint`, `0\n1\norders 0 ${formerEnd}\n`)
     const manager = await open(disk)
-    manager.takeBack(({ topic }) => topic)
+    manager.found.takeBack(({ topic }) => topic)
     const { damage, logEndOffset } = manager.get('orders', 0)!
     const errors = t.capture(manager.environment.logger, 'error')
     damage.losses.noteLeading(logEndOffset)

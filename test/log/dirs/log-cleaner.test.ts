@@ -147,7 +147,7 @@ t.test('a log is not compacted while it is copied to another directory', async (
   const w = await World.start()
   const log = w.create('a')
   w.fill(log, 'xyxyxyxy')
-  w.logs.createFuture(log, '/data')
+  w.logs.moves.createFuture(log, '/data')
   await w.time.run(BACKOFF_MS * 2)
   t.equal(log.compactedTo, undefined)
   w.logs.deleteFuture('a', 0)

@@ -553,7 +553,7 @@ t.test('the directories of logs that are not assigned to this broker get the suf
   const manager = await w.open()
   create(manager, 'known')
   create(manager, 'unknown')
-  manager.retainOnly((log) => log.topic === 'known')
+  manager.found.retainOnly((log) => log.topic === 'known')
   t.same(
     [...manager.all()].map(({ topic }) => topic),
     ['known'],
@@ -695,7 +695,7 @@ t.test('a log can be moved to another directory', async (t) => {
   const manager = await w.open({ dirs })
   const log = create(manager, 't', 0, manager.dirs[0]!.id)
   append(log, 5)
-  const future = manager.createFuture(log, resolve('/b'))
+  const future = manager.moves.createFuture(log, resolve('/b'))
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-future/)
   t.equal(manager.get('t', 0), log)
   t.equal(manager.future('t', 0), future)
@@ -710,7 +710,7 @@ t.test('a log can be moved to another directory', async (t) => {
   const next = await w.open({ dirs })
   t.match(next.future('t', 0), { logEndOffset: 5, recoveryPoint: 5, topicId: TOPIC_ID })
   const [current, moved] = [next.get('t', 0)!, next.future('t', 0)!]
-  t.equal(next.replaceWithFuture('t', 0), moved)
+  t.equal(next.moves.replaceWithFuture('t', 0), moved)
   t.equal(moved.dir, resolve('/b/t-0'))
   t.equal(next.get('t', 0), moved)
   append(moved, 2)
@@ -729,12 +729,12 @@ t.test(
     for (const isAssignedDirectory of [true, false]) {
       const w = new World()
       const manager = await w.open({ dirs: ['/a', '/b'] })
-      manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
+      manager.moves.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
       append(manager.future('t', 0)!, 3)
       manager.abandon()
       w.disk.removeTree('/a/t-0')
       const next = await w.open({ dirs: ['/a', '/b'] })
-      await next.promoteFutures(
+      await next.moves.promoteFutures(
         (log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id,
       )
       t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? resolve('/b/t-0') : undefined)
@@ -770,11 +770,11 @@ t.test(
       w.disk.rename('/t-0', '/a/t-0')
 
       const both = await w.open({ dirs: ['/a', '/b'] })
-      t.throws(() => both.resolveDuplicates(() => 1), {
+      t.throws(() => both.found.resolveDuplicates(() => 1), {
         name: 'LogDirError',
         message: /t-0 has two logs: \S*a.t-0.* and \S*b.t-0/,
       })
-      both.resolveDuplicates((_, dirId) => (dirId === both.dirs[home]!.id ? 2 : 1))
+      both.found.resolveDuplicates((_, dirId) => (dirId === both.dirs[home]!.id ? 2 : 1))
       t.match(both.get('t', 0), { dir: resolve(['/a/t-0', '/b/t-0'][home]!), logEndOffset: [3, 5][home] })
       t.match(w.names(['/b', '/a'][home]!).join(), /t-0\.[0-9a-f]{32}-stray/, 'renamed, not deleted')
       await both.shutdown()
@@ -786,8 +786,8 @@ t.test(
 t.test('the directories of future logs that are not assigned to this broker get the suffix -stray', async (t) => {
   const w = new World()
   const manager = await w.open({ dirs: ['/a', '/b'] })
-  manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
-  manager.retainOnly(() => false)
+  manager.moves.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), resolve('/b'))
+  manager.found.retainOnly(() => false)
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-stray/)
   t.equal(manager.future('t', 0), undefined)
 })
@@ -906,7 +906,7 @@ t.test('the checkpoints list a lost log until the cluster metadata is known', as
   w.disk.removeTree('/a/t-0')
   for (const isKnown of [false, true]) {
     const manager = await w.open()
-    if (isKnown) manager.retainOnly(() => true)
+    if (isKnown) manager.found.retainOnly(() => true)
     await manager.shutdown()
     for (const name of ['recovery-point', 'replication'])
       t.equal(w.checkpoint(`/a/${name}-offset-checkpoint`).includes('t 0 3'), !isKnown)
@@ -924,7 +924,7 @@ t.test('a stray log takes the place only of an empty log or one of another topic
     ['an empty log', (manager) => create(manager, 't'), 3, []],
     ['a log with a record', (manager) => append(create(manager, 't')), 1, [3]],
     ['another topic', (manager) => append(manager.getOrCreate('t', 0, otherId, configWith())), 3, [1]],
-    ['a log that moves', (manager) => manager.createFuture(create(manager, 't'), resolve('/b')), 0, [3]],
+    ['a log that moves', (manager) => manager.moves.createFuture(create(manager, 't'), resolve('/b')), 0, [3]],
     ['an empty directory', (_, w) => w.disk.makeDir('/a/t-0'), 3, []],
     ['a directory with a file', (_, w) => w.makeEmptyLog('/a/t-0'), undefined, [3]],
   ]
@@ -932,9 +932,9 @@ t.test('a stray log takes the place only of an empty log or one of another topic
     const w = new World()
     const manager = await w.open({ dirs: ['/a', '/b'] })
     append(create(manager, 't'), 3)
-    manager.retainOnly(() => false)
+    manager.found.retainOnly(() => false)
     prepare(manager, w)
-    manager.takeBack(({ topic }) => topic)
+    manager.found.takeBack(({ topic }) => topic)
     manager.strays.report(() => true)
     t.same(
       [manager.get('t', 0)?.logEndOffset, manager.strays.reported.map((stray) => stray.end)],
@@ -958,7 +958,7 @@ t.test('a node that recovers by itself keeps the longer of two logs that fit equ
       await alone.shutdown()
     }
     const manager = await w.open({ dirs, keys: { 'odradek.auto.recover.enable': true } })
-    manager.resolveDuplicates(() => 1)
+    manager.found.resolveDuplicates(() => 1)
     t.same([manager.get('t', 0)?.logEndOffset, manager.strays.find().length], [2, 1])
   }
 })
@@ -978,6 +978,6 @@ t.test('a future log that cannot be renamed at a start takes its directory offli
   w.makeEmptyLog(`/a/t-0.${'0'.repeat(32)}-future`)
   const manager = await w.open()
   failOn(w.disk, 'rename', /future$/, 'EIO')
-  await manager.promoteFutures(() => true)
+  await manager.moves.promoteFutures(() => true)
   t.same([manager.get('t', 0), manager.dirs[0]!.isOnline], [undefined, false])
 })

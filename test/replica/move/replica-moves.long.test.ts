@@ -19,7 +19,7 @@ const SMALL = { 'internal.segment.bytes': '1500' }
  */
 async function world(config: Record<string, string> = {}): Promise<World> {
   const w = await World.start({ dirs: DIRS, keepsDirectories: true })
-  w.logs.requestDir('t', 0, '/a')
+  w.logs.moves.requestDir('t', 0, '/a')
   w.createTopic('t', { replicas: [1, 2], isr: [1], config })
   assignDirectory(w, 'a')
   await w.time.settle()
@@ -113,7 +113,7 @@ t.test(
   'a move between log directories is not reported to the controller if the metadata has no directory ids',
   async (t) => {
     const w = await World.start({ dirs: DIRS })
-    w.logs.requestDir('t', 0, '/a')
+    w.logs.moves.requestDir('t', 0, '/a')
     w.createTopic('t')
     await fill(w, 3)
     t.equal(move(w, 'b'), ErrorCode.NONE)
@@ -233,7 +233,7 @@ t.test(
   async (t) => {
     const w = await world()
     await fill(w, 10)
-    const future = w.logs.createFuture(w.partition('t').log, '/b')
+    const future = w.logs.moves.createFuture(w.partition('t').log, '/b')
     for (let i = 0; i < 6; i++) {
       const [leaderEpoch, value] = i < 4 ? [0, `value ${i}`] : [3, `other ${i}`]
       future.appendAsFollower(batch([value.padEnd(100)], { baseOffset: i, leaderEpoch }), {
@@ -395,7 +395,7 @@ t.test('replicas move one at a time, in order of topic names, within the configu
   }
   const w = await World.start({ dirs: DIRS, config })
   for (const topic of ['b', 'd', 'a']) {
-    w.logs.requestDir(topic, 0, '/a')
+    w.logs.moves.requestDir(topic, 0, '/a')
     w.createTopic(topic, { config: { 'internal.segment.bytes': '50000' } })
     for (let i = 0; i < 100; i++) await w.produce(batch(['x'.repeat(5000)]), { topic })
     t.equal(move(w, 'b', topic), ErrorCode.NONE)
@@ -425,8 +425,8 @@ async function restarted(
   if (crash) w.disk.crash(crash)
   const next = await World.start({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
   const home = idOf(next, dir)
-  next.logs.retainOnly(({ topicId }) => topicId === w.idOf('t'))
-  await next.logs.promoteFutures((_log, id) => id === home)
+  next.logs.found.retainOnly(({ topicId }) => topicId === w.idOf('t'))
+  await next.logs.moves.promoteFutures((_log, id) => id === home)
   next.createTopic('t', { replicas: [1, 2], isr: [1], directories: [home, home], config })
   return next
 }

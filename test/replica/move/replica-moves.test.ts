@@ -8,7 +8,7 @@ const dirs = ['/a', '/b']
 /** Returns a leader that has begun to move its log of two records from /a to /b. */
 async function moving(options: { keepsDirectories: boolean }): Promise<World> {
   const w = await World.start({ dirs, ...options })
-  w.logs.requestDir('t', 0, resolve('/a'))
+  w.logs.moves.requestDir('t', 0, resolve('/a'))
   w.createTopic('t', { replicas: [1, 2], isr: [1] })
   for (const value of 'xy') await w.produce(batch([value]))
   w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
@@ -30,14 +30,14 @@ t.test('the unfinished move of an earlier topic of the same name is not resumed'
   disk.removeTree('/a/t-0')
   const w = await World.start({ dirs, disk, keepsDirectories: true })
   w.createTopic('other')
-  w.logs.requestDir('t', 0, resolve('/a'))
+  w.logs.moves.requestDir('t', 0, resolve('/a'))
   w.createTopic('t')
   t.same([w.partition('t').log.logEndOffset, w.partition('t').future !== undefined], [0, false])
 })
 
 t.test('a move waits at damage, and does not replace the log with a copy that hides it', async (t) => {
   const w = await World.start({ dirs })
-  w.logs.requestDir('t', 0, resolve('/a'))
+  w.logs.moves.requestDir('t', 0, resolve('/a'))
   w.createTopic('t')
   for (const value of 'xy') await w.produce(batch([value]))
   w.evictTails()
@@ -76,7 +76,7 @@ t.test('the copy of a follower that restarts at a higher offset restarts there t
 
 t.test('the controller is not told of a move that is cancelled while its copy is synced', async (t) => {
   const w = await World.start({ dirs, keepsDirectories: true })
-  w.logs.requestDir('t', 0, resolve('/a'))
+  w.logs.moves.requestDir('t', 0, resolve('/a'))
   w.createTopic('t')
   await w.produce(batch(['x']))
   w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
@@ -87,10 +87,10 @@ t.test('the controller is not told of a move that is cancelled while its copy is
 
 t.test('a copy without leader epochs copies its uncommitted records again in a new leader epoch', async (t) => {
   const w = await World.start({ dirs, keepsDirectories: true })
-  w.logs.requestDir('t', 0, resolve('/a'))
+  w.logs.moves.requestDir('t', 0, resolve('/a'))
   w.createTopic('t', { replicas: [1, 2], leader: 2 })
   const partition = w.partition('t')
-  const future = w.logs.createFuture(partition.log, resolve('/b'))
+  const future = w.logs.moves.createFuture(partition.log, resolve('/b'))
   for (const log of [partition.log, future]) {
     const records = [{ offset: 0, timestamp: w.time.wallMs(), key: null, value: Buffer.from(log.dir) }]
     log.appendAsFollower(buildMessageSet({ magic: 1, records }), { leaderEpoch: 0 })

@@ -65,7 +65,7 @@ interface Start {
 async function quietSession({ fields = {}, asked, before }: Start = {}) {
   const w = await World.start({ dirs: ['/a', '/b'], config: { 'replica.selector.class': REPLICA_SELECTOR.RACK_AWARE } })
   register(w, EPOCH_OF_2)
-  w.logs.requestDir('t', 0, '/a')
+  w.logs.moves.requestDir('t', 0, '/a')
   w.createTopic('t', { replicas: [1, 2] })
   await w.produce(batch(['a']))
   await replicate(w, 1)

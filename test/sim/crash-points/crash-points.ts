@@ -75,8 +75,8 @@ async function recover(
   try {
     logs = await openLogs(disk, new ManualTime(nowMs))
     const topics = ['logged', 'keyed']
-    logs.resolveDuplicates((log, dirId) => (assigned[topics.indexOf(log.topic)] === dirId ? 2 : 1))
-    await logs.promoteFutures((log, dirId) => assigned[topics.indexOf(log.topic)] === dirId)
+    logs.found.resolveDuplicates((log, dirId) => (assigned[topics.indexOf(log.topic)] === dirId ? 2 : 1))
+    await logs.moves.promoteFutures((log, dirId) => assigned[topics.indexOf(log.topic)] === dirId)
     const check = () => {
       for (const [i, topic] of topics.entries()) checkRecovered(logs!.get(topic, 0), [before[i]!, after[i]!], nowMs)
     }

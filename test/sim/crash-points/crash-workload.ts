@@ -200,7 +200,7 @@ export class CrashWorkload {
   async #move(partition: WrittenPartition): Promise<void> {
     const current = partition.log(this.#logs)
     const target = this.#logs.dirs.find(({ id }) => id !== this.#logs.dirOf(current)?.id)!
-    const future = this.#logs.createFuture(current, target.path)
+    const future = this.#logs.moves.createFuture(current, target.path)
     if (current.logStartOffset > 0) future.truncateFullyAndStartAt(current.logStartOffset)
     for (const batch of current.batches()) future.appendAsFollower(Buffer.from(batch), { leaderEpoch: 0 })
     if (future.logEndOffset !== current.logEndOffset) {
@@ -210,6 +210,6 @@ export class CrashWorkload {
     await future.write()
     await future.flush()
     partition.assigned = target.id
-    this.#logs.replaceWithFuture(partition.topic, 0)
+    this.#logs.moves.replaceWithFuture(partition.topic, 0)
   }
 }

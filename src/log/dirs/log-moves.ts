@@ -1,0 +1,131 @@
+import path from 'node:path'
+import { DiskError } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import type { Logger } from '../../base/logger.ts'
+import { futureDirName, partitionDirName } from '../file-names.ts'
+import type { Log } from '../log.ts'
+import type { LogEnvironment } from '../shared/environment.ts'
+import type { Checkpoints } from './checkpoints.ts'
+import type { LogCreator } from './log-creator.ts'
+import type { DirInfo } from './log-dirs.ts'
+import type { LogTable } from './log-table.ts'
+import { type RetiredLogs, whenNotBusy } from './retired-logs.ts'
+
+/**
+ * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
+ * many of these choices, and forgets the oldest first.
+ */
+const MAX_REQUESTED_DIRS = 100_000
+
+/** The parts of the log manager that `LogMoves` needs. */
+interface Host {
+  readonly environment: LogEnvironment
+  readonly checkpoints: Checkpoints
+  readonly logger: Logger
+  readonly table: LogTable
+  readonly creator: LogCreator
+  readonly retired: RetiredLogs
+  dirOf(log: Log): DirInfo | undefined
+  guardDir(dir: string, action: () => void): void
+  failDir(dir: string, error: DiskError): void
+}
+
+/** Begins and completes the moves of logs between log directories (KIP-113). `FutureReplica` copies the records. */
+export class LogMoves {
+  readonly #host: Host
+  readonly #table: LogTable
+  /**
+   * For each partition, the log directory in which its replica is to be created. AlterReplicaLogDirs can choose the
+   * directory before the replica exists (KIP-113).
+   */
+  readonly #requestedDirs = new Map<string, string>()
+
+  constructor(host: Host) {
+    this.#host = host
+    this.#table = host.table
+  }
+
+  /** Remembers the log directory that AlterReplicaLogDirs has requested for a replica that does not exist yet. */
+  requestDir(topic: string, partition: number, dir: string): void {
+    const name = partitionDirName({ topic, partition })
+    this.#requestedDirs.delete(name)
+    this.#requestedDirs.set(name, dir)
+    for (const oldest of this.#requestedDirs.keys())
+      if (this.#requestedDirs.size > MAX_REQUESTED_DIRS) this.#requestedDirs.delete(oldest)
+  }
+
+  requestedDir(name: string): string | undefined {
+    return this.#requestedDirs.get(name)
+  }
+
+  forgetRequest(name: string): void {
+    this.#requestedDirs.delete(name)
+  }
+
+  /**
+   * Creates an empty future log in another log directory. The future log replaces `current` once it has caught up.
+   *
+   * @throws DiskError if the log cannot be created
+   */
+  createFuture(current: Log, dir: string): Log {
+    const { topic, partition, topicId, config } = current
+    const name = futureDirName(current, this.#host.environment.random.bytes(16).toString('hex'))
+    const log = this.#host.creator.create(fileIn(dir, name), { topic, partition, topicId, config })
+    this.#table.futures.set(partitionDirName(log), log)
+    current.compaction.cancel()
+    this.#table.forgetCounts()
+    return log
+  }
+
+  /**
+   * Completes a move between log directories by replacing the current log with its caught-up copy, the future log.
+   * This takes two renames. First the current log is renamed for deletion, and then the future log gets the partition's
+   * name. In this order, a crash never leaves two logs with the same name. If the second rename fails, the first is
+   * undone. The old log stays readable until its files are removed.
+   * @throws DiskError if a disk operation fails. The call may be retried if `isBusy(error)` is true.
+   * @throws ProtocolError KAFKA_STORAGE_ERROR if either directory is offline
+   */
+  replaceWithFuture(topic: string, partition: number): Log {
+    const name = partitionDirName({ topic, partition })
+    const [current, future] = [this.#table.current.get(name)!, this.#table.futures.get(name)!]
+    const home = current.dir
+    const target = fileIn(path.dirname(future.dir), name)
+    this.#host.creator.ensureNameFree(target, { isRenamed: true })
+    future.inherit(current)
+    current.relocate(this.#host.retired.pathFor(current, 'moved'))
+    try {
+      future.relocate(target)
+    } catch (error) {
+      this.#host.guardDir(home, () => current.relocate(home))
+      throw error
+    }
+    this.#table.futures.delete(name)
+    this.#table.current.set(name, future)
+    this.#table.forgetCounts()
+    this.#host.retired.removeLater(current.dir, current)
+    void this.#host.checkpoints.write('recoveryPoint')
+    void this.#host.checkpoints.write('logStart')
+    void this.#host.checkpoints.write('compaction')
+    return future
+  }
+
+  /**
+   * At startup, finishes the moves between log directories that a crash interrupted. A crash can leave a partition with
+   * only its future log (the copy in the destination directory). That copy becomes the partition's log if the cluster
+   * metadata already assigns the replica to the destination.
+   */
+  async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
+    for (const [name, future] of [...this.#table.futures]) {
+      if (this.#table.current.has(name) || !isAssignedDirectory(future, this.#host.dirOf(future)?.id)) continue
+      this.#host.logger.info('completing an interrupted move to another log directory', { dir: future.dir })
+      try {
+        await whenNotBusy(this.#host.environment, () => future.relocate(fileIn(path.dirname(future.dir), name)))
+        this.#table.futures.delete(name)
+        this.#table.current.set(name, future)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        this.#host.failDir(future.dir, error)
+      }
+    }
+  }
+}
