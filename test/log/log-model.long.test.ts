@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import type { Log } from '../../src/log/log.ts'
-import { batch, cutAtOnce, LogWorld, NOW_MS } from './world.ts'
+import { batch, LogWorld, NOW_MS } from './world.ts'
 
 /** Model of a log: a list of batches. */
 interface Model {
@@ -37,7 +37,7 @@ const append = (count: number, valueBytes: number, time: number): Step => {
 const truncate = (share: number): Step => {
   return async ({ world, model }) => {
     const target = model.start + Math.floor(share * (endOf(model) - model.start))
-    cutAtOnce(world.log, target)
+    await world.log.truncate({ kind: 'cut', to: target })
     // A truncation removes whole batches, including the batch that holds the target offset.
     model.batches = model.batches.filter(({ last }) => last < target)
     if (model.batches.length === 0) model.start = Math.min(model.start, world.log.logStartOffset)

@@ -8,7 +8,7 @@ import { pieceOf } from '../../../src/log/state/damage/copies.ts'
 import { examineLog } from '../../../src/log/state/load/examine.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { seedsFor } from '../../property-seed.ts'
-import { batchOf, cutAtOnce, DIR, holesOf, LogWorld } from '../world.ts'
+import { batchOf, DIR, holesOf, LogWorld } from '../world.ts'
 
 const BATCH_BYTES = 128
 const FILE = segmentFile(DIR, 4, '.log')
@@ -34,7 +34,7 @@ async function rewritten(cut: number, oldEpoch: number, newEpoch: number) {
   fill(w, 8, oldEpoch)
   await w.log.flush()
   const before = w.disk.peek(FILE)
-  cutAtOnce(w.log, cut)
+  await w.log.truncate({ kind: 'cut', to: cut })
   w.reopenUnclean()
   fill(w, 9, newEpoch)
   fill(w, 12, 9)
@@ -77,7 +77,7 @@ async function replacedLater(w: LogWorld) {
     ['.log', '.timeindex'].map((kind) => [kind, w.disk.peek(segmentFile(DIR, 4, kind))]),
   )
   await w.time.advance(50 * 60_000)
-  cutAtOnce(w.log, 5)
+  await w.log.truncate({ kind: 'cut', to: 5 })
   add(12, 4)
   await w.log.flush()
   return (kind: string) => w.disk.tamper(segmentFile(DIR, 4, kind), before[kind]!)
@@ -143,7 +143,7 @@ t.test('a start finds such batches in the active segment, also if their replacem
       fill(w, 5, 2)
       fill(w, 8, 3)
       const before = w.disk.peek(file)
-      cutAtOnce(w.log, 5)
+      await w.log.truncate({ kind: 'cut', to: 5 })
       fill(w, 8, newEpoch)
       w.disk.tamper(file, before)
       t.equal((await start(w)).logEndOffset, 5)
@@ -163,7 +163,7 @@ t.test('no order of truncations, fetches and crashes makes a healthy log look da
       const epochAt = (offset: number) => lineage.findLast((epoch) => starts[epoch]! <= offset)!
       const stored = [...w.log.batches()].map((bytes) => BatchView.at(bytes).partitionLeaderEpoch)
       const shared = [...stored, -1].findIndex((epoch, offset) => epoch !== epochAt(offset))
-      cutAtOnce(w.log, Math.max(0, shared - random.below(2)))
+      await w.log.truncate({ kind: 'cut', to: Math.max(0, shared - random.below(2)) })
       for (let left = random.below(6); left > 0; left--) fill(w, w.log.logEndOffset + 1, epochAt(w.log.logEndOffset))
       if (random.below(3) === 0) await w.log.flush()
       if (random.below(2) === 0) continue
@@ -186,7 +186,7 @@ t.test('a truncated batch of a later epoch never returns under the epoch of the 
     fill(w, 8, 2)
     fill(w, 9, 3)
     const before = w.disk.peek(file)
-    cutAtOnce(w.log, cut)
+    await w.log.truncate({ kind: 'cut', to: cut })
     fill(w, newEnd, 4)
     await w.log.close()
     w.disk.tamper(file, before)

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/base/logger.ts'
 import { parseDirName } from '../../../src/log/file-names.ts'
 import { runAtOnce } from '../../../src/log/files/disk-work.ts'
 import { SET_ASIDE_DIR, SetAside } from '../../../src/log/shared/set-aside.ts'
-import { batchOf, cutAtOnce, DIR, LogWorld } from '../world.ts'
+import { batchOf, DIR, LogWorld } from '../world.ts'
 
 /** Returns a flushed log with the offsets 0 to 8, in three segments of 300 bytes. */
 async function filled(): Promise<LogWorld> {
@@ -31,7 +31,7 @@ function stored({ disk, time }: LogWorld): number[][] {
 t.test('a truncation sets aside exactly what it cuts, and that survives a power failure', async (t) => {
   for (let offset = 0; offset < 9; offset++) {
     const world = await filled()
-    cutAtOnce(world.log, offset, 'diverged')
+    await world.log.truncate({ kind: 'cut', to: offset }, { keepAs: 'diverged' })
     t.match(world.environment.setAside.list(), [{ topic: 't', partition: 0, start: offset, end: 9, isLoss: true }])
     world.log.abandon()
     world.disk.crash('synced')
@@ -56,8 +56,8 @@ t.test('precautions give way to losses, and a loss is listed until its time is o
     runAtOnce(setAside.expire())
     return stored(world)
   }
-  cutAtOnce(world.log, 3, 'diverged')
-  cutAtOnce(world.log, 1, 'unconfirmed')
+  await world.log.truncate({ kind: 'cut', to: 3 }, { keepAs: 'diverged' })
+  await world.log.truncate({ kind: 'cut', to: 1 }, { keepAs: 'unconfirmed' })
   t.equal(limitTo(800).length, 2)
   t.strictSame(limitTo(799), [[3, 4, 5, 6, 7, 8]])
   t.strictSame(limitTo(300), [[6, 7, 8]])
@@ -68,7 +68,7 @@ t.test('precautions give way to losses, and a loss is listed until its time is o
 
 t.test('an entry that the operator has removed is no longer listed', async (t) => {
   const { log, disk, environment } = await filled()
-  cutAtOnce(log, 3, 'diverged')
+  await log.truncate({ kind: 'cut', to: 3 }, { keepAs: 'diverged' })
   disk.removeTree(`/data/${SET_ASIDE_DIR}`)
   runAtOnce(environment.setAside.expire())
   t.strictSame(environment.setAside.list(), [])
@@ -96,7 +96,7 @@ t.test('the directories of an entry are synced before a file moves into them', a
   const { log, disk } = await filled()
   const operations: string[] = []
   disk.observer = ({ kind, path }) => void operations.push(`${kind} ${path}`)
-  cutAtOnce(log, 3, 'diverged')
+  await log.truncate({ kind: 'cut', to: 3 }, { keepAs: 'diverged' })
   const before = operations.slice(
     0,
     operations.findIndex((one) => /^rename .*\.log$/.test(one)),
@@ -107,7 +107,7 @@ t.test('the directories of an entry are synced before a file moves into them', a
 t.test('two entries of the same offsets and time do not overwrite each other', async (t) => {
   const world = await filled()
   for (let i = 0; i < 2; i++) {
-    cutAtOnce(world.log, 8, 'diverged')
+    await world.log.truncate({ kind: 'cut', to: 8 }, { keepAs: 'diverged' })
     world.append(batchOf(100))
   }
   for (const name of ['notes', 't-0.0-1.mine.0']) world.disk.makeDir(`/data/${SET_ASIDE_DIR}/${name}`)

@@ -8,7 +8,7 @@ import { giveBack } from '../../../../src/base/slabs.ts'
 import { OpenFiles } from '../../../../src/log/files/open-files.ts'
 import type { ReadOptions } from '../../../../src/log/operations/read/log-read.ts'
 import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { batchOf, cutAtOnce, DIR, LogWorld } from '../../world.ts'
+import { batchOf, DIR, LogWorld } from '../../world.ts'
 
 const BATCH_BYTES = 5000
 const SEGMENT = '00000000000000000000.log'
@@ -74,7 +74,7 @@ t.test(
     const world = new World()
     const before = world.file(SEGMENT)
     const range = await world.range(2)
-    cutAtOnce(world.log, 5)
+    await world.log.truncate({ kind: 'cut', to: 5 })
     world.append(batchOf(BATCH_BYTES, { key: 'new' }))
     t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 12 * BATCH_BYTES))
     t.same(world.file(SEGMENT).subarray(0, 5 * BATCH_BYTES), before.subarray(0, 5 * BATCH_BYTES))
@@ -89,7 +89,7 @@ t.test(
     const world = new World()
     await world.range(0)
     world.disk.observer = ({ path }) => path.endsWith('.log.cut.deleted') && t.fail('the segment was copied')
-    cutAtOnce(world.log, 10)
+    await world.log.truncate({ kind: 'cut', to: 10 })
     t.equal(world.file(SEGMENT).length, 10 * BATCH_BYTES)
   },
 )
@@ -103,7 +103,7 @@ t.test(
       await world.range(2)
       const disks: MemoryDisk[] = []
       world.disk.observer = () => disks.push(world.disk.copy())
-      cutAtOnce(world.log, 5)
+      await world.log.truncate({ kind: 'cut', to: 5 })
       const ends = [...disks, world.disk.copy()].map((disk) => {
         disk.crash(kind)
         const { log } = new LogWorld({}, { disk })
@@ -122,11 +122,11 @@ t.test(
     const range = await world.range(2)
     world.disk.hook = ({ kind, path }) =>
       kind === 'write' && path.endsWith('.log.cut.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
-    cutAtOnce(world.log, 5)
+    await world.log.truncate({ kind: 'cut', to: 5 })
     t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.cut.deleted`))
     world.append(batchOf(BATCH_BYTES, { key: 'new' }))
     t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 5 * BATCH_BYTES), 'the range ends early')
-    cutAtOnce(world.log, 5)
+    await world.log.truncate({ kind: 'cut', to: 5 })
     world.append(batchOf(BATCH_BYTES, { key: 'newer' }))
     t.equal(world.file(SEGMENT).length, 5 * BATCH_BYTES, 'a second truncation does not reopen the segment for appends')
     t.equal(world.reopenUnclean().logEndOffset, 6)
@@ -147,7 +147,7 @@ t.test(
     const world = new World()
     const range = await world.range(0)
     const expected = contentOf(range)
-    cutAtOnce(world.log, 0)
+    await world.log.truncate({ kind: 'cut', to: 0 })
     await world.log.close()
     world.disk.removeTree(DIR)
     t.same(contentOf(range), expected)

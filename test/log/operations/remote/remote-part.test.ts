@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batch, cutAtOnce, failOn, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
+import { batch, failOn, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
 
 const TIERED = { 'remote.storage.enable': true }
 
@@ -38,7 +38,7 @@ t.test('a tiered log that is truncated below its start keeps its next records ov
   const w = await threeSegments(TIERED)
   w.log.advanceLogStart(5)
   w.log.tiering.offloadBelow(3)
-  cutAtOnce(w.log, 4)
+  await w.log.truncate({ kind: 'cut', to: 4 })
   w.append(batch())
   t.same(offsetsIn(await w.reopenClean()), [4])
 })

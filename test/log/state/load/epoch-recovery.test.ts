@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batch, cutAtOnce, DIR, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, DIR, LogWorld, NOW_MS } from '../../world.ts'
 
 const SMALL = { 'internal.segment.bytes': 1500 }
 const FILE = `${DIR}/leader-epoch-checkpoint`
@@ -77,7 +77,7 @@ t.test(
   async (t) => {
     for (const kind of ['written', 'synced'] as const) {
       const { world } = await written()
-      cutAtOnce(world.log, 120)
+      await world.log.truncate({ kind: 'cut', to: 120 })
       const append = (leaderEpoch: number) => {
         world.log.appendAsFollower(follower(world.log.logEndOffset, leaderEpoch), { leaderEpoch })
         world.log.write()

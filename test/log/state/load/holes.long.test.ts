@@ -99,7 +99,7 @@ t.test(
   async (t) => {
     const w = await filled('abxcdxefxg')
     await compact(w)
-    cutAtOnce(w.log, 0)
+    await w.log.truncate({ kind: 'cut', to: 0 })
     for (const key of 'abxc') w.append(batchOf(300, { key }))
     await w.log.flush()
     w.disk.open(name(0)).truncate(600)

@@ -3,7 +3,7 @@ import { buildMarker } from '../../../../protocol/records/control.ts'
 import { buildMessageSet } from '../../../../protocol/records/legacy.ts'
 import { silentLogger } from '../../../../src/base/logger.ts'
 import { filler } from '../../../../src/log/state/damage/copies.ts'
-import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
+import { batch, batchOf, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
 
 /**
  * Creates a log of ten batches: three segments with three batches each, followed by one more batch. Each batch has 300
@@ -94,7 +94,7 @@ t.test(
       const log = w.reopenUnclean({ recoveryPoint: 0 })
       t.equal(log.logEndOffset, 10)
       t.equal(log.repair.holeOffset, 3 + bytes / 300)
-      cutAtOnce(log, log.repair.holeOffset!)
+      await log.truncate({ kind: 'cut', to: log.repair.holeOffset! })
       t.match([log.logEndOffset, log.repair.holeOffset], [3 + bytes / 300, undefined])
     }
   },
@@ -428,7 +428,7 @@ t.test('records are found despite a damaged index of a closed segment', async (t
     const log = w.open({ clean: true })
     const { records } = await log.read({ offset: 4, maxBytes: 300, upTo: 10, minOneBatch: true })
     t.equal(Number(records[0]!.readBigInt64BE()), 4, `an entry for ${offset} at ${position}`)
-    cutAtOnce(log, 4)
+    await log.truncate({ kind: 'cut', to: 4 })
     t.equal(log.logEndOffset, 4)
   }
 })
@@ -477,7 +477,7 @@ t.test(
     const w = await filled()
     await w.log.close()
     w.disk.open(`${DIR}/${SECOND}`).truncate(335)
-    cutAtOnce(w.open({ clean: true }), 5)
+    await w.open({ clean: true }).truncate({ kind: 'cut', to: 5 })
     t.equal(w.append(batchOf(300)).firstOffset, 4)
     t.equal((await w.reopenClean()).logEndOffset, 5)
   },

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
-import { batch, cutAtOnce, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, LogWorld, NOW_MS } from '../../world.ts'
 
 const step = fc.record({
   kind: fc.constantFrom(
@@ -81,7 +81,7 @@ function withProducer(): LogWorld {
 
 t.test('a truncation leaves a snapshot of the producers at the new end', async (t) => {
   const w = withProducer()
-  cutAtOnce(w.log, 2)
+  await w.log.truncate({ kind: 'cut', to: 2 })
   t.strictSame(snapshotsOf(w), [2])
 })
 

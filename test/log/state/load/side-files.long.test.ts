@@ -5,7 +5,7 @@ import { SIDE_FILES, segmentFile } from '../../../../src/log/file-names.ts'
 import type { Log } from '../../../../src/log/log.ts'
 import { RemoteRangeFile } from '../../../../src/log/state/side-files/remote-range-file.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { batchOf, cutAtOnce, DIR, flipBit, LogWorld, NOW_MS } from '../../world.ts'
+import { batchOf, DIR, flipBit, LogWorld, NOW_MS } from '../../world.ts'
 
 const END = 21
 const CLOSED = { clean: true, lastWriter: 'us', recoveryPoint: END, highWatermark: END } as const
@@ -19,7 +19,7 @@ async function intactLog(): Promise<LogWorld> {
   const abort = buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS })
   w.append(abort, { origin: 'coordinator' })
   for (let i = 0; i < 2; i++) w.append(batchOf(100))
-  cutAtOnce(w.log, 15)
+  await w.log.truncate({ kind: 'cut', to: 15 })
   w.append(batchOf(100), { leaderEpoch: 1 })
   w.log.appendAsFollower(batchOf(400, { baseOffset: 20, leaderEpoch: 1 }), { leaderEpoch: 1 })
   w.log.highWatermark = END
