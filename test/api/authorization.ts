@@ -88,7 +88,7 @@ export class GuardedNode {
     const dataDir = mkdtempSync(join(tmpdir(), 'odradek-guarded-'))
     const setup = setUp({ flags, dataDir })
     const node = new GuardedNode(
-      new Node(createSystem(), setup, createLogger({ level: 'silent' }), (error) => {
+      new Node(createSystem(), setup, createLogger({ level: 'error' }), (error) => {
         throw error
       }),
     )
