@@ -177,6 +177,11 @@ export class Partition {
     }
   }
 
+  /** Called when requests begin to be refused, which may be long before the replica goes. */
+  topicDeleted(): void {
+    this.#changed()
+  }
+
   /** Answers the waiting fetches that now have enough. They remove their watchers only after this call. */
   completeFetches(): void {
     for (let watcher = this.#firstWatcher; watcher !== undefined; watcher = watcher.nextWatcher) watcher.tryComplete()

@@ -12,6 +12,7 @@ import type { Digest } from '../log/operations/scrub/digest.ts'
 import type { Pace } from '../log/operations/scrub/pace.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
+import type { TopicImage } from '../metadata/image.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
 import type { LocalChanges } from '../metadata/topics-delta.ts'
 import type { ReplicaConfig } from './config.ts'
@@ -422,6 +423,12 @@ export class ReplicaManager {
   partition(topic: string, index: number): Partition | undefined {
     const hosted = this.#hosted.get(topic, index)
     return hosted === undefined || this.#isDeleted(hosted.topicId) ? undefined : hosted
+  }
+
+  /** Call this as soon as the newest image lacks these topics, so that fetch sessions are refused like other requests. */
+  topicsDeleted(topics: Iterable<TopicImage>): void {
+    for (const { name, partitions } of topics)
+      for (const index of partitions.keys()) this.#hosted.get(name, index)?.topicDeleted()
   }
 
   #isDeleted(topicId: string): boolean {

@@ -15,6 +15,7 @@ const NOTICES = [
   ['metadata', PARTITION, '«this.#changed()»\n    return newEpoch'],
   ['isr', PARTITION, 'decision.partitionEpoch\n    «this.#changed()»'],
   ['end', PARTITION, 'this.#state = state\n    «this.#changed()»'],
+  ['deletion', PARTITION, 'topicDeleted(): void {\n    «this.#changed()»'],
   ['move', PARTITION, 'this.#attachLog()\n    «this.#changed()»'],
   ['moved-log', PARTITION, '«this.#attachLog()»\n    this.#changed()'],
   ['stable-offsets', PARTITION, '«this.#stableOffsets = undefined»'],

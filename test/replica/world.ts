@@ -109,6 +109,7 @@ export class World {
       config: values,
       logs: this.logs,
       topicConfig: (image, topic) => effective.topicValues(topicConfig, image, topic),
+      newestImage: () => this.image,
       logger: silentLogger,
       directoryReports: () => ({ assign: (replica) => this.reported.push(replica) }),
       ...(options.coordinators && { transactionCoordinators: options.coordinators }),
@@ -121,11 +122,18 @@ export class World {
       })
   }
 
-  /** Replays records into the metadata image, and passes the resulting changes to the replica manager. */
-  apply(...records: MetadataRecordInput[]): LocalChanges {
+  /** Replays records into the image that requests see. The replicas lag behind it. */
+  show(...records: MetadataRecordInput[]): MetadataDelta {
     const delta = new MetadataDelta(this.image)
     for (const record of records) delta.replay(decodeMetadataRecord(encodeMetadataRecord(record)))
     this.image = delta.apply(this.image.offset + records.length, 0)
+    this.replicas.topicsDeleted(delta.topics.deleted.values())
+    return delta
+  }
+
+  /** Replays records into the metadata image, and passes the resulting changes to the replica manager. */
+  apply(...records: MetadataRecordInput[]): LocalChanges {
+    const delta = this.show(...records)
     const changes = delta.topics.localChanges(BROKER_ID)
     this.replicas.applyChanges(changes, delta.configs, this.image)
     return changes

@@ -234,6 +234,7 @@ export class BrokerPart {
 
   /** Applies metadata, unless another process has taken this broker's id: its partitions are not ours to lead. */
   #publish(delta: MetadataDelta, image: MetadataImage): void {
+    this.replicas.topicsDeleted(delta.topics.deleted.values())
     const registered = image.cluster.brokers.get(this.nodeId)
     if (registered === undefined || registered.epoch <= this.lifecycle.epoch) this.publisher.publish(delta, image)
     else if (delta.cluster.brokers.has(this.nodeId)) this.#resources.onFatal(new BrokerReplacedError(registered))

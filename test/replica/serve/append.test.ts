@@ -619,3 +619,12 @@ t.test('a conditional append succeeds only at the log end offset', async (t) => 
   const refused = { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
   t.match(await results, [refused, { baseOffset: 0 }, refused, refused, { baseOffset: 1 }])
 })
+
+t.test('a deleted topic takes no record for the new topic of its name, while the replicas lag behind', async (t) => {
+  const w = await World.start()
+  w.createTopic('t')
+  const { log } = w.partition('t')
+  w.show(w.deleteRecord('t'), ...w.topicRecords('t'))
+  t.match(await w.produce(batch(['a'])), { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+  t.equal(log.logEndOffset, 0)
+})

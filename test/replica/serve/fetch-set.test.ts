@@ -122,6 +122,10 @@ const CHANGES: Record<string, Start & { change: Step; answer: object; endsWait?:
     answer: { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
     endsWait: true,
   },
+  'a deletion that waits to be applied': {
+    change: (w) => w.show(w.deleteRecord('t')),
+    answer: { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
+  },
   'a failed directory': {
     change: (w) => w.replicas.logFailed(w.partition('t'), new DiskError('EIO', 'write: EIO')),
     answer: { errorCode: ErrorCode.KAFKA_STORAGE_ERROR },

@@ -35,9 +35,7 @@ export class FetchChecker implements Checker {
       const arrivedMs = replicas.clock.monotonicMs()
       set.due = () => {
         const due = FetchSet.prototype.due.call(set)
-        const skipped = [...set.all()].filter(
-          (entry) => entry.state !== 'refused' && !due.includes(entry) && !awaitsDeletion(replicas, entry),
-        )
+        const skipped = [...set.all()].filter((entry) => entry.state !== 'refused' && !due.includes(entry))
         // The node would catch a violation that is thrown.
         try {
           if (skipped.length > 0) this.#compare({ host, replicas, request, arrivedMs }, skipped)
@@ -79,11 +77,6 @@ export class FetchChecker implements Checker {
     )
   }
 }
-
-/** A session hears of a deletion when the replica goes. Until then it gets nothing, while a read is already refused. */
-const awaitsDeletion = (replicas: ReplicaManager, entry: FetchEntry): boolean =>
-  replicas.partition(entry.topic, entry.partition) === undefined &&
-  [...replicas.partitions()].some(({ topic, index }) => topic === entry.topic && index === entry.partition)
 
 interface Pass {
   readonly host: string
