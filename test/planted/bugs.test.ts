@@ -8,7 +8,7 @@ t.test('each bug of npm run planted-bugs can still be inserted, and the tests th
   t.equal(new Set(KNOWN_BUGS.map(({ name }) => name)).size, KNOWN_BUGS.length)
   for (const bug of KNOWN_BUGS) {
     for (const { file } of bug.patches) t.doesNotThrow(() => patched(file, readFileSync(file, 'utf8'), bug), bug.name)
-    for (const path of bug.tests ?? []) t.ok(existsSync(path), path)
+    for (const path of bug.tests ?? bug.ownTests ?? []) t.ok(existsSync(path), path)
     t.doesNotThrow(() => parseOptions(bug.simulatorFlags ?? [], 1), bug.name)
   }
 })

@@ -10,6 +10,8 @@ export interface KnownBug {
   readonly tests?: readonly string[]
   /** The flags with which `npm run sim` finds the bug. */
   readonly simulatorFlags?: readonly string[]
+  /** For a bug that measures the simulator: the tests that must catch it if 50 seeds do not. */
+  readonly ownTests?: readonly string[]
   /** The text replacements that insert the bug. Each `find` must occur exactly once in its file. */
   readonly patches: readonly { readonly file: string; readonly find: string; readonly replace: string }[]
 }
@@ -17,6 +19,12 @@ export interface KnownBug {
 export const KNOWN_BUGS: readonly KnownBug[] = [
   ...MISSING_NOTICES,
   ...UNDONE_FIXES,
+  {
+    name: 'outdated-epochs-outvote-last-batch',
+    breaks: 'an outdated side file calls no record damaged',
+    tests: ['test/log/dirs/damaged-checkpoints.test.ts'],
+    patches: [{ file: 'src/log/state/load/epoch-recovery.ts', find: ' && !isOutvoted(parts, facts)', replace: '' }],
+  },
   {
     name: 'shortcuts-for-all-clients',
     breaks: 'a shortcut of development is granted to a client library',
@@ -293,7 +301,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       },
       {
         file: 'src/log/state/load/epoch-recovery.ts',
-        find: 'if (!lacksOldest && !lacksLatestEpochs(parts, unread)) return',
+        find: 'if (!lacksOldest && !lacksLatestEpochs(parts, unread) && !isOutvoted(parts, facts)) return',
         replace: 'if (epochsProblem === undefined) return',
       },
     ],

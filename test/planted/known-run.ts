@@ -13,26 +13,42 @@ interface SimulatorLimits {
 
 interface Verdict {
   readonly isFound: boolean
+  readonly isMissedBySimulator?: boolean
   readonly text: string
 }
+
+const MEASURED_SEEDS = 50
 
 /** Returns whether all bugs were found. */
 export async function runKnownBugs(copy: Copy, bugs: readonly KnownBug[], limits: SimulatorLimits): Promise<boolean> {
   ensurePassing(
     copy,
-    bugs.flatMap(({ tests = [] }) => tests),
+    bugs.flatMap(({ tests, ownTests }) => tests ?? ownTests ?? []),
   )
   let found = 0
+  let missed = 0
   for (const bug of bugs) {
     const sources = new Map(bug.patches.map(({ file }) => [file, copy.read(file)]))
     for (const [file, source] of sources) await copy.write(file, patched(file, source, bug))
-    const { isFound, text } = bug.tests ? findByTests(copy, bug.tests) : await findBySimulator(copy, bug, limits)
+    const { isFound, isMissedBySimulator, text } = await find(copy, bug, limits)
     for (const [file, source] of sources) await copy.write(file, source)
     console.log(`${bug.name}: ${text}`)
     if (isFound) found++
+    if (isFound && isMissedBySimulator) missed++
   }
-  console.log(`${found} of ${bugs.length} known bugs were found`)
+  console.log(
+    `${found} of ${bugs.length} known bugs were found, ${missed} of them only after the simulator had missed them`,
+  )
   return found === bugs.length
+}
+
+async function find(copy: Copy, bug: KnownBug, limits: SimulatorLimits): Promise<Verdict> {
+  if (bug.tests) return findByTests(copy, bug.tests)
+  if (!bug.ownTests) return findBySimulator(copy, bug, limits)
+  const simulated = await findBySimulator(copy, bug, { ...limits, seeds: Math.min(limits.seeds, MEASURED_SEEDS) })
+  if (simulated.isFound) return simulated
+  const { isFound, text } = findByTests(copy, bug.ownTests)
+  return { isFound, isMissedBySimulator: true, text: `${simulated.text}; in its own tests ${text}` }
 }
 
 /** Applies a bug's patches to one source file. @throws Error unless each replaced text occurs exactly once */

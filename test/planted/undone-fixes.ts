@@ -1,5 +1,5 @@
-// Faults that were found by reading the code. Each has a test of its own, but here the simulator or a property must find
-// it without knowing of it.
+// Faults that were found by reading the code. They measure what the simulator and the properties find without knowing
+// of them.
 import type { KnownBug } from './bugs.ts'
 
 const SHORT_RUNS = ['--minutes', '0.3']
@@ -10,6 +10,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'close-drops-waiting-requests',
     breaks: 'the requests that a producer has sent before it closes are run',
+    ownTests: ['test/net/connection.test.ts'],
     simulatorFlags: SHORT_RUNS,
     patches: [{ file: 'src/net/connection.ts', find: '&& this.#hasBacklog', replace: '&& false' }],
   },
@@ -29,6 +30,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'load-ends-before-unsynced-records',
     breaks: "a coordinator's state has all records of its log",
+    ownTests: ['test/replica/serve/read-batches.test.ts'],
     simulatorFlags: SHORT_RUNS,
     patches: [
       {
@@ -41,6 +43,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'refused-marker-awaits-past-election',
     breaks: 'a decided transaction ends',
+    ownTests: ['test/coordinator/transaction/markers.test.ts'],
     simulatorFlags: SHORT_RUNS,
     patches: [
       {
@@ -70,6 +73,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'truncated-write-is-acknowledged',
     breaks: 'acks=all acknowledges only records that are in the log',
+    ownTests: ['test/replica/serve/append.test.ts'],
     simulatorFlags: SHORT_RUNS,
     patches: [{ file: 'src/replica/serve/append.ts', find: 'partition.log.wasCutSince(mark)', replace: 'false' }],
   },
@@ -89,6 +93,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'only-first-gap-is-compared',
     breaks: 'a replica takes over no gap in which another one has records',
+    ownTests: ['test/replica/follow/gap-check.test.ts', 'test/replica/repair/peer-copies.test.ts'],
     simulatorFlags: ['--disk-damage'],
     patches: [
       { file: 'src/replica/follow/gap-check.ts', find: 'firstSkipped(theirs, taken)', replace: 'Infinity' },
@@ -126,6 +131,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
   {
     name: 'deleted-topic-takes-records',
     breaks: "a name means the topic that the broker's Metadata gives for it",
+    ownTests: ['test/replica/serve/append.test.ts'],
     simulatorFlags: SHORT_RUNS,
     patches: [
       { file: 'src/node/broker/broker-part.ts', find: 'newestImage: () => quorum.loader.image,', replace: '' },
