@@ -85,6 +85,8 @@ export class MemoryDisk implements Disk {
   readonly #renamed = new Map<string, string>()
   /** Maps the path of each held lock to the host on which the holding process runs. */
   #locks = new Map<string, string>()
+  /** The running syncs of directories that have not taken effect. */
+  readonly #dirSyncs = new Set<{ readonly name: string }>()
   #now: () => number
   /**
    * The simulated file system journal. A snapshot of the directory tree is added before each creation, rename, removal
@@ -146,6 +148,7 @@ export class MemoryDisk implements Disk {
     assert(this.#journal !== undefined, 'the disk has no journal')
     this.life++
     this.#locks.clear()
+    this.#dirSyncs.clear()
     this.#renamed.clear()
     const journaled = this.#journal[below(this.#journal.length + 1)]
     if (journaled !== undefined) this.#entries = journaled.entries
@@ -158,6 +161,7 @@ export class MemoryDisk implements Disk {
   crash(kind: CrashKind): void {
     this.life++
     this.#locks.clear()
+    this.#dirSyncs.clear()
     if (kind === 'written') return
     this.#journal?.splice(0)
     this.#renamed.clear()
@@ -359,9 +363,33 @@ export class MemoryDisk implements Disk {
    * separately.
    */
   syncDir(path: string): void {
-    const name = this.#name(path)
-    if (this.#entries.get(name) !== DIRECTORY) throw missing('sync directory', path)
-    this.apply({ kind: 'syncDir', path: name, bytes: 0 })
+    this.beginDirSync(path)()
+  }
+
+  /** Returns the function that ends the sync. It takes effect then, or just before a change that it must not cover. */
+  beginDirSync(path: string): () => void {
+    const sync = { name: this.#name(path) }
+    if (this.#entries.get(sync.name) !== DIRECTORY) throw missing('sync directory', path)
+    this.#dirSyncs.add(sync)
+    return () => {
+      const isPending = this.#dirSyncs.delete(sync)
+      this.apply({ kind: 'syncDir', path: sync.name, bytes: 0 })
+      if (isPending) this.#makeDurable(sync.name)
+    }
+  }
+
+  #endDirSyncsBefore({ kind, path }: DiskOperation): void {
+    if (kind !== 'create' && kind !== 'makeDir' && kind !== 'remove' && kind !== 'rename') return
+    for (const sync of this.#dirSyncs) {
+      // The operation does not name the target of a rename.
+      if (kind !== 'rename' && parentOf(path) !== sync.name) continue
+      this.#dirSyncs.delete(sync)
+      this.#makeDurable(sync.name)
+    }
+  }
+
+  #makeDurable(name: string): void {
+    if (!this.#entries.has(name)) return
     this.#moveDurable(name)
     for (const entry of [...this.#durable.keys()]) {
       if (parentOf(entry) !== name || this.#entries.has(entry)) continue
@@ -415,6 +443,7 @@ export class MemoryDisk implements Disk {
     this.observer?.(operation)
     const verdict = this.hook?.(operation)
     if (verdict !== undefined) throw verdict instanceof Error ? verdict : verdict.error
+    this.#endDirSyncsBefore(operation)
     if (this.#journal === undefined || operation.kind === 'lock') return
     if (operation.kind === 'sync' || operation.kind === 'syncDir') this.#journal.length = 0
     else {
@@ -486,6 +515,15 @@ interface Cut {
   readonly journaledSize: number
 }
 
+/** What a running sync of a file will make durable: the changes and the size that the file had at its start. */
+interface RunningSync {
+  readonly position: number
+  readonly bytes: Buffer
+  readonly size: number
+  /** True if the file has been written since. */
+  isOutdated: boolean
+}
+
 /**
  * Holds the content of a simulated file. Zeros at the end of the file need not be stored, so a preallocated file takes
  * no memory.
@@ -509,6 +547,8 @@ class FileNode {
   /** The bytes from `#dirtyFrom` up to `#dirtyTo` have changed since the last sync. */
   #dirtyFrom = 0
   #dirtyTo = 0
+  /** Oldest first. Each covers those before it. */
+  #syncs: RunningSync[] = []
   readonly handles = new Set<MemoryFile>()
   unreadable: ByteRange | undefined
   /** True if `tamper` has shortened the file, which the program that has it open cannot know. */
@@ -565,6 +605,7 @@ class FileNode {
   }
 
   truncate(size: number, change = 0): void {
+    for (const sync of this.#syncs) this.endSync(sync)
     if (change > 0) this.#cuts = [...this.#cuts, { change, cutAt: this.#cutAt, journaledSize: this.#journaledSize }]
     if (size < this.#data.length) {
       this.#data.fill(0, size)
@@ -582,16 +623,29 @@ class FileNode {
   }
 
   sync(): void {
+    this.endSync(this.beginSync())
+  }
+
+  beginSync(): RunningSync {
+    const bytes = Buffer.from(this.#data.subarray(this.#dirtyFrom, this.#dirtyTo))
+    const sync = { position: this.#dirtyFrom, bytes, size: this.size, isOutdated: false }
+    this.#syncs.push(sync)
+    return sync
+  }
+
+  endSync(sync: RunningSync): void {
+    if (!this.#syncs.includes(sync)) return
+    this.#syncs = this.#syncs.slice(this.#syncs.indexOf(sync) + 1)
     if (this.#synced.length < this.#data.length) {
       const grown = Buffer.alloc(this.#data.length)
       this.#synced.copy(grown)
       this.#synced = grown
     }
-    if (this.#dirtyTo > this.#dirtyFrom) this.#data.copy(this.#synced, this.#dirtyFrom, this.#dirtyFrom, this.#dirtyTo)
-    this.#syncedSize = this.#journaledSize = this.size
+    sync.bytes.copy(this.#synced, sync.position)
+    this.#syncedSize = this.#journaledSize = sync.size
     this.#cutAt = Number.POSITIVE_INFINITY
     this.#cuts = []
-    this.#dirtyFrom = this.#dirtyTo = 0
+    if (!sync.isOutdated) this.#dirtyFrom = this.#dirtyTo = 0
   }
 
   copy(): FileNode {
@@ -639,6 +693,7 @@ class FileNode {
       if (this.#cutAt < this.#synced.length) this.#synced.fill(0, this.#cutAt)
       this.#syncedSize = this.#journaledSize
     }
+    this.#syncs = []
     this.#data = Buffer.from(this.#synced)
     this.size = this.#journaledSize = this.#syncedSize
     this.#cutAt = Number.POSITIVE_INFINITY
@@ -647,6 +702,7 @@ class FileNode {
   }
 
   #touch(from: number, to: number): void {
+    for (const sync of this.#syncs) sync.isOutdated = true
     const isClean = this.#dirtyFrom === this.#dirtyTo
     this.#dirtyFrom = isClean ? from : Math.min(from, this.#dirtyFrom)
     this.#dirtyTo = isClean ? to : Math.max(to, this.#dirtyTo)
@@ -727,6 +783,17 @@ export class MemoryFile implements DiskFile {
     this.#check()
     this.#disk.apply({ kind: 'sync', path: normal(this.path), bytes: 0 })
     this.#node.sync()
+  }
+
+  /** Returns the function that ends the sync, which covers nothing that is written in between. */
+  beginSync(): () => void {
+    this.#check()
+    const sync = this.#node.beginSync()
+    return () => {
+      this.#check()
+      this.#disk.apply({ kind: 'sync', path: normal(this.path), bytes: 0 })
+      this.#node.endSync(sync)
+    }
   }
 
   async syncAsync(): Promise<void> {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { MemoryDisk, type MemoryFile } from '../../src/testing/memory-disk.ts'
 
 const contents = (disk: MemoryDisk) => Object.fromEntries([...disk.files()].map(([path, data]) => [path, `${data}`]))
 
@@ -121,5 +121,36 @@ t.test(
     disk.open('/d/f').truncate(1)
     disk.losePower(() => 0)
     t.same(contents(disk), { '/d/f': 'abcd' })
+  },
+)
+
+t.test(
+  'a sync covers only what was there at its start, and a power failure before its end loses that too',
+  async (t) => {
+    const disk = new MemoryDisk()
+    const durable = () => {
+      const copy = disk.copy()
+      copy.crash('synced')
+      return Array.from(copy.files(), ([path, bytes]) => `${path}: ${bytes}`)
+    }
+    disk.makeDir('/d')
+    const file = disk.open('/d/early', { create: true }) as MemoryFile
+    const endDirSync = disk.beginDirSync('/d')
+    t.strictSame(durable(), [])
+    disk.open('/d/late', { create: true })
+    endDirSync()
+    const [first, second, third] = ['a', 'b', 'c'].map((text, position) => {
+      file.write(position, [Buffer.from(text)])
+      return file.beginSync()
+    })
+    t.strictSame(durable(), ['/d/early: '])
+    second!()
+    first!()
+    t.strictSame(durable(), ['/d/early: ab'])
+    file.truncate(1)
+    third!()
+    t.strictSame(durable(), ['/d/early: abc'])
+    file.sync()
+    t.strictSame(durable(), ['/d/early: a'])
   },
 )

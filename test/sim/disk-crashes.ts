@@ -71,6 +71,9 @@ export const AIMS = {
 /** Makes the node crash during its next start, at one of the disk operations that recover its logs. */
 export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 
+/** Makes the node crash as it shortens or removes a segment of events-0, or right afterwards. */
+export const CUT: Aim = { begins: /^(truncate|remove|rename) .*\/events-0\/\d+\.log/, span: 2 }
+
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 
 /**
@@ -103,7 +106,7 @@ export function crashAtDiskOperation(
     const event = crash === 'written' ? 'kills at disk operations' : 'power failures at disk operations'
     world.count(event)
     if (kind === 'remove' || kind === 'rename') world.count(`${event} that remove or rename`)
-    if (kind === 'truncate' && path.endsWith('.log')) world.count('crashes at the cut of a segment')
+    if (aim === CUT || (kind === 'truncate' && path.endsWith('.log'))) world.count('crashes at the cut of a segment')
     world.trace.note('nemesis', `crashes ${node.host} before ${kind} ${path}`)
     onCrash()
     return crash

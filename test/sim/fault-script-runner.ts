@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { figureEight } from './fault-scripts/figure-eight.ts'
 import { interruptedCopy } from './fault-scripts/interrupted-copy.ts'
+import { interruptedTruncation } from './fault-scripts/interrupted-truncation.ts'
 import { lateFetch } from './fault-scripts/late-fetch.ts'
 import { longAbsence } from './fault-scripts/long-absence.ts'
 import { lostDirectory } from './fault-scripts/lost-directory.ts'
@@ -46,9 +47,10 @@ export class FaultScriptRunner implements Checker {
   }
 
   start(): void {
-    if (this.#script === undefined) return
+    const { endOfTruncation } = this.#world.traits.faults
     this.#world.checkers.push(this)
-    this.#schedule()
+    if (endOfTruncation === undefined) this.#schedule()
+    else this.#begin(interruptedTruncation(endOfTruncation))
   }
 
   /** Aborts a running script. */
@@ -66,19 +68,28 @@ export class FaultScriptRunner implements Checker {
   }
 
   #schedule(): void {
+    const script = this.#script
+    if (script === undefined) return
     this.#world.time.after(this.#random.below(this.#maxPauseMs), () => {
-      if (!this.#world.checkers.includes(this)) return
-      this.#nemesis.pause()
-      this.#running = this.#run()
-      this.#advance()
+      if (this.#world.checkers.includes(this)) this.#begin(script)
     })
   }
 
-  *#run(): Generator<Condition, void> {
-    yield () => isFullyReplicated(this.#world)
+  #begin(script: FaultScript): void {
+    this.#nemesis.pause()
+    this.#running = this.#run(script)
+    this.#advance()
+  }
+
+  *#run(script: FaultScript): Generator<Condition, void> {
+    yield () => {
+      // A node that was still stopping at the pause would otherwise stay down.
+      this.#nemesis.bootStoppedNodes()
+      return isFullyReplicated(this.#world)
+    }
     const context = new ScriptContext(this.#world, this.#random)
-    context.note(this.#script!.name)
-    yield* this.#script!(context)
+    context.note(script.name)
+    yield* script(context)
   }
 
   #advance(): void {

@@ -22,7 +22,7 @@ async function replay({ trace, crashPoints, ...options }: SimOptions): Promise<b
     ...countLines(outcome.counts),
   )
   if (violation) print(`VIOLATION (${violation.kind}): ${violation.message}`)
-  return hasReached(options.reaches, outcome.counts) && violation === undefined
+  return hasReached(options.reaches, [outcome]) && violation === undefined
 }
 
 async function replayCrashPoints(seed: number): Promise<boolean> {
@@ -50,6 +50,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
   } = options
   const startedMs = performance.now()
   const failures: SeedReport[] = []
+  const reaching: SeedReport[] = []
   let done = 0
   let simulatedMs = 0
   let stopped = 0
@@ -73,6 +74,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
       simulatedMs += report.simulatedMs
       stopped += report.crashPoints
       for (const [event, count] of Object.entries(report.counts)) counts[event] = (counts[event] ?? 0) + count
+      if (options.reaches.length > 0) reaching.push(report)
       if (report.violation) {
         failures.push(report)
         print(`seed ${report.seed}: VIOLATION (${report.violation.kind}): ${report.violation.message.split('\n')[0]}`)
@@ -96,13 +98,18 @@ async function sweep(options: SimOptions): Promise<boolean> {
     const shown = `--minutes ${minutes}${brokers === undefined ? '' : ` --brokers ${brokers}`}${kind}`
     print(`step by step: npm run sim -- --seed ${failures[0]!.seed} ${shown} --trace`)
   }
-  return hasReached(options.reaches, counts) && failures.length === 0
+  return hasReached(options.reaches, reaching) && failures.length === 0
 }
 
-function hasReached(events: readonly string[], counts: Readonly<Record<string, number>>): boolean {
-  const missed = events.filter((event) => !counts[event])
-  for (const event of missed) print(`NOT REACHED: no seed has counted "${event}"; add one that does to --also`)
-  return missed.length === 0
+function hasReached(events: readonly string[], runs: readonly Pick<SeedReport, 'seed' | 'counts'>[]): boolean {
+  let hasAll = true
+  for (const event of events) {
+    const seeds = runs.filter(({ counts }) => counts[event]).map(({ seed }) => seed)
+    if (seeds.length > 0) print(`reached by ${seeds.join(', ')}: ${event}`)
+    else print(`NOT REACHED: no seed has counted "${event}"; add some that do to --also`)
+    hasAll &&= seeds.length > 0
+  }
+  return hasAll
 }
 
 const countLines = (counts: Readonly<Record<string, number>>): string[] =>

@@ -11,6 +11,8 @@ import { type NodeEvent, USUAL_JITTER_MS, type World } from './world.ts'
 
 /** A fault at a vote, an election or an ISR change is the most likely to reveal a bug. */
 const CRITICAL_MOMENTS: readonly LogEvent[] = ['isr-proposal', 'quorum-change']
+/** By then the clients have found their leaders. */
+const FIRST_FAULT_MS = 500
 const TRUNCATION_STALL_MS = 6000
 const CONNECT_ERRORS = ['EAI_AGAIN', 'ENOTFOUND', 'EMFILE', 'ETIMEDOUT']
 /** The simulation wipes a voter's disk only in quorums of at least this size. */
@@ -71,7 +73,19 @@ export class Nemesis {
   start(): void {
     this.#world.eventReaders.push((event) => this.#onEvent(event))
     this.resume()
+    this.#world.time.after(FIRST_FAULT_MS, () => this.#injectFirst())
     this.#next()
+  }
+
+  #injectFirst(): void {
+    const { first } = this.#world.traits.faults
+    if (first === undefined || this.#isPaused) return
+    const begin = {
+      'failed writes': this.#failWrites,
+      'misdirected names': this.#misdirectNames,
+      'another program': this.#runOtherProgram,
+    }[first]
+    this.#undoLater(begin.call(this, this.#node()))
   }
 
   resume(): void {
@@ -126,7 +140,7 @@ export class Nemesis {
   #disturbTruncation(node: SimNode, dir: string): void {
     const replica = [...(node.components?.broker?.replicas.partitions() ?? [])].find(({ log }) => log.dir === dir)
     if (replica === undefined || this.#random.below(2) === 0) return
-    node.stallsMs.set(dir, this.#random.below(TRUNCATION_STALL_MS))
+    node.stallTruncation(replica.log, this.#random.below(TRUNCATION_STALL_MS))
     const leader = this.#world.nodes[replica.leader - 1]
     if (leader !== undefined && this.#random.below(2) === 0) this.#strikeSoon(leader)
   }
@@ -183,6 +197,7 @@ export class Nemesis {
       { weight: weight(), begin: () => this.#stop(this.#node()) },
       { weight: weight(), begin: () => this.#cutLink() },
       { weight: weight(), begin: () => this.#isolate() },
+      { weight: weight(), begin: () => this.#letLogsDiverge(this.#node()) },
       { weight: weight(), begin: () => this.#delayMessages(this.#node(), this.#node()) },
       { weight: weight(), begin: () => this.#splitNetwork() },
       { weight: weight(), begin: () => this.#resetConnections() },
@@ -206,6 +221,7 @@ export class Nemesis {
       { weight: 12, begin: () => this.#crashAtDiskOperation(this.#node()) },
       { weight: 1, begin: () => this.#stop(this.#node()) },
       { weight: 1, begin: () => this.#isolate() },
+      { weight: 2, begin: () => this.#letLogsDiverge(this.#node()) },
     ]
   }
 
@@ -387,6 +403,20 @@ export class Nemesis {
       else network.cut(node.host, host)
     }
     return () => this.#heal(others.map((other) => [node, other]))
+  }
+
+  /** Lets a leader take records that no follower gets, and restarts it, so that it must truncate them. */
+  #letLogsDiverge(node: SimNode): undefined {
+    const { nodes, network, time } = this.#world
+    const others = nodes.filter((other) => other !== node)
+    this.#note(`cuts ${node.host} off until a restart`)
+    for (const { host } of others) network.cut(node.host, host)
+    time.after(300 + this.#random.below(700), () => {
+      if (this.#isPaused) return
+      for (const { host } of others) network.reset(node.host, host)
+      this.#killAndRestart(node)
+      this.#heal(others.map((other) => [node, other]))
+    })
   }
 
   #splitNetwork(): () => void {

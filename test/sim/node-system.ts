@@ -3,7 +3,7 @@ import type { Disk, DiskFile } from '../../src/base/disk.ts'
 import type { Listening, Network, Socket, SocketHandlers } from '../../src/base/network.ts'
 import type { System } from '../../src/base/ports.ts'
 import type { Clock, Timers } from '../../src/base/time.ts'
-import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import type { MemoryDisk, MemoryFile } from '../../src/testing/memory-disk.ts'
 import type { MemoryBucket } from '../../src/testing/memory-object-store.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import type { ProcessTime } from './busy-time.ts'
@@ -164,7 +164,7 @@ class PausableSocket implements Socket {
 type Delayed = <T>(path: string, operation: () => T) => Promise<T>
 
 /**
- * An operation that acts at its end is lost if the node crashes meanwhile. One that acts at its start misses what is
+ * A sync that acts at its end is lost if the node crashes meanwhile. A read that acts at its start misses what is
  * written meanwhile. A disk promises neither.
  */
 export function delayedBy(
@@ -217,7 +217,7 @@ export function slowDisk(
     readFile: (path) => disk.readFile(path),
     replaceFile: (path, data, options) => disk.replaceFile(path, data, options),
     syncDir: (path) => disk.syncDir(path),
-    syncDirAsync: (path) => delayed(path, () => disk.syncDir(path)),
+    syncDirAsync: async (path) => delayed(path, disk.beginDirSync(path)),
     space: (path) => disk.space(path),
     lock: (path) => disk.lock(path, host),
   }
@@ -236,7 +236,7 @@ function slowFile(file: DiskFile, delayed: Delayed, written: NodeSystemOptions['
     readAsync: (position, into) => delayed(file.path, () => file.read(position, into)),
     truncate: (size) => file.truncate(size),
     sync: () => file.sync(),
-    syncAsync: () => delayed(file.path, () => file.sync()),
+    syncAsync: async () => delayed(file.path, (file.underlying as MemoryFile).beginSync()),
     close: () => file.close(),
   }
 }

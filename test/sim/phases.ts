@@ -7,6 +7,7 @@ import type { World } from './world.ts'
  */
 const PROGRESS_WITHIN_MS = 60_000
 const LOOK_EVERY_MS = 250
+const STALLING_MS = 3000
 
 /**
  * Advances the simulation until `missing`, which lists unmet conditions, returns an empty list. Fails the run if that
@@ -28,6 +29,18 @@ export async function until(
     await world.run(LOOK_EVERY_MS)
   }
   world.trace.note('simulation', `${what}: done`)
+}
+
+/** Like `finished`, but syncs and reads may stall at first. Later they do not, since the work may wait for progress. */
+export async function finishedWithStalls(world: World, what: string, work: Promise<void>): Promise<void> {
+  const calm = (): void => {
+    world.mayStall = false
+  }
+  world.mayStall = true
+  const timer = world.time.after(STALLING_MS, calm)
+  await finished(world, what, work)
+  timer.cancel()
+  calm()
 }
 
 /**

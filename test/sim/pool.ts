@@ -30,14 +30,15 @@ export interface PoolOptions {
   readonly tasks: Iterable<SeedTask>
   /** The path of the compiled script that each worker runs. */
   readonly worker?: string
+  /** A worker kills itself when one seed has taken this much CPU time. A busy machine therefore fails no seed. */
+  readonly cpuSeconds?: number
   /**
    * Called when the simulation run for a seed has finished. If this callback returns true, no further runs are started.
    */
   report(report: SeedReport): boolean
 }
 
-/** The worker kills itself when one seed has taken this much CPU time. A busy machine therefore fails no seed. */
-export const MAX_CPU_SECONDS = 120
+const MAX_CPU_SECONDS = 120
 
 /**
  * The Node.js flags for the worker processes. Stack traces are off, since faults cause thousands of errors. To get
@@ -56,15 +57,24 @@ const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 /**
  * Distributes simulation runs, one for each seed, over several worker processes. Each worker does one run at a time.
  */
-export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOptions): Promise<void> {
+export async function runPool({
+  jobs,
+  tasks,
+  worker = WORKER,
+  cpuSeconds = MAX_CPU_SECONDS,
+  report,
+}: PoolOptions): Promise<void> {
   const queue = tasks[Symbol.iterator]()
   let stopped = false
   const next = () => (stopped ? undefined : queue.next().value) as SeedTask | undefined
   const one = async () => {
     let child: ChildProcess | undefined
     for (let task = next(); task !== undefined; task = next()) {
-      child ??= fork(worker, { execArgv: WORKER_FLAGS, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
-      const outcome = await run(child, task)
+      child ??= fork(worker, [String(cpuSeconds)], {
+        execArgv: WORKER_FLAGS,
+        stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      })
+      const outcome = await run(child, task, cpuSeconds)
       if (outcome.violation?.kind === 'crash') {
         child.kill('SIGKILL')
         child = undefined
@@ -76,7 +86,7 @@ export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOpti
   await Promise.all(Array.from({ length: jobs }, one))
 }
 
-function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
+function run(child: ChildProcess, task: SeedTask, cpuSeconds: number): Promise<SeedReport> {
   return new Promise((resolve) => {
     const settle = (report: SeedReport) => {
       child.removeAllListeners()
@@ -95,7 +105,7 @@ function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
     child.once('exit', (code, signal) =>
       lost(
         signal === 'SIGKILL'
-          ? `the worker was killed, as it is after ${MAX_CPU_SECONDS} s of CPU time`
+          ? `the worker was killed, as it is after ${cpuSeconds} s of CPU time`
           : `the worker exited with code ${code ?? signal}`,
       ),
     )

@@ -1,9 +1,11 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
+import type { Partition } from '../../src/replica/partition.ts'
 import { isDeletion, keyOf } from './cleanup.ts'
 import { attempt, type ClusterClient, type Leader } from './cluster-client.ts'
 import type { History } from './history.ts'
+import { drawCodec } from './traits.ts'
 import { must } from './violation.ts'
 import type { World } from './world.ts'
 
@@ -63,6 +65,8 @@ export class Producer {
   readonly #name: string
   #producerId = -1
   #sequence = 0
+  /** Each leader from this epoch on has all acknowledged batches. */
+  #acknowledgedEpoch = -1
   /** Number of records created so far. */
   #sent = 0
   #pending: Batch[] = []
@@ -128,9 +132,13 @@ export class Producer {
   /** Sends all pending batches in order on one connection. Returns true if none is left. */
   async #sendAll(leader: Leader): Promise<boolean> {
     const batches = this.#pending
+    // Only a broker that lacks the batch before may find a batch out of order. Apache Kafka's client then retries too.
+    let mayLackPrevious = this.#isBehind(leader)
     const outcomes = await Promise.all(batches.map((batch) => this.#send(leader, batch)))
-    for (const [index, code] of outcomes.entries())
-      this.#checkResult(leader, batches[index]!, code, outcomes.slice(0, index))
+    for (const [index, code] of outcomes.entries()) {
+      this.#checkResult(batches[index]!, code, mayLackPrevious)
+      mayLackPrevious ||= code !== ErrorCode.NONE
+    }
     if (outcomes.some((code, index) => this.#isOutcomeUnknown(batches[index]!, code))) this.#resetProducerId()
     else
       this.#pending = batches.filter((batch, index) => {
@@ -140,8 +148,19 @@ export class Producer {
     return this.#pending.length === 0
   }
 
+  /** Returns whether the broker has yet to learn of the leader epoch of the last acknowledged batch. */
+  #isBehind(leader: Leader): boolean {
+    const replica = this.#replicaOn(leader)
+    return replica !== undefined && replica.leaderEpoch < this.#acknowledgedEpoch
+  }
+
+  #replicaOn({ id }: Leader): Partition | undefined {
+    return this.#world.nodes[id - 1]?.components?.broker?.replicas.partition(this.options.topic, this.options.partition)
+  }
+
   /** Sends a batch, and returns its error code, or undefined if no response arrived. */
-  async #send({ address, topicId }: Leader, batch: Batch): Promise<ErrorCode | undefined> {
+  async #send(leader: Leader, batch: Batch): Promise<ErrorCode | undefined> {
+    const { address, topicId } = leader
     const { topic, partition, acks } = this.options
     batch.tries++
     const body = {
@@ -152,7 +171,7 @@ export class Producer {
     const answer = await attempt(() => this.#client.request(address, API_KEY.PRODUCE, body))
     if (answer === undefined) return undefined
     const { errorCode, baseOffset } = answer.responses[0]!.partitionResponses[0]!
-    if (errorCode === ErrorCode.NONE) this.#acknowledged(topicId, batch, baseOffset)
+    if (errorCode === ErrorCode.NONE) this.#acknowledged(leader, batch, baseOffset)
     return errorCode as ErrorCode
   }
 
@@ -166,16 +185,19 @@ export class Producer {
         key: this.options.hasKeys ? Buffer.from(keyOf(value)) : null,
         value: this.#isTombstone(value) ? null : Buffer.from(value),
       })),
+      codec: drawCodec(this.#world, this.#client.random),
       ...producer,
     })
   }
 
-  #acknowledged(topicId: string, { values, sentMs }: Batch, baseOffset: number): void {
+  #acknowledged(leader: Leader, { values, sentMs }: Batch, baseOffset: number): void {
     if (this.options.acks !== -1) {
       this.#unreplicated.push(...values)
       return
     }
-    const history = this.#history.of(topicId, this.options.topic, this.options.partition)
+    const epoch = this.#replicaOn(leader)?.log.epochs.epochAt(baseOffset) ?? leader.epoch
+    this.#acknowledgedEpoch = Math.max(this.#acknowledgedEpoch, epoch)
+    const history = this.#history.of(leader.topicId, this.options.topic, this.options.partition)
     for (const [index, value] of values.entries())
       history.acknowledge(baseOffset + index, this.#isTombstone(value) ? '' : value, sentMs)
   }
@@ -218,23 +240,10 @@ export class Producer {
     }
   }
 
-  #checkResult(
-    leader: Leader,
-    batch: Batch,
-    code: ErrorCode | undefined,
-    before: readonly (ErrorCode | undefined)[],
-  ): void {
+  #checkResult(batch: Batch, code: ErrorCode | undefined, mayLackPrevious: boolean): void {
     if (code === undefined || code === ErrorCode.NONE || RETRIABLE.includes(code)) return
-    // OUT_OF_ORDER_SEQUENCE_NUMBER is expected if an earlier batch in flight has failed.
-    const isBehindFailure = before.some((other) => other !== ErrorCode.NONE)
-    if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && isBehindFailure) return
+    if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && mayLackPrevious) return
     if (this.#isOutcomeUnknown(batch, code)) return
-    // A leader that was replaced unawares lacks the batches that its successor has taken, in Apache Kafka too.
-    const current = this.#world.newestImage?.topics.byId.get(leader.topicId)?.partitions.get(this.options.partition)
-    if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && current?.leader !== leader.id) {
-      this.#world.count('legal: a replaced leader finds a batch out of order')
-      return
-    }
     must(
       false,
       'unexpected error for a producer',

@@ -4,6 +4,7 @@ import { DiskError } from '../../src/base/disk.ts'
 import type { LogEvent, Logger } from '../../src/base/logger.ts'
 import type { System } from '../../src/base/ports.ts'
 import { KillableSystem } from '../../src/entry/library/killable-system.ts'
+import type { Log } from '../../src/log/log.ts'
 import { SUPPORTED_FEATURES } from '../../src/metadata/features.ts'
 import type { VersionRange } from '../../src/metadata/image.ts'
 import { openTiering } from '../../src/node/broker/open-tiering.ts'
@@ -498,11 +499,15 @@ export class SimNode {
     })
   }
 
+  /** A truncation waits for a sync of its log, or for the checkpoint of the log directory. */
+  stallTruncation({ dir, parentDir }: Log, ms: number): void {
+    this.stallsMs.set(dir, ms).set(parentDir, ms)
+  }
+
   #stallMs(path: string, random: SeededRandom): number {
     const world = this.#world
-    if (!world.mayStall) return 0
     const { stallOdds } = world.traits.machines
-    const isUnlucky = stallOdds > 0 && random.below(stallOdds) === 0
+    const isUnlucky = world.mayStall && stallOdds > 0 && random.below(stallOdds) === 0
     const stallMs = this.stallsMs.get(dirname(path)) ?? (isUnlucky ? random.below(random.pick(STALLS_MS)) : 0)
     this.stallsMs.delete(dirname(path))
     if (stallMs >= 1000) {

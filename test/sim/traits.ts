@@ -1,4 +1,5 @@
 // Everything that a seed switches on or sizes. A run with only some traits finds faults that all of them together hide.
+import { Codec } from '../../protocol/compression/codec.ts'
 import type { WorkLimits } from '../../src/base/work-limits.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 
@@ -15,7 +16,7 @@ const TRAITS = {
     folderMs: [0, 20, 150],
     /** One in this many syncs and reads stalls, while faults are injected. */
     stallOdds: [0, 0, 15, 100],
-    /** Half of the syncs and reads act at their start, so that a sync misses what is written while it runs. */
+    /** Half of the syncs and reads take effect at their start, and not at their end. */
     actsEarly: MOSTLY,
     splitsInput: HALF,
   },
@@ -63,6 +64,12 @@ const TRAITS = {
     'log.roll.ms': [USUAL, USUAL, USUAL, 5000],
     'odradek.fast.failover.enable': [true, true, true, false],
   },
+  faults: {
+    /** A run begins with this fault, which is otherwise rare. */
+    first: [USUAL, USUAL, 'failed writes', 'misdirected names', 'another program', USUAL] as const,
+    /** Or it begins with a truncation that this interrupts. */
+    endOfTruncation: [USUAL, USUAL, USUAL, USUAL, USUAL, USUAL, 'a crash', 'an election'] as const,
+  },
 }
 
 type Table = typeof TRAITS
@@ -78,6 +85,9 @@ function choose(pick: (values: readonly unknown[]) => unknown): Traits {
 export const NO_TRAITS: Traits = choose(([first]) => first)
 
 export const drawTraits = (random: SeededRandom): Traits => choose((values) => random.pick(values))
+
+export const drawCodec = ({ traits }: { traits: Traits }, random: SeededRandom): Codec =>
+  traits.clients.compresses ? random.pick(Object.values(Codec)) : Codec.NONE
 
 export const flagsOf = ({ configs }: Traits): Record<string, string> =>
   Object.fromEntries(Object.entries(configs).flatMap(([key, value]) => (value === USUAL ? [] : [[key, String(value)]])))

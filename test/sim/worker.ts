@@ -1,9 +1,10 @@
 import { Worker } from 'node:worker_threads'
 import { cpuMs } from '../planted/watchdog.ts'
 import { runCrashPoints } from './crash-points/crash-points.ts'
-import { MAX_CPU_SECONDS, type SeedReport, type SeedTask } from './pool.ts'
+import type { SeedReport, SeedTask } from './pool.ts'
 import { simulate } from './simulation.ts'
 
+const cpuSeconds = Number(process.argv[2])
 const watchdog = new Worker(new URL('../planted/watchdog.js', import.meta.url), { execArgv: [] })
 watchdog.unref()
 
@@ -13,7 +14,7 @@ watchdog.unref()
  */
 process.on('message', async (task: SeedTask) => {
   const { seed } = task
-  watchdog.postMessage(cpuMs() + 1000 * MAX_CPU_SECONDS)
+  watchdog.postMessage(cpuMs() + 1000 * cpuSeconds)
   // A run that waits for a promise which nothing settles takes no CPU time. Without the channel, it ends the process.
   process.channel!.unref()
   const outcome = task.crashPoints

@@ -127,7 +127,7 @@ export class Clients {
       pauseMs: PAUSE_MS,
       hasKeys: isCompacted(topic),
     } as const
-    const producer = new Producer(this.#world, this.#workload.client(`p-${topic}`), this.history, options)
+    const producer = new Producer(this.#world, this.#workload.drawnClient(`p-${topic}`), this.history, options)
     this.#producers.push(producer)
     return producer.run()
   }
@@ -138,7 +138,7 @@ export class Clients {
     const { random } = this.#world
     return this.#repeat(async () => {
       if (reader.position >= reader.log.end || random.below(4) === 0) reader.seek(random.below(reader.position + 1))
-      if (await reader.poll()) await reader.poll()
+      if (await reader.poll()) await (random.below(3) === 0 ? reader.search() : reader.poll())
     })
   }
 
@@ -173,7 +173,7 @@ export class Clients {
   }
 
   #reader(topic: string): Reader {
-    return new Reader(this.#world, this.#workload.client(`r-${topic}`), topic, this.#commits.logOf(`${topic}-0`))
+    return new Reader(this.#world, this.#workload.drawnClient(`r-${topic}`), topic, this.#commits.logOf(`${topic}-0`))
   }
 
   #process(name: string): ClientProcess {

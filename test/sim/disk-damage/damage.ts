@@ -90,18 +90,19 @@ export class Damage {
     else this.toFile(node, random.below(2) === 0 ? (path) => logOfSegment(path) !== undefined : () => true)
   }
 
-  toFile(node: SimNode, isTarget: (path: string) => boolean): void {
+  toFile(node: SimNode, isTarget: (path: string) => boolean, only?: FileDamage): void {
     const random = this.#random
     const paths = node.disk.paths().filter((path) => isTarget(path) && node.disk.peek(path).length > 0)
     if (paths.length === 0) return
     const kinds = paths.map(kindOfFile)
     const file = random.pick([...new Set(kinds)])
     const path = random.pick(paths.filter((_, index) => kinds[index] === file))
-    const kind = random.pick(FILE_DAMAGE)
+    const kind = only ?? random.pick(FILE_DAMAGE)
     const at = this.#position(node.disk.peek(path))
     const change = this.#fileChange(node, path, kind, at)
     if (!change || !this.#apply(node, kind, path, change, ` at ${at} of ${node.disk.stat(path)!.size}`)) return
     this.#world.count(`file: ${file}`)
+    if (kind === 'earlier file' && file.endsWith('-checkpoint')) this.#world.count(`outdated: ${file}`)
     const log = this.#logs.get(path.split('/').at(-2)!)
     if (path.endsWith(SIDE_FILES.txnChecksums.name)) this.#lostChecksums.add(node)
     if (path.endsWith('.txnindex')) this.#lostAborts.add(node)

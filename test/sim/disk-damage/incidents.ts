@@ -15,6 +15,8 @@ const STOP_LIMIT_MS = 1500
 const SIDE_FILE = new RegExp(`^${DATA_DIR}/([^/]+-checkpoint|${PLAIN_TOPIC}-0/(?!\\d+\\.log).+)$`)
 /** Matches the checkpoints of a log directory and of all its logs, their indexes, producer snapshots and marks. */
 const ANY_SIDE_FILE = /(-checkpoint|index|\.snapshot|-segment-\d+)$/
+/** An earlier copy of these is well-formed, and contradicts the batches. */
+const LIST_OF_LOG = /\/(segment-gap|leader-epoch)-checkpoint$/
 
 export interface Scene {
   readonly world: World
@@ -117,8 +119,12 @@ export async function damageSideFiles(scene: Scene): Promise<void> {
   const { random, damage } = scene
   const nodes = scene.nodes.slice(random.below(3))
   for (const node of nodes) await takeDown(scene, node)
-  for (const node of nodes)
-    for (let left = 1 + random.below(10); left > 0; left--) damage.toFile(node, (path) => ANY_SIDE_FILE.test(path))
+  for (const node of nodes) {
+    if (random.below(2) === 0)
+      for (const list of node.disk.paths().filter((path) => LIST_OF_LOG.test(path)))
+        damage.toFile(node, (path) => path === list, 'earlier file')
+    else for (let left = 1 + random.below(10); left > 0; left--) damage.toFile(node, (path) => ANY_SIDE_FILE.test(path))
+  }
   for (const node of nodes) await start(scene, node)
 }
 

@@ -1,7 +1,10 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { LogDirError } from '../../../src/log/dirs/log-dirs.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
+import { DamagedMetadataError } from '../../../src/quorum/damage/metadata-damage.ts'
+import { DamagedFileError, LostHistoryError } from '../../../src/quorum/quorum-error.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import { Violation } from '../violation.ts'
 import type { World } from '../world.ts'
@@ -12,13 +15,15 @@ import { DATA_DIR, METADATA_LOG } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
 const META_FILE = `${DATA_DIR}/meta.properties`
-const UNREADABLE = /\bEIO\b|log directory failed/
-const WRONG_IDENTITY = /meta\.properties|belongs to (cluster|node|directory id)/
-const DAMAGED_METADATA = /metadata.* damaged/
-const NEEDS_RECOVERY = /storage recover/
-const LOST_HISTORY = /the quorum lacks metadata/
 /** The operator gives the voters this long to elect a leader. */
 const PATIENCE_MS = 3000
+
+// The operator goes by the class of an error, and by the file, command or error code that it names.
+const isAboutIdentity = (error: Error): boolean =>
+  error instanceof LogDirError || error.message.includes('meta.properties')
+const asksForRecovery = ({ message }: Error): boolean => message.includes('odradek storage recover')
+const isAboutDamage = (error: Error): boolean =>
+  error instanceof DamagedMetadataError || error instanceof DamagedFileError || error.message.includes('EIO')
 
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
@@ -28,7 +33,7 @@ export class Operator {
   readonly #commits: CommitChecker
   #isCommandRunning = false
   readonly #hasScrubbed = scrubOnce()
-  readonly #exits = new Map<SimNode, string>()
+  readonly #exits = new Map<SimNode, Error>()
   #leaderlessSinceMs: number | undefined
   /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
   #survivor: SimNode | undefined
@@ -36,12 +41,13 @@ export class Operator {
   constructor(world: World, commits: CommitChecker, undecidable: Undecidable) {
     this.#world = world
     this.#commits = commits
-    world.explainsExit = (node, { name, message }) => {
-      this.#exits.set(node, message)
+    world.explainsExit = (node, error) => {
+      this.#exits.set(node, error)
       if (this.isForbidden) return false
-      if (LOST_HISTORY.test(message)) return undecidable.hasHappened
-      const sentences = [UNREADABLE, WRONG_IDENTITY, DAMAGED_METADATA, NEEDS_RECOVERY]
-      return name !== 'AssertionFailure' && sentences.some((sentence) => sentence.test(message))
+      if (error instanceof LostHistoryError) return undecidable.hasHappened
+      return (
+        error.name !== 'AssertionFailure' && (isAboutDamage(error) || isAboutIdentity(error) || asksForRecovery(error))
+      )
     }
   }
 
@@ -49,7 +55,7 @@ export class Operator {
   complaints(): string[] {
     return [
       ...this.#abstaining().map(({ host }) => `${host} does not vote`),
-      ...[...this.#exits].map(([{ host }, message]) => `${host} said: ${message}`),
+      ...[...this.#exits].map(([{ host }, { message }]) => `${host} said: ${message}`),
     ]
   }
 
@@ -58,8 +64,8 @@ export class Operator {
     if (this.#survivor?.state === 'up') this.#survivor = undefined
     if (this.#isQuorumLost()) {
       this.#note('rebuilds the quorum')
-      this.#survivor = rebuildQuorum(this.#world, this.#commits.logOf(METADATA_LOG), (node, said) =>
-        this.#mend(node, said),
+      this.#survivor = rebuildQuorum(this.#world, this.#commits.logOf(METADATA_LOG), (node, error) =>
+        this.#mend(node, error),
       )
       this.#leaderlessSinceMs = undefined
       this.#exits.clear()
@@ -67,7 +73,7 @@ export class Operator {
     for (const node of this.#survivor ? [this.#survivor] : this.#world.nodes) {
       if (node.state === 'up') this.#exits.delete(node)
       if (node.state !== 'down') continue
-      this.#mend(node, this.#exits.get(node) ?? '')
+      this.#mend(node, this.#exits.get(node))
       node.boot()
     }
   }
@@ -125,15 +131,12 @@ export class Operator {
     }
     this.#leaderlessSinceMs ??= time.monotonicMs()
     if (time.monotonicMs() - this.#leaderlessSinceMs < PATIENCE_MS) return false
-    return (
-      2 * this.#abstaining().length > nodes.length ||
-      [...this.#exits.values()].some((said) => NEEDS_RECOVERY.test(said))
-    )
+    return 2 * this.#abstaining().length > nodes.length || [...this.#exits.values()].some(asksForRecovery)
   }
 
-  #mend(node: SimNode, said: string): void {
-    if (LOST_HISTORY.test(said)) this.moveMetadataAway(node)
-    else if (WRONG_IDENTITY.test(said)) this.#restoreIdentity(node)
+  #mend(node: SimNode, error: Error | undefined): void {
+    if (error instanceof LostHistoryError) this.moveMetadataAway(node)
+    else if (error && isAboutIdentity(error)) this.#restoreIdentity(node)
   }
 
   /** Keeps the history of the quorum, and not that of this node. */

@@ -72,6 +72,25 @@ export class Reader {
     return this.position > fetchOffset
   }
 
+  /** Searches for the time of a record that the leader has just delivered. The result must not lie behind it. */
+  async search(): Promise<void> {
+    const [client, log, name] = [this.#client, this.log, this.#topic]
+    const [record, leader] = [this.delivered.at(-1), client.leader(name, 0)]
+    if (record === undefined || leader === undefined || log.injected) return
+    const { offset, timestamp } = record
+    const partitions = [{ partitionIndex: 0, timestamp: BigInt(timestamp) }]
+    const body = { replicaId: -1, isolationLevel: 0, topics: [{ name, partitions }] }
+    const answer = await attempt(() => client.request(leader.address, API_KEY.LIST_OFFSETS, body, { timeoutMs: 1000 }))
+    const found = answer?.topics[0]?.partitions[0]
+    if (found?.errorCode !== ErrorCode.NONE || offset < log.start || !log.isNeeded(record) || log.injected) return
+    this.#world.count('searches by time')
+    must(
+      found.offset >= 0 && found.offset <= offset,
+      'a search by time skips a record',
+      () => `${log.name}: ${leader.address.host} finds offset ${found.offset} for ${timestamp}, not ${offset}`,
+    )
+  }
+
   #read({ records, abortedTransactions }: Answer, host: string, injected: InjectedBatches | undefined): void {
     const aborted = new AbortedTransactions(abortedTransactions)
     let at = 0

@@ -15,8 +15,8 @@ interface Plan {
   readonly lostFrom: number
 }
 
-/** Acts on the sentence with which a node or a command has stopped. */
-type Mend = (node: SimNode, said: string) => void
+/** Acts on the error with which a node or a command has stopped. */
+type Mend = (node: SimNode, error: Error) => void
 
 /** Stops all nodes, and recovers the one with the newest metadata. Checks that no committed metadata is given up. */
 export function rebuildQuorum(world: World, metadata: ReferenceLog, mend: Mend): SimNode {
@@ -46,7 +46,7 @@ function planOf(world: World, node: SimNode, mend: Mend, triesLeft = 2): Plan[] 
     const { message } = error as Error
     if (message.includes('has no intact metadata')) return []
     if (triesLeft === 0) throw error
-    mend(node, message)
+    mend(node, error as Error)
     return planOf(world, node, mend, triesLeft - 1)
   }
 }

@@ -2,7 +2,7 @@ import type { Profile } from '../../../src/node/config/profiles.ts'
 import { addNodes } from '../cluster.ts'
 import { forbidAlarms } from '../false-alarms.ts'
 import type { History } from '../history.ts'
-import { finished, until } from '../phases.ts'
+import { finished, finishedWithStalls, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
 import type { SimNode } from '../sim-node.ts'
 import { findOpenTransactions } from '../transactions/open-transactions.ts'
@@ -138,7 +138,7 @@ class DamageRun {
     const left = [...world.nodes]
     const draw = () => left.splice(random.below(left.length), 1)[0]!
     const scene = { world, random, damage: this.#damage, nodes: [draw(), draw(), draw()] } as const
-    await finished(world, name, incident(scene))
+    await finishedWithStalls(world, name, incident(scene))
   }
 
   async finish(): Promise<void> {

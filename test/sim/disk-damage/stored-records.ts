@@ -1,4 +1,5 @@
 import { crc32c } from '../../../protocol/checksum.ts'
+import { Codec } from '../../../protocol/compression/codec.ts'
 import { BATCH_OVERHEAD, BatchField, BatchView, LOG_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { ControlType, parseControlKey } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -16,6 +17,7 @@ export const logOfSegment = (path: string): string | undefined => SEGMENT.exec(p
 
 export interface StoredRecord {
   readonly offset: number
+  readonly timestamp: number
   readonly key: string | undefined
   readonly value: string | undefined
   /** Equal for all intact copies. It includes the offset and the leader epoch, which no checksum covers. */
@@ -30,6 +32,7 @@ export const recordsOf = (batch: BatchView): StoredRecord[] =>
     const [key, value] = [record.key?.toString('latin1'), record.value?.toString('latin1')]
     return {
       offset: record.offset,
+      timestamp: record.timestamp,
       key,
       value,
       id: `${record.offset} ${batch.partitionLeaderEpoch} ${key} ${value}`,
@@ -51,10 +54,10 @@ export function* intactBatches(bytes: Buffer): Generator<BatchView> {
   }
 }
 
-/** Changes the last value of each batch, and gives the batch the checksum for that. */
+/** Changes the last value of each uncompressed batch, and gives the batch the checksum for that. */
 export function withOtherValues(bytes: Buffer): Buffer {
-  for (const { start, end, isControl } of [...intactBatches(bytes)]) {
-    if (isControl) continue
+  for (const { start, end, isControl, codec } of [...intactBatches(bytes)]) {
+    if (isControl || codec !== Codec.NONE) continue
     bytes[end - 2]! ^= 0x40
     bytes.writeUInt32BE(crc32c(bytes.subarray(start + BatchField.ATTRIBUTES, end)) >>> 0, start + BatchField.CRC)
   }

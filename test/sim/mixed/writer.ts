@@ -4,6 +4,7 @@ import { buildBatch } from '../../../protocol/records/build.ts'
 import { groupBy } from '../../../src/base/group-by.ts'
 import type { ClusterClient } from '../cluster-client.ts'
 import { RETRIABLE } from '../producer.ts'
+import { drawCodec } from '../traits.ts'
 import { must } from '../violation.ts'
 import type { World } from '../world.ts'
 import type { MixedPartition, MixedTopics } from './topics.ts'
@@ -11,8 +12,6 @@ import type { MixedPartition, MixedTopics } from './topics.ts'
 /** A request must be able to outlast a stalled sync and several elections. */
 const TIMEOUT_MS = 9000
 export const MAX_VALUE_BYTES = 90_000
-/** None, gzip, snappy and lz4. Not every supported release of Node can write zstd. */
-const CODECS = [0, 1, 2, 3] as const
 
 interface SentRecord {
   readonly key: Buffer
@@ -97,6 +96,6 @@ export class MixedWriter {
   }
 
   #encode(records: readonly SentRecord[]): Buffer {
-    return buildBatch({ records, codec: this.#world.traits.clients.compresses ? this.#client.random.pick(CODECS) : 0 })
+    return buildBatch({ records, codec: drawCodec(this.#world, this.#client.random) })
   }
 }

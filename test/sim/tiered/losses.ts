@@ -5,7 +5,7 @@ import type { RemoteSegment } from '../../../src/tiered/metadata/catalog.ts'
 import { addNodes } from '../cluster.ts'
 import { attempt, type ClusterClient } from '../cluster-client.ts'
 import { History } from '../history.ts'
-import { finished } from '../phases.ts'
+import { finished, finishedWithStalls } from '../phases.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import { Workload } from '../workload.ts'
@@ -41,7 +41,7 @@ export async function runLosses(world: World): Promise<History> {
       [name, happen],
       ['verification', () => run.verify()],
     ] as const)
-      if (world.violation === undefined) await finished(world, step, work())
+      if (world.violation === undefined) await finishedWithStalls(world, step, work())
   }
   return new History()
 }

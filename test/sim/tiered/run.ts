@@ -5,7 +5,7 @@ import { PLAIN_TOPIC } from '../disk-damage/plan.ts'
 import { forbidAlarms } from '../false-alarms.ts'
 import { isFullyReplicated } from '../fully-replicated.ts'
 import type { History } from '../history.ts'
-import { finished, until } from '../phases.ts'
+import { finished, finishedWithStalls, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
 import { findOpenTransactions } from '../transactions/open-transactions.ts'
 import { Workload } from '../workload.ts'
@@ -61,7 +61,7 @@ async function incident(stage: Omit<Scene, 'leader' | 'follower'>): Promise<void
   world.trace.note('nemesis', `incident: ${name}`, { store: fault })
   world.bucket.faults = faultsOf(random.fork(), leader.host)
   await world.run(random.below(700))
-  await finished(world, name, happen({ ...stage, leader, follower }))
+  await finishedWithStalls(world, name, happen({ ...stage, leader, follower }))
   for (const node of world.nodes) node.boot()
   await world.run(random.below(500))
   await recover(world)
