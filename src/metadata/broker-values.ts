@@ -31,8 +31,15 @@ export const CORDONED_LOG_DIRS = 'cordoned.log.dirs'
  */
 const LISTENER_PREFIX = 'listener.name.'
 
+/** Prefixes with which a key can be set for one listener, or for one mechanism of a listener. */
+const LISTENER_PREFIXES = [/^listener\.name\.[^.]+\./, /^listener\.name\.[^.]+\.[^.]+\./]
+
+/** Returns the key of the table that a name stands for, which may have the prefix of a listener. */
+export const withoutListener = (table: ConfigTable, name: string): string | undefined =>
+  LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
+
 /** Returns the key in `listener.name.<listener>.<key>`, if it is known and may be changed at runtime. */
-export function dynamicKeyOfListener(table: ConfigTable, name: string): string | undefined {
+function dynamicKeyOfListener(table: ConfigTable, name: string): string | undefined {
   const key = /^listener\.name\.[^.]+\.(ssl\..+|max\.connection\.creation\.rate)$/.exec(name)?.[1]
   return key !== undefined && Object.hasOwn(table, key) ? key : undefined
 }

@@ -8,7 +8,7 @@ import {
   parseValue,
   synonymOf,
 } from '../base/config.ts'
-import { dynamicKeyOfListener, problemOfBrokerValues } from './broker-values.ts'
+import { problemOfBrokerValues, withoutListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
@@ -53,6 +53,10 @@ export interface StaticConfig {
   readonly acceptedKeys?: () => ConfigTable
   /** The values that are set in the configuration file, in environment variables or by flags, as text. */
   readonly given: ReadonlyMap<string, string>
+  /** The same for keys that begin with `listener.name.`. */
+  readonly ofListeners?: ReadonlyMap<string, string>
+  /** The keys whose values come from a config provider, and may be secrets. */
+  readonly provided?: ReadonlySet<string>
   /** The parsed value of each broker config, with defaults filled in. */
   readonly values: Readonly<Record<string, unknown>>
 }
@@ -179,19 +183,25 @@ export class EffectiveConfig {
       const synonyms = this.#synonyms(image, name, [name, ...key.synonyms.map((synonym) => synonymOf(synonym).key)])
       return [entry(name, key, key.format(values[name]), synonyms, key.update === 'read-only')]
     })
-    const others: string[] = []
-    for (const [name, value] of own) {
-      const key = this.#allKeys()[dynamicKeyOfListener(this.#allKeys(), name) ?? '']
-      const synonyms = [{ name, value: key?.sensitive ? null : value, source: CONFIG_SOURCE.DYNAMIC_BROKER }]
-      if (key === undefined) others.push(name)
-      else known.push(entry(name, key, value, synonyms, false))
+    const names = new Set([...own.keys(), ...defaults.keys(), ...(this.#static.ofListeners?.keys() ?? [])])
+    const sourceOf = (name: string): ConfigSourceId => {
+      if (own.has(name)) return CONFIG_SOURCE.DYNAMIC_BROKER
+      return defaults.has(name) ? CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER : CONFIG_SOURCE.STATIC_BROKER
     }
-    const rest = [...defaults.keys()].filter((name) => !own.has(name))
-    return [
-      ...known,
-      ...this.#unknown(others, CONFIG_SOURCE.DYNAMIC_BROKER),
-      ...this.#unknown(rest, CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER),
-    ]
+    const others = [...names].flatMap((name) => this.#ofListener(image, name) ?? this.#unknown([name], sourceOf(name)))
+    return [...known, ...others]
+  }
+
+  /** Describes a key that is set for one listener. Apache Kafka calls all of these read-only, also those that are not. */
+  #ofListener(image: MetadataImage, name: string): ConfigEntry | undefined {
+    const plain = withoutListener(this.#allKeys(), name)
+    if (plain === undefined || plain === name) return undefined
+    const key = this.#allKeys()[plain]!
+    const sensitive = key.sensitive || this.#static.provided?.has(name) === true
+    const synonyms = this.#synonyms(image, name, [name, plain]).map((one) =>
+      sensitive ? { ...one, value: null } : one,
+    )
+    return entry(name, { ...key, sensitive }, synonyms[0]!.value, synonyms, true)
   }
 
   /**
@@ -237,7 +247,7 @@ export class EffectiveConfig {
   }
 
   /**
-   * Builds the DescribeConfigs entries for dynamic configs that this broker does not know. Their values are omitted,
+   * Builds the DescribeConfigs entries for configs that this broker does not know. Their values are omitted,
    * because they may be secrets.
    */
   #unknown(names: Iterable<string>, source: ConfigSourceId): ConfigEntry[] {
@@ -268,6 +278,7 @@ export class EffectiveConfig {
     }
     add(CONFIG_SOURCE.DYNAMIC_BROKER, own)
     add(CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER, defaults)
+    if (this.#static.ofListeners) add(CONFIG_SOURCE.STATIC_BROKER, this.#static.ofListeners)
     add(CONFIG_SOURCE.STATIC_BROKER, this.#static.given)
     for (const name of keys) {
       const key = keysByName[name]

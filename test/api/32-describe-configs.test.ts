@@ -1,8 +1,11 @@
+import { writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { CONFIG_TYPE, type ConfigType } from '../../src/base/config.ts'
 import { publicConfigs } from '../fixtures/kafka/facts.ts'
+import { temporaryDir } from '../temporary-dir.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
 const TOPIC = 2
@@ -125,4 +128,37 @@ t.test('DescribeConfigs', async (t) => {
     t.equal((await ask(1, 99, 'x')).errorCode, ErrorCode.INVALID_REQUEST)
     t.equal((await ask(1, BROKER, '')).errorCode, 0)
   })
+})
+
+t.test('DescribeConfigs shows the keys of a listener, and hides what may be a secret', async (t) => {
+  const file = join(temporaryDir(t), 'secrets')
+  writeFileSync(file, 'place=hush')
+  const prefix = 'listener.name.other.'
+  const config = {
+    'config.providers': 'file',
+    'config.providers.file.class': 'org.apache.kafka.common.config.provider.FileConfigProvider',
+    'ssl.keystore.type': 'PKCS12',
+    [`${prefix}ssl.keystore.type`]: 'PEM',
+    [`${prefix}ssl.keystore.location`]: `\${file:${relative('.', file)}:place}`,
+    [`${prefix}plain.sasl.jaas.config`]: 'hush',
+    [`${prefix}plug.in.token`]: 'hush',
+  }
+  const broker = await TestBroker.start(t, { logLevel: 'error', config })
+  const resources = [{ resourceType: BROKER, resourceName: '1', configurationKeys: null }]
+  const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, 4, { resources, includeSynonyms: true })
+  const shown = results[0]!.configs.filter(({ name }) => name.startsWith(prefix))
+  t.equal(shown.filter(({ isSensitive }) => isSensitive).length, 3)
+  t.notMatch(JSON.stringify(results), /hush/)
+  t.match(
+    shown.find(({ isSensitive }) => !isSensitive),
+    {
+      value: 'PEM',
+      readOnly: true,
+      synonyms: [
+        { name: `${prefix}ssl.keystore.type`, value: 'PEM', source: 4 },
+        { name: 'ssl.keystore.type', value: 'PKCS12', source: 4 },
+        { name: 'ssl.keystore.type', value: 'JKS', source: 5 },
+      ],
+    },
+  )
 })

@@ -21,7 +21,7 @@ import { shareConfig } from '../../coordinator/share/config.ts'
 import { transactionConfig } from '../../coordinator/transaction/config.ts'
 import { parseHttpAddress } from '../../http/address.ts'
 import { logConfig } from '../../log/log-config.ts'
-import { problemOfGroupBounds } from '../../metadata/broker-values.ts'
+import { problemOfGroupBounds, withoutListener } from '../../metadata/broker-values.ts'
 import { netConfig } from '../../net/config.ts'
 import { quorumConfig } from '../../quorum/config.ts'
 import { quotaConfig } from '../../quota/config.ts'
@@ -234,15 +234,12 @@ function takeStoreSettings(
   }
 }
 
-/** Prefixes with which a key can be set for one listener, or for one mechanism of a listener. */
-const LISTENER_PREFIXES = [/^listener\.name\.[^.]+\./, /^listener\.name\.[^.]+\.[^.]+\./]
-
 /** Replaces references to config providers by their values. Returns the keys that had a reference. */
 function resolveReferences(settings: Map<string, string>, environment: ConfigSources['environment']): Set<string> {
   const provided = providedValues(settings, environment)
   for (const [name, value] of provided) {
     const table: ConfigTable = { ...acceptedKeys(), ...brokerConfig }
-    const own = LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
+    const own = withoutListener(table, name)
     // A value from a config provider may be a secret, which the usual validation error would reveal. So reject an
     // invalid value here, with a message that leaves the value out.
     if (own !== undefined && !parseValue(table, own, value).ok)

@@ -31,7 +31,7 @@ export class LiveConfig {
   readonly #warned = new Map<string, ReadonlyMap<string, string>>()
   readonly #warnedOverrides = new Set<string>()
 
-  constructor({ values, given, provided }: ResolvedConfig, logger: Logger) {
+  constructor({ values, given, ofListeners, provided }: ResolvedConfig, logger: Logger) {
     const nodeId = values['node.id']
     this.values = { ...values }
     this.effective = new EffectiveConfig(nodeId, {
@@ -39,6 +39,8 @@ export class LiveConfig {
       brokerTable: withHiddenValues(withDefaultsFor(given, brokerConfig), provided),
       acceptedKeys: () => withHiddenValues(withDefaultsFor(given, acceptedKeys()), provided),
       given,
+      ofListeners,
+      provided,
       values,
     })
     this.#logger = logger
