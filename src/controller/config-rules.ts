@@ -58,7 +58,7 @@ export function configRules(
       const key = keyOf(type, name)
       return key?.default === undefined ? null : key.format(key.default)
     },
-    describeTopic: (image, topic) => effective.describeTopic(image, topic),
+    describeTopic: (image, topic) => effective.describeTopic(image, topic, 'CreateTopics'),
   }
 }
 

@@ -154,19 +154,13 @@ export class EffectiveConfig {
     return values
   }
 
-  describeTopic(image: MetadataImage, topic: string): ConfigEntry[] {
+  /** As in Apache Kafka, only CreateTopics gives the source of a value that a key such as `log.roll.hours` supplies. */
+  describeTopic(image: MetadataImage, topic: string, api?: 'CreateTopics'): ConfigEntry[] {
     const own = topicOverrides(image, topic)
     const values = this.topicValues(this.#static.topicTable, image, topic) as Record<string, unknown>
     return shown(this.#static.topicTable, own).map(([name, key]) => {
-      const primary = key.synonyms[0] && synonymOf(key.synonyms[0]).key
-      const broker =
-        primary === undefined
-          ? []
-          : this.#synonyms(
-              image,
-              primary,
-              key.synonyms.map((synonym) => synonymOf(synonym).key),
-            )
+      const keys = key.synonyms.map((synonym) => synonymOf(synonym).key)
+      const broker = this.#synonyms(image, api === 'CreateTopics' ? undefined : keys[0], keys)
       const set = own.get(name)
       const synonyms =
         set === undefined ? broker : [{ name, value: set, source: CONFIG_SOURCE.DYNAMIC_TOPIC }, ...broker]
@@ -266,7 +260,7 @@ export class EffectiveConfig {
    * @param primary the main name of the broker setting, such as `log.retention.ms`.
    * @param keys all names of that setting, such as `log.retention.ms` and `log.retention.hours`.
    */
-  #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
+  #synonyms(image: MetadataImage, primary: string | undefined, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()
     const { own, defaults } = this.#overrides(image)
     const found: ConfigSynonym[] = []
@@ -285,6 +279,7 @@ export class EffectiveConfig {
       const value = key?.default === undefined ? null : key.format(key.default)
       if (value !== null) found.push({ name, value, source: CONFIG_SOURCE.DEFAULT })
     }
+    if (primary === undefined) return found
     // The list of synonyms must begin with the setting's main name, such as `log.retention.ms`. Drop any leading
     // entries with other names, such as `log.retention.hours`.
     const first = found.findIndex(({ name }) => name === primary)

@@ -125,3 +125,13 @@ t.test('CreateTopics', async (t) => {
     for (const version of [1, 7]) t.ok((await create(version, [{ name: '..' }]))[0]?.errorMessage)
   })
 })
+
+t.test("CreateTopics names the source of a value that comes from a broker's key in other units", async (t) => {
+  const broker = await TestBroker.start(t, { config: { 'log.roll.hours': 2 } })
+  const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
+  const { topics } = await broker.send(API_KEY.CREATE_TOPICS, 7, { topics: [topic], timeoutMs: 60_000 })
+  t.match(
+    topics[0]!.configs!.find(({ name }) => name === 'segment.ms'),
+    { value: '7200000', configSource: 4 },
+  )
+})

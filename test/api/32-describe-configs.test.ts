@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -139,7 +139,7 @@ t.test('DescribeConfigs shows the keys of a listener, and hides what may be a se
     'config.providers.file.class': 'org.apache.kafka.common.config.provider.FileConfigProvider',
     'ssl.keystore.type': 'PKCS12',
     [`${prefix}ssl.keystore.type`]: 'PEM',
-    [`${prefix}ssl.keystore.location`]: `\${file:${relative('.', file)}:place}`,
+    [`${prefix}ssl.keystore.location`]: `\${file:${file}:place}`,
     [`${prefix}plain.sasl.jaas.config`]: 'hush',
     [`${prefix}plug.in.token`]: 'hush',
   }
