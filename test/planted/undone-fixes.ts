@@ -19,7 +19,11 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     breaks: 'a search by time skips no record',
     tests: ONE_LOG,
     patches: [
-      { file: 'src/log/operations/read/log-reader.ts', find: 'if (segment.baseOffset < from) continue', replace: '' },
+      {
+        file: 'src/log/operations/read/log-reader.ts',
+        find: 'from, isAlone))\n      if (found !== undefined',
+        replace: 'from, isAlone))\n      if (found !== undefined || segment.baseOffset < from',
+      },
       {
         file: 'src/log/operations/read/log-reader.ts',
         find: 'candidates.some((segment) => segment.hasChangedSince(mark))',

@@ -67,6 +67,14 @@ t.test('a search by time fails at a batch whose timestamp damage has lowered', a
   }
 })
 
+t.test('a search by time goes on behind a segment whose largest timestamp damage has raised', async (t) => {
+  const w = new LogWorld({ ...CONFIG, 'index.interval.bytes': 4096 })
+  for (const timestamp of ASCENDING) w.append(batchOf(BATCH_BYTES, { timestamp }))
+  await w.log.close()
+  w.disk.open(segmentFile(DIR, 0, '.log')).write(BATCH_BYTES + 37, [Buffer.of(3)])
+  t.match(await w.open({ clean: true }).offsetForTimestamp(ASCENDING[6]!), { offset: 6 })
+})
+
 t.test('retention keeps a recent record between old ones, whatever has happened to the time index', async (t) => {
   const w = await closedWith([5000, 4000, 0, 5000, 5000, 0].map((ageMs) => NOW_MS - ageMs))
   t.same(new Set(Array.from(withDamagedIndex(w, 0), (log) => log.applyRetention())), new Set([0]))

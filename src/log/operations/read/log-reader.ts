@@ -318,17 +318,12 @@ export class LogReader {
     if (first < 0) first = segments.length
     // A damaged time index must not make a consumer begin too late.
     while (first > 0 && (await isStored(segments[first - 1]!))) first--
+    // A candidate may have no match: its largest timestamp may be that of a deleted record, of a damaged batch or of its
+    // last write, or may be rounded, if it is above 2^53.
     for (const segment of segments.slice(first)) {
       if (!isIndexed(segment) && !(await isStored(segment))) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
       if (found !== undefined) return found
-      // The largest timestamp of this segment may be that of a deleted record.
-      if (segment.baseOffset < from) continue
-      // A segment without timestamps was chosen by the time of its last write.
-      if (segment.maxTimestamp.timestamp < 0) continue
-      // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
-      // rounded when the segment is chosen, so the record may be in a later segment.
-      if (typeof timestamp === 'number' && !segment.damage.hasOffsets && (await isStored(segment))) break
     }
     return undefined
   }
