@@ -163,13 +163,15 @@ async function live(busy: BusyLog): Promise<void> {
     await busy.restart(() => {
       if (life === LIVES - 2) damageIndexes(busy)
     })
+    // Retention also meets the segments before any other job has read them.
+    for (let left = busy.log.segments.length; left > 0; left--) await applyRetention(busy)
   }
   await compareAll(busy, busy.log)
 }
 
 t.test('a log agrees with its model while all its jobs run at once', async (t) => {
   let givenUp = 0
-  for (const seed of seedsFor(20)) {
+  for (const seed of seedsFor(50)) {
     const busy = new BusyLog(seed)
     let outcome: unknown = new Error('a job does not end')
     live(busy).then(

@@ -48,7 +48,7 @@ export class BusyLog {
       silentLogger,
     )
     const odd = () => this.nowMs - random.below(800)
-    this.#timestamp = random.pick([() => -1, () => this.nowMs, odd, odd])
+    this.#timestamp = random.pick([() => -1, () => this.nowMs, odd])
     this.#config = configWith({
       'cleanup.policy': random.pick([['delete'], ['compact'], ['compact', 'delete']]),
       'internal.segment.bytes': random.pick([250, 600]),
