@@ -192,9 +192,7 @@ export class EffectiveConfig {
     if (plain === undefined || plain === name) return undefined
     const key = this.#allKeys()[plain]!
     const sensitive = key.sensitive || this.#static.provided?.has(name) === true
-    const synonyms = this.#synonyms(image, name, [name, plain]).map((one) =>
-      sensitive ? { ...one, value: null } : one,
-    )
+    const synonyms = this.#synonyms(image, name, [name, plain])
     return entry(name, { ...key, sensitive }, synonyms[0]!.value, synonyms, true)
   }
 
@@ -342,6 +340,6 @@ function entry(
     sensitive: key.sensitive,
     type: CONFIG_TYPE[key.type],
     documentation: key.doc,
-    synonyms,
+    synonyms: key.sensitive ? synonyms.map((one) => ({ ...one, value: null })) : synonyms,
   }
 }
