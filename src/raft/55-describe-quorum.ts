@@ -61,6 +61,9 @@ function unknownTopic({ topics }: DescribeQuorumRequest): DescribeQuorumResponse
 
 function describe(quorum: QuorumState, leader: Leader, hasKeys: boolean): DescribeQuorumResponse {
   const state = (progress: Progress) => replicaState(quorum, progress, hasKeys)
+  // Static voters have no directory ids, although the leader knows its own.
+  const voterState = (progress: Progress) =>
+    state({ ...progress, key: quorum.voters.find(({ id }) => id === progress.key.id) ?? progress.key })
   const { replicas, highWatermark } = leader
   replicas.forgetSilent(quorum.nowMs)
   const partition = {
@@ -68,7 +71,7 @@ function describe(quorum: QuorumState, leader: Leader, hasKeys: boolean): Descri
     errorMessage: null,
     ...leaderOf(quorum),
     highWatermark,
-    currentVoters: [...(quorum.isVoter ? [ownProgress(quorum)] : []), ...replicas.voters].map(state),
+    currentVoters: [...(quorum.isVoter ? [ownProgress(quorum)] : []), ...replicas.voters].map(voterState),
     observers: [...(quorum.isVoter ? [] : [ownProgress(quorum)]), ...replicas.observers].map(state),
   }
   const nodes = quorum.voters.map(({ id, endpoints }) => ({ nodeId: id, listeners: [...endpoints] }))

@@ -43,7 +43,7 @@ t.test('commands for clusters', async (t) => {
     t.match(status, new RegExp(`^ClusterId: {14}${cluster.clusterId}\nLeaderId: {15}[123]\nLeaderEpoch: {12}\\d+\n`))
     t.match(
       status,
-      /\nCurrentVoters: {10}\[\{"id": \d, "directoryId": ".{22}", "endpoints": \["CONTROLLER:\/\/127\.0\.0\.1:\d+"\]\}, /,
+      /\nCurrentVoters: {10}\[\{"id": \d, "endpoints": \["CONTROLLER:\/\/127\.0\.0\.1:\d+"\]\}, /,
     )
     const [header, ...rows] = (await odradek('quorum', 'replication')).trimEnd().split('\n')
     t.match(
