@@ -149,6 +149,18 @@ t.test('a header that a power failure has torn is not foreign, and no loss', asy
   }
 })
 
+t.test('a torn last batch is no loss if the power failure has also taken the end of the list', async (t) => {
+  const w = listedLog()
+  const earlier = w.disk.peek(FILE)
+  append(w, 2)
+  const file = segmentFile(DIR, 0, '.log')
+  w.log.abandon()
+  w.disk.tamper(FILE, earlier)
+  w.disk.tamper(file, w.disk.peek(file).subarray(0, -20))
+  t.ok(w.open({ highWatermark: 2 }).hadForeignFiles)
+  t.match(w.environment.setAside.list(), [{ start: 1, reason: 'torn' }])
+})
+
 t.test('a log with records that the list lacks is from another run', async (t) => {
   for (const isListed of [true, false]) {
     const { log, environment } = await threeSegments()

@@ -295,9 +295,11 @@ export class Survey {
    */
   acceptsLastGap(segment: Segment, expected: number, { nextOffset, lastOffsetDelta }: BatchView): boolean {
     const { gaps, segments } = this.parts
-    const { recoveryPoint, highWatermark, clean } = this.facts
+    const { recoveryPoint, highWatermark, compactedTo, clean } = this.facts
     if (segment !== segments.active) return true
-    if (gaps.hasFrom(segment.baseOffset) || this.#snapshots.at(-1) === nextOffset) return true
+    if (gaps.hasFrom(segment.baseOffset)) return true
+    // A truncation can leave a compacted segment at the end, and a crash during it the snapshots of later ones.
+    if (nextOffset <= compactedTo || this.#snapshots.includes(nextOffset)) return true
     const [noted, withoutGap] = [Math.max(recoveryPoint, highWatermark), expected + lastOffsetDelta + 1]
     return gaps.doubtedTo === NONE && !clean ? noted !== withoutGap : noted > withoutGap
   }
@@ -321,15 +323,18 @@ export class Survey {
     return undefined
   }
 
-  /** Another program leaves the marks outdated. Without room to set the later segments aside, the hole counts as damage. */
+  /**
+   * The marks say nothing of the files of another program or run. Without room to set the later segments aside, the hole
+   * counts as damage.
+   */
   #endsLog(segment: Segment, valid: ValidEnd, laterCount: number): boolean {
-    if (this.facts.lastWriter === 'others' || !this.unsyncedMarks?.has(segment)) return false
+    if (this.facts.lastWriter === 'others' || this.hasForeignFiles || !this.unsyncedMarks?.has(segment)) return false
     const freeBytes = knownSpace(this.home.disk, this.home.dir)?.usableBytes ?? NONE
     return freeBytes >= laterCount * ENTRY_BYTES && this.#isTorn(segment, valid)
   }
 
   #isTorn(segment: Segment, { endPosition, endOffset }: ValidEnd): boolean {
-    if (endOffset < this.facts.recoveryPoint || this.hasForeignFiles || this.#hasBadBlocks(segment)) return false
+    if (endOffset < this.facts.recoveryPoint || this.#hasBadBlocks(segment)) return false
     return segment.readSync(isTornWrite(endPosition, segment.sizeBytes))
   }
 

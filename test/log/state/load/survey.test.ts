@@ -2,7 +2,7 @@ import t from 'tap'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import { findProblems } from '../../../../src/log/dirs/find-problems.ts'
-import { segmentFile } from '../../../../src/log/file-names.ts'
+import { SIDE_FILES, segmentFile } from '../../../../src/log/file-names.ts'
 import { runAtOnce } from '../../../../src/log/files/disk-work.ts'
 import type { LogFacts } from '../../../../src/log/state/load/log-facts.ts'
 import { resolveConfig } from '../../../../src/node/config/config.ts'
@@ -282,6 +282,22 @@ t.test('after a kill, no flipped bit in the list of gaps costs the last batch of
     return new LogWorld({}, { disk, lastWriter: 'us', highWatermark: 3 }).log.logEndOffset
   })
   t.same([...new Set(ends)], [8])
+})
+
+t.test('a compacted segment that an interrupted truncation leaves at the end keeps its last batch', async (t) => {
+  for (const witness of ['snapshot', 'compaction']) {
+    const w = await closedLog()
+    const bytes = w.disk.peek(fileOf(8))
+    w.disk.tamper(fileOf(8), Buffer.concat([bytes.subarray(0, 200), bytes.subarray(300)]))
+    w.disk.tamper(
+      `${DIR}/segment-gap-checkpoint`,
+      Buffer.from(SIDE_FILES.gaps.encode({ gaps: [{ from: 12, to: 12 }], isVerified: true })),
+    )
+    w.disk.lose(fileOf(12))
+    if (witness === 'compaction') w.disk.lose(segmentFile(DIR, 12, '.snapshot'))
+    const log = w.open({ clean: false, lastWriter: 'us', compactedTo: witness === 'compaction' ? 12 : 8 })
+    t.same([log.logEndOffset, w.environment.setAside.list()], [12, []], witness)
+  }
 })
 
 t.test('without a list of gaps, the high watermark still exposes a raised base offset of the last batch', async (t) => {
