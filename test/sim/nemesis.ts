@@ -14,6 +14,7 @@ const CRITICAL_MOMENTS: readonly LogEvent[] = ['isr-proposal', 'quorum-change']
 /** By then the clients have found their leaders. */
 const FIRST_FAULT_MS = 500
 const TRUNCATION_STALL_MS = 6000
+const FAILOVER_STALL_MS = 3000
 const CONNECT_ERRORS = ['EAI_AGAIN', 'ENOTFOUND', 'EMFILE', 'ETIMEDOUT']
 /** The simulation wipes a voter's disk only in quorums of at least this size. */
 const MIN_VOTERS = 3
@@ -208,6 +209,7 @@ export class Nemesis {
       { weight: weight(), begin: () => this.#breakDir(this.#node()) },
       { weight: weight(), begin: () => this.#runOtherProgram(this.#node()) },
       { weight: skipsFaults ? random.below(2) : 1, begin: () => this.#startSecondProcess(this.#node()) },
+      { weight: 2 * weight(), begin: () => this.#stallDuringFailover(this.#node()) },
       ...(this.#losesDisk ? [{ weight: 5 + weight(), begin: () => this.#loseDisk(this.#node()) }] : []),
     ]
   }
@@ -416,6 +418,18 @@ export class Nemesis {
       for (const { host } of others) network.reset(node.host, host)
       this.#killAndRestart(node)
       this.#heal(others.map((other) => [node, other]))
+    })
+  }
+
+  /** Stalls the next sync or read of each log on the other nodes, and restarts this one meanwhile. */
+  #stallDuringFailover(node: SimNode): undefined {
+    const { nodes, time } = this.#world
+    const others = nodes.filter((other) => other !== node)
+    for (const { components, stallsMs } of others)
+      for (const { dir } of components?.logs.all() ?? []) stallsMs.set(dir, this.#random.below(FAILOVER_STALL_MS))
+    time.after(this.#random.below(FAILOVER_STALL_MS / 3), () => {
+      for (const { stallsMs } of others) stallsMs.clear()
+      if (!this.#isPaused) this.#killAndRestart(node)
     })
   }
 
