@@ -132,6 +132,19 @@ for (const [name, create] of Object.entries(kinds)) {
   })
 }
 
+t.test(
+  'releasing the lock of a failed directory throws a DiskError',
+  { skip: process.platform === 'win32' },
+  async (t) => {
+    const disk = createSystemDisk()
+    const dir = `${t.testdir({ logs: {} })}/logs`
+    const lock = disk.lock(`${dir}/.lock`)
+    disk.rename(dir, `${dir}-gone`)
+    disk.replaceFile(dir, '')
+    t.throws(() => lock.release(), { name: 'DiskError', code: 'ENOTDIR' })
+  },
+)
+
 t.test('the memory disk', async (t) => {
   t.test('a process crash loses no written data', async (t) => {
     const disk = new MemoryDisk()

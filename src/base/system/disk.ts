@@ -143,7 +143,7 @@ class SystemDisk implements Disk {
       if (!isTemporary(file)) keepDirectory(path.dirname(file))
       return takeLock(file)
     })
-    return { isLost: () => attempt('stat', file, isLost), release }
+    return { isLost: () => attempt('stat', file, isLost), release: () => attempt('unlock', file, release) }
   }
 }
 

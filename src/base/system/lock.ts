@@ -218,10 +218,13 @@ function hold(file: string, text: string, fd: number | undefined): Lock {
       if (!isHeld) return
       isHeld = false
       clearInterval(timer)
-      unlessMissing(() => {
-        if (fs.readFileSync(file, 'utf8') === text) fs.truncateSync(file)
-      })
-      if (fd !== undefined) fs.closeSync(fd)
+      try {
+        unlessMissing(() => {
+          if (fs.readFileSync(file, 'utf8') === text) fs.truncateSync(file)
+        })
+      } finally {
+        if (fd !== undefined) fs.closeSync(fd)
+      }
     },
   }
 }
