@@ -159,7 +159,7 @@ export class EffectiveConfig {
     const own = topicOverrides(image, topic)
     const values = this.topicValues(this.#static.topicTable, image, topic) as Record<string, unknown>
     return shown(this.#static.topicTable, own).map(([name, key]) => {
-      const keys = key.synonyms.map((synonym) => synonymOf(synonym).key)
+      const keys = synonymsOf(key)
       const broker = this.#synonyms(image, api === 'CreateTopics' ? undefined : keys[0], keys)
       const set = own.get(name)
       const synonyms =
@@ -172,9 +172,12 @@ export class EffectiveConfig {
     const values = this.#allValues(image)
     const { own, defaults } = this.#overrides(image)
     const isSet = (name: string) => [own, defaults, this.#static.given].some((source) => source.has(name))
+    // Broker keys that set the same topic key, such as log.retention.ms and log.retention.hours.
+    const alternatives = Object.values(this.#static.topicTable).map(synonymsOf)
     const known = shown(this.#allKeys(), own, defaults, this.#static.given).flatMap(([name, key]) => {
       if (key.unlisted && !isSet(name)) return []
-      const synonyms = this.#synonyms(image, name, [name, ...key.synonyms.map((synonym) => synonymOf(synonym).key)])
+      const names = alternatives.find((keys) => keys.includes(name)) ?? [name, ...synonymsOf(key)]
+      const synonyms = this.#synonyms(image, name, names)
       return [entry(name, key, key.format(values[name]), synonyms, key.update === 'read-only')]
     })
     const names = new Set([...own.keys(), ...defaults.keys(), ...(this.#static.ofListeners?.keys() ?? [])])
@@ -216,7 +219,7 @@ export class EffectiveConfig {
     const values: Record<string, unknown> = defaultsFromSynonyms(groupKeys, this.#allValues(image))
     apply(groupKeys, own, values)
     return shown(groupKeys, own).map(([name, key]) => {
-      const brokerKeys = key.synonyms.map((synonym) => synonymOf(synonym).key)
+      const brokerKeys = synonymsOf(key)
       const [primary] = brokerKeys
       const defaults =
         primary === undefined
@@ -293,6 +296,8 @@ function setBy(overrides: ReadonlyMap<string, string>, name: string, source: Con
   const value = overrides.get(name)
   return value === undefined ? [] : [{ name, value, source }]
 }
+
+const synonymsOf = (key: ConfigKey): string[] => key.synonyms.map((synonym) => synonymOf(synonym).key)
 
 const topicOverrides = ({ configs }: MetadataImage, topic: string) => configs.of(RESOURCE.TOPIC, topic)
 

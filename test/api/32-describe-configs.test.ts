@@ -107,6 +107,21 @@ t.test('DescribeConfigs', async (t) => {
     t.strictSame(named(await ask(1, TOPIC, 't'), 'segment.bytes')?.synonyms, [], 'only when asked for')
   })
 
+  t.test('the synonyms of a broker key include the keys that it overrides', async (t) => {
+    const other = await TestBroker.start(t, { config: { 'log.roll.ms': '60000', 'log.roll.hours': '2' } })
+    const resources = [{ resourceType: BROKER, resourceName: String(other.broker.nodeId), configurationKeys: null }]
+    const { results } = await other.send(API_KEY.DESCRIBE_CONFIGS, 1, { resources, includeSynonyms: true })
+    const inHours = [
+      { name: 'log.roll.hours', value: '2', source: 4 },
+      { name: 'log.roll.hours', value: '168', source: 5 },
+    ]
+    t.same(named(results[0]!, 'log.roll.ms')?.synonyms, [
+      { name: 'log.roll.ms', value: '60000', source: 4 },
+      ...inHours,
+    ])
+    t.same(named(results[0]!, 'log.roll.hours')?.synonyms, inHours)
+  })
+
   t.test('v3 returns the type of each config, and its documentation if that is requested', async (t) => {
     const of = async (includeDocumentation: boolean) =>
       named(await ask(3, TOPIC, 't', null, { includeDocumentation }), 'retention.ms')
