@@ -70,8 +70,9 @@ export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCo
   if (refusal) return refused(refusal)
   const newTopics = subscribe(change, command, names)
   const isSettled = change.records.length === 0 && group.settledAt === env.topics.revision()
+  const formerEpoch = change.header.epoch
   const missing = isSettled ? NO_PARTITIONS : updateGroup(change, command, newTopics)
-  takeTarget(change, memberId, newTopics !== undefined)
+  takeTarget(change, memberId, change.header.epoch !== formerEpoch)
 
   const member = change.member(memberId)
   renewShareSession(shard, groupId, member)
@@ -186,13 +187,13 @@ function maybeAssign(change: ShareChange, assignable: Partitions): void {
 }
 
 /**
- * Sets a member's current assignment to its target assignment. Topics from which the member has unsubscribed are left
- * out at once, without waiting for a new target assignment.
+ * Sets a member's current assignment to its target assignment. Topics from which the member has unsubscribed, or that
+ * were deleted, are left out as soon as its heartbeat starts a rebalance, without waiting for a new target assignment.
  */
-function takeTarget(change: ShareChange, memberId: string, hasNewTopics: boolean): void {
+function takeTarget(change: ShareChange, memberId: string, startsRebalance: boolean): void {
   const { metadata, current } = change.member(memberId)
   const epoch = change.header.assignmentEpoch
-  if (epoch === current.epoch && !hasNewTopics) return
+  if (epoch === current.epoch && !startsRebalance) return
   const subscribed = new Set(metadata.subscribedTopicNames.map((name) => change.env.topics.topicIdOf(name)))
   const assigned = ofTopics(change.targets.get(memberId) ?? NO_PARTITIONS, (topicId) => subscribed.has(topicId))
   if (epoch !== current.epoch) {
