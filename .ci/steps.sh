@@ -59,12 +59,12 @@ step() {
   return "$status"
 }
 
-# queue GROUP NAME COMMAND...: adds a step to the queue, if it is to run. It takes one place.
+# queue GROUP NAME COMMAND...: adds a step to the queue, if it is to run. It takes one place, and at most $limit seconds.
 queue() {
   known+=" $2"
   wants "$1" "$2" || return 0
   needed+=" $1"
-  queued+=("${width:-1} step $(printf '%q ' "$2" 3600 "${@:3}")")
+  queued+=("${width:-1} step $(printf '%q ' "$2" "${limit:-3600}" "${@:3}")")
 }
 
 # wide COMMAND...: gives the step that the command queues all places but one, since it runs a process for each core.
