@@ -146,7 +146,7 @@ t.test('DescribeConfigs', async (t) => {
 })
 
 t.test('DescribeConfigs shows the keys of a listener, and hides what may be a secret', async (t) => {
-  const file = join(temporaryDir(t), 'secrets')
+  const file = join(temporaryDir(), 'secrets')
   writeFileSync(file, 'place=hush')
   const prefix = 'listener.name.other.'
   const config = {
