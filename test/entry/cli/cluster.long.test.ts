@@ -41,10 +41,7 @@ t.test('commands for clusters', async (t) => {
     t.match(shown, /\n2 +(?:localhost|127\.0\.0\.1):\d+ +b +active\n/)
     const status = await odradek('quorum', 'status')
     t.match(status, new RegExp(`^ClusterId: {14}${cluster.clusterId}\nLeaderId: {15}[123]\nLeaderEpoch: {12}\\d+\n`))
-    t.match(
-      status,
-      /\nCurrentVoters: {10}\[\{"id": \d, "endpoints": \["CONTROLLER:\/\/127\.0\.0\.1:\d+"\]\}, /,
-    )
+    t.match(status, /\nCurrentVoters: {10}\[\{"id": \d, "endpoints": \["CONTROLLER:\/\/127\.0\.0\.1:\d+"\]\}, /)
     const [header, ...rows] = (await odradek('quorum', 'replication')).trimEnd().split('\n')
     t.match(
       header,
