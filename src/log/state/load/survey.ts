@@ -298,9 +298,10 @@ export class Survey {
     const { recoveryPoint, highWatermark, compactedTo, clean } = this.facts
     if (segment !== segments.active) return true
     if (gaps.hasFrom(segment.baseOffset)) return true
-    // A truncation can leave a compacted segment at the end, and a crash during it the snapshots of later ones.
-    if (nextOffset <= compactedTo || this.#snapshots.includes(nextOffset)) return true
     const [noted, withoutGap] = [Math.max(recoveryPoint, highWatermark), expected + lastOffsetDelta + 1]
+    // A truncation can leave a compacted segment at the end, and a crash during it the snapshots of later ones.
+    if (this.#snapshots.includes(nextOffset)) return true
+    if (nextOffset <= compactedTo && !this.#snapshots.includes(withoutGap)) return true
     return gaps.doubtedTo === NONE && !clean ? noted !== withoutGap : noted > withoutGap
   }
 

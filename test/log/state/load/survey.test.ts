@@ -300,6 +300,17 @@ t.test('a compacted segment that an interrupted truncation leaves at the end kee
   }
 })
 
+t.test('a snapshot exposes a raised base offset of the last batch, also below the end of a compaction', async (t) => {
+  const w = await closedLog()
+  const bytes = Buffer.from(w.disk.peek(fileOf(8)))
+  bytes.writeBigInt64BE(27n, 300)
+  w.disk.tamper(fileOf(8), bytes)
+  const gaps = SIDE_FILES.gaps.encode({ gaps: [{ from: 100, to: 100 }], isVerified: true })
+  w.disk.tamper(`${DIR}/segment-gap-checkpoint`, Buffer.from(gaps))
+  w.disk.lose(fileOf(12))
+  t.ok(w.open({ clean: false, lastWriter: 'us', compactedTo: 100 }).logEndOffset <= 12)
+})
+
 t.test('without a list of gaps, the high watermark still exposes a raised base offset of the last batch', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 400 })
   for (let i = 0; i < 7; i++) w.append(batchOf(100))
