@@ -23,6 +23,11 @@ import type { Services } from './services.ts'
 import { endpointFor, hostFor } from './topics.ts'
 
 const ENDPOINT_TYPE = { broker: 1, controller: 2 } as const
+const MISMATCH = {
+  broker: 'This address is that of a broker, and the request is for a controller. Give it in bootstrap.servers.',
+  controller:
+    'This address is that of a controller, and the request is for a broker. Give it in bootstrap.controllers.',
+}
 
 export const describeCluster = (services: Services, kind: ListenerKind) =>
   handlerFor(DescribeClusterRequest, DescribeClusterResponse, {
@@ -57,7 +62,7 @@ export const describeCluster = (services: Services, kind: ListenerKind) =>
     refuse: (request, errorCode) => ({
       throttleTimeMs: 0,
       errorCode,
-      errorMessage: errorMessage(errorCode),
+      errorMessage: errorCode === ErrorCode.MISMATCHED_ENDPOINT_TYPE ? MISMATCH[kind] : errorMessage(errorCode),
       endpointType: request.endpointType,
       clusterId: '',
       controllerId: -1,

@@ -43,7 +43,10 @@ t.test(
     while (answer.errorCode === ErrorCode.NONE && answer.brokers.length === 0) answer = await describe(2, 2)
     const { port } = node.broker.controllerEndpoint!
     t.match(answer, { errorCode: ErrorCode.NONE, endpointType: 2, controllerId: 1, brokers: [{ brokerId: 1, port }] })
-    t.equal((await describe(1, 1)).errorCode, ErrorCode.MISMATCHED_ENDPOINT_TYPE)
+    t.match(await describe(1, 1), {
+      errorCode: ErrorCode.MISMATCHED_ENDPOINT_TYPE,
+      errorMessage: /that of a controller/,
+    })
     t.equal((await describe(0, 1)).errorCode, ErrorCode.INVALID_REQUEST)
     const versions = await node.ask(
       API_KEY.API_VERSIONS,
