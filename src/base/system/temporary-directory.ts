@@ -87,8 +87,8 @@ function removeContent(dir: string, except?: string): void {
 
 function removeAll(): void {
   for (const [dir, lock] of locks) {
-    lock.release()
     try {
+      lock.release()
       rmSync(dir, REMOVAL)
     } catch (error) {
       process.stderr.write(`odradek: ${dir} could not be removed: ${(error as Error).message}\n`)
