@@ -81,7 +81,6 @@ public final class NodeSettings {
         properties.put("node.id", text(server.nodeId()));
         if (!properties.containsKey("log.dir")) properties.putIfAbsent("log.dirs", config.metadataLogDir());
         properties.computeIfPresent("listeners", (key, listeners) -> withPorts(listeners));
-        properties.computeIfPresent("advertised.listeners", (key, listeners) -> withPorts(listeners));
         List<String> voters = server.controllerQuorumVotersFuture().get().entrySet().stream()
             .map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort()).toList();
         if (!voters.isEmpty()) properties.put("controller.quorum.voters", text(voters));

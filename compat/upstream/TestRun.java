@@ -90,6 +90,10 @@ public final class TestRun implements TestExecutionListener {
         LauncherFactory.create().execute(request.build(), this);
     }
 
+    private boolean hasHaltedNode() {
+        return nodes.stream().anyMatch(node -> node.call("hasHalted").asBoolean());
+    }
+
     private void stopNodes() {
         for (OdradekNode node : nodes) node.discard();
         nodes.clear();
@@ -138,6 +142,7 @@ public final class TestRun implements TestExecutionListener {
         if (missing != null) finish(id, Result.Status.FAILED, "needs " + missing);
         else if (result.getStatus() == TestExecutionResult.Status.ABORTED) finish(id, Result.Status.DISABLED, "" + error);
         else if (error != null) finish(id, Result.Status.FAILED, describe(error));
+        else if (hasHaltedNode()) finish(id, Result.Status.FAILED, "a node has halted");
         else if (omitted != null) finish(id, Result.Status.FAILED, "passes but for its checks of " + omitted);
         else finish(id, hasStartedNode ? Result.Status.PASSED : Result.Status.NO_NODE, "");
     }

@@ -20,6 +20,7 @@ const pick = (object, ...keys) => object && Object.fromEntries(keys.map((key) =>
 /** A node of a test, across its restarts. The stand-ins in the JVM call these methods. */
 export class HostedNode {
   #node
+  #hasHalted = false
   #askForPrincipal
   #awaitingPrincipal = []
 
@@ -43,6 +44,7 @@ export class HostedNode {
     })
     this.#node = new Node({ ...system, network }, setup, logger, (error) => {
       logger.error(`the node halts: ${error.stack}`)
+      this.#hasHalted = true
       void this.discard()
     })
     await this.#node.start()
@@ -64,6 +66,10 @@ export class HostedNode {
   /** The harness may have removed the directories already. */
   async discard() {
     await this.stop(false).catch(() => {})
+  }
+
+  hasHalted() {
+    return this.#hasHalted
   }
 
   state() {
