@@ -14,7 +14,7 @@ function limitsWith(containerMiB: number, machineMiB: number): number[] {
     syncBuiltinESMExports()
     console.log(JSON.stringify([
       (await import(${urlOf('base/budgets/response-memory')})).MAX_RESPONSE_MEMORY,
-      (await import(${urlOf('log/tail')})).MAX_TAIL_BYTES,
+      (await import(${urlOf('log/shared/tail')})).MAX_TAIL_BYTES,
       (await import(${urlOf('tiered/read/cached-store')})).RECORD_CACHE_BYTES,
     ]))`
   const printed = execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' })

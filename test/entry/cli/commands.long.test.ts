@@ -212,7 +212,8 @@ t.test('commands for a single broker', async (t) => {
       t,
       await odradek(['configs', 'describe', 'broker', '1']),
       'Dynamic configs for broker 1 are:\n  log.retention.ms=8 sensitive=false synonyms={' +
-        'DYNAMIC_BROKER_CONFIG:log.retention.ms=8, DYNAMIC_DEFAULT_BROKER_CONFIG:log.retention.ms=9}\n',
+        'DYNAMIC_BROKER_CONFIG:log.retention.ms=8, DYNAMIC_DEFAULT_BROKER_CONFIG:log.retention.ms=9, ' +
+        'DEFAULT_CONFIG:log.retention.hours=168}\n',
     )
     fine(
       t,
