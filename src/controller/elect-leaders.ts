@@ -12,11 +12,12 @@ import { withoutLostDirectories } from './assign-replicas.ts'
 import { isAcceptable, topicChange } from './leadership.ts'
 import { type ChangeRequest, changePartition, type Election } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
-import { Refusal } from './refusal.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
 /** The maximum number of leader elections that one run of the controller's periodic election task performs. */
 const MAX_ELECTIONS = 1000
+/** A response repeats the name for each partition, which takes only four bytes of the request. */
+const MAX_QUOTED_NAME = 64
 
 type Response = typeof ElectLeadersResponse.Input
 /** Returns the replicas of a partition without a leader whose logs are known, the most complete first. */
@@ -62,12 +63,13 @@ export function electLeaders(
 function causeOf(errorCode: ErrorCode, image: MetadataImage, topicName: string, index: number): string | null {
   const topic = image.topics.byName.get(topicName)
   const partition = topic?.partitions.get(index)
-  if (topic === undefined) return new Refusal(errorCode, `topic ${topicName} does not exist`).message
-  if (partition === undefined) return `topic ${topicName} has no partition ${index}`
+  const name = topicName.length > MAX_QUOTED_NAME ? `${topicName.slice(0, MAX_QUOTED_NAME)}...` : topicName
+  if (topic === undefined) return `topic ${name} does not exist`
+  if (partition === undefined) return `topic ${name} has no partition ${index}`
   if (errorCode !== ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE) return errorMessage(errorCode)
   const id = partition.replicas[0]!
   const state = isAcceptable(image, partition, id) ? 'not in the ISR' : 'offline or shutting down'
-  return `the preferred replica of ${topicName}-${index}, on broker ${id}, is ${state}`
+  return `the preferred replica of ${name}-${index}, on broker ${id}, is ${state}`
 }
 
 const invalidType = (): Decision<Response> => ({

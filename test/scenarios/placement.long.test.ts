@@ -38,6 +38,7 @@ t.test('Metadata v0 leaves out a replica that is down, and a refused election na
   const topicPartitions = [
     { topic: 't', partitions: [0, 7] },
     { topic: 'missing', partitions: [0] },
+    { topic: 'x'.repeat(3000), partitions: [0] },
   ]
   const elections = await c.ask(1, API_KEY.ELECT_LEADERS, { electionType: 0, topicPartitions, timeoutMs: 5000 })
   t.same(
@@ -46,6 +47,7 @@ t.test('Metadata v0 leaves out a replica that is down, and a refused election na
       'the preferred replica of t-0, on broker 3, is offline or shutting down',
       'topic t has no partition 7',
       'topic missing does not exist',
+      `topic ${'x'.repeat(64)}... does not exist`,
     ],
   )
   await c.createTopic('later', { replicas: [[1]] })
