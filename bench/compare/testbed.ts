@@ -1,3 +1,4 @@
+import { PROGRAM } from '../../test/node/broker-process.ts'
 import { type Started, startBoth } from '../both-brokers.ts'
 import { type BuiltCommit, buildCommit } from '../commit.ts'
 import type { Settings } from '../main.ts'
@@ -24,7 +25,7 @@ export const CONFIG = {
 
 /**
  * The setups that measurements run on, each with a function that starts it. A setup is called a pair, because it runs
- * two Kafka implementations side by side: Odradek, and either Apache Kafka or kfake (the fake broker of franz-go).
+ * two Kafka implementations side by side: Odradek, and Apache Kafka, kfake (the fake broker of franz-go) or Odradek.
  */
 const PAIRS = {
   'one node': (other?: string) => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true, other }),
@@ -32,6 +33,7 @@ const PAIRS = {
   'replicated offsets': (other?: string) =>
     startBoth({ count: 3, config: { ...CONFIG, 'offsets.topic.replication.factor': '3' }, other }),
   'usual size': (other?: string) => startBoth({ count: 3, other }),
+  twins: (other = PROGRAM) => startBoth({ count: 3, other }),
   restarts: (other?: string) => startBoth({ count: 1, other }),
   kfake: () => startBesideKfake(Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])),
 }

@@ -1,16 +1,16 @@
-// Three nodes with thousands of partitions, of which few are busy. The rows share one pair of clusters that only grows.
+// Three nodes with thousands of partitions, of which few are busy. The rows share clusters that only grow.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Nodes } from '../../test/soak/nodes.ts'
-import { median } from '../numbers.ts'
 import { QuietCluster } from '../quiet-cluster.ts'
 import { cpuSecondsOf, type Figures, inTurns, memoryOf, repeated, settle } from './contender.ts'
 import type { Row, Testbed } from './testbed.ts'
 import { warmUp, withJitShare } from './warm-up.ts'
 
-const CPU = 'CPU ms/write'
-/** V8 compiles the path of a write during these. Without them, a write alone would seem dearer than it is. */
+/** Compiles the path of a write. Beside many partitions, Apache Kafka writes too slowly for that. */
 const WARM_UP_WRITES = 15_000
+/** V8 has dropped optimized code during a rest, or for the creation of topics, and compiles it again during these. */
+const RECOMPILING_SECONDS = 15
 /** New partitions cause work in the background for some seconds, and V8 shrinks its heap when a load has ended. */
 const REST_SECONDS = 30
 /** Spans each checkpoint at least once, and is long beside a full garbage collection. */
@@ -19,24 +19,21 @@ const IDLE_SECONDS = 60
 interface Side {
   readonly nodes: Nodes
   readonly client: QuietCluster
-  /** The rounds of writes before there were other partitions. */
-  alone: Figures[]
 }
 
+/** In the pair `twins`, the second cluster gets no quiet partitions. */
+type Pair = 'usual size' | 'twins'
 type Measure = (sides: readonly Side[], testbed: Testbed) => Promise<Figures[][]>
 
 const known = new WeakMap<readonly Nodes[], Side[]>()
 
-async function sidesOf(testbed: Testbed): Promise<Side[]> {
-  const both = await testbed.contenders('usual size')
+async function sidesOf(testbed: Testbed, pair: Pair): Promise<Side[]> {
+  const both = await testbed.contenders(pair)
   if (known.has(both)) return known.get(both)!
-  const sides: Side[] = both.map((nodes) => ({ nodes, client: new QuietCluster(nodes.bootstrap), alone: [] }))
-  for (const { client } of sides) {
-    await client.growTo(0)
-    for (let i = 0; i < WARM_UP_WRITES && !testbed.settings.isTrial; i++) await client.write('busy')
-  }
-  const rounds = await writes('busy')(sides, testbed)
-  for (const [at, side] of sides.entries()) side.alone = rounds.map((round) => round[at]!)
+  const sides = both.map((nodes) => ({ nodes, client: new QuietCluster(nodes.bootstrap) }))
+  for (const { client } of sides) await client.growTo(0)
+  for (let i = 0; i < WARM_UP_WRITES && !testbed.settings.isTrial; i++)
+    await Promise.all(sides.map(({ client }) => client.write('busy')))
   known.set(both, sides)
   return sides
 }
@@ -44,16 +41,16 @@ async function sidesOf(testbed: Testbed): Promise<Side[]> {
 const writes =
   (to: 'busy' | 'random'): Measure =>
   async (sides, { settings }) => {
-    const round = async ({ nodes, client, alone }: Side): Promise<Figures> => {
-      const { perSecond, cpuMs } = await repeated(nodes, settings.seconds, () => client.write(to))
-      const growth = alone.length > 0 && { 'times the CPU alone': cpuMs / median(alone.map((each) => each[CPU]!)) }
-      return { 'writes/s': perSecond, [CPU]: cpuMs, ...growth }
+    const round = async ({ nodes, client }: Side, seconds = settings.seconds): Promise<Figures> => {
+      const { perSecond, cpuMs } = await repeated(nodes, seconds, () => client.write(to))
+      return { 'writes/s': perSecond, 'CPU ms/write': cpuMs }
     }
-    for (const side of settings.isTrial ? [] : sides) await warmUp(() => withJitShare(side.nodes, () => round(side)))
+    if (!settings.isTrial) {
+      await inTurns(sides, RECOMPILING_SECONDS, (side) => round(side, 1))
+      await warmUp(sides, (side) => withJitShare(side.nodes, () => round(side)))
+    }
     return inTurns(sides, settings.rounds, round)
   }
-
-const writesAlone: Measure = async (sides) => sides[0]!.alone.map((_, round) => sides.map(({ alone }) => alone[round]!))
 
 const idle: Measure = async (sides) => {
   await sleep(REST_SECONDS * 1000)
@@ -82,14 +79,18 @@ const restart: Measure = (sides) =>
     return { 's until ready': (readyMs - startMs) / 1000, 's until in sync': (inSyncMs - startMs) / 1000 }
   })
 
-const rowsBeside = (partitions: number, measures: Readonly<Record<string, Measure>>): Row[] =>
+const rowsBeside = (
+  partitions: number,
+  measures: Readonly<Record<string, Measure>>,
+  pair: Pair = 'usual size',
+): Row[] =>
   Object.entries(measures).map(([name, measure]) => ({
     name: `3 nodes, ${partitions === 0 ? 'no' : partitions.toLocaleString('en-US')} quiet partitions: ${name}`,
-    pair: 'usual size',
+    pair,
     async measure(testbed) {
-      const sides = await sidesOf(testbed)
+      const sides = await sidesOf(testbed, pair)
       try {
-        for (const { client } of sides) await client.growTo(partitions)
+        for (const { client } of pair === 'twins' ? sides.slice(0, 1) : sides) await client.growTo(partitions)
         await Promise.all(sides.map(({ nodes }) => settle(nodes)))
         return await measure(sides, testbed)
       } finally {
@@ -99,8 +100,11 @@ const rowsBeside = (partitions: number, measures: Readonly<Record<string, Measur
   }))
 
 export const USUAL_SIZE_ROWS: readonly Row[] = [
-  ...rowsBeside(0, { writes: writesAlone, idle }),
+  ...rowsBeside(0, { writes: writes('busy'), idle }),
   ...rowsBeside(300, { writes: writes('busy'), idle }),
   ...rowsBeside(3000, { writes: writes('busy'), idle, 'random writes': writes('random'), restart }),
   ...rowsBeside(10_000, { writes: writes('busy') }),
+  ...[3000, 10_000].flatMap((partitions) =>
+    rowsBeside(partitions, { 'beside Odradek without them': writes('busy') }, 'twins'),
+  ),
 ]

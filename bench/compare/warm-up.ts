@@ -33,13 +33,17 @@ export async function withJitShare(contender: Contender, measure: () => Promise<
 }
 
 /**
- * Calls `round` repeatedly until the broker's results have stopped improving, however long that takes. Returns the
- * results of all rounds.
+ * Runs rounds on all sides in turns, until the last side has stopped improving, however long that takes. Returns the
+ * rounds of that side. No side may rest meanwhile: V8 drops optimized code when it shrinks the heap of an idle process.
  */
-export async function warmUp(round: () => Promise<WarmUpRound>): Promise<WarmUpRound[]> {
+export async function warmUp<Side>(
+  sides: readonly Side[],
+  round: (side: Side) => Promise<WarmUpRound>,
+): Promise<WarmUpRound[]> {
   const rounds: WarmUpRound[] = []
   for (let steadyRounds = 0; ; ) {
-    const latest = await round()
+    for (const side of sides.slice(0, -1)) await round(side)
+    const latest = await round(sides.at(-1)!)
     steadyRounds = improves(latest, rounds) ? 0 : steadyRounds + 1
     rounds.push(latest)
     const limit = steadyRounds === 0 ? IDLE_JIT_SHARE : LOW_JIT_SHARE

@@ -136,10 +136,11 @@ export async function measureWith(
   count = clients.settings.rounds,
 ): Promise<Figures[][]> {
   const all = contenders.map((contender) => new Rounds(workload, contender, clients))
-  for (const rounds of clients.settings.isTrial ? [] : all) {
-    const shares = (await warmUp(() => rounds.next())).map(({ jitShare }) => `${Math.round(100 * jitShare)} %`)
-    if (rounds !== all[0])
-      process.stderr.write(`# the JIT's share in each round of the warm-up: ${shares.join(', ')}\n`)
+  if (!clients.settings.isTrial) {
+    const shares = (await warmUp(all, (rounds) => rounds.next())).map(
+      ({ jitShare }) => `${Math.round(100 * jitShare)} %`,
+    )
+    process.stderr.write(`# the JIT's share in each round of the warm-up: ${shares.join(', ')}\n`)
   }
   const measured = await inTurns(all, count, async (rounds) => (await rounds.next()).figures)
   for (const rounds of all) await rounds.deleteTopic()
