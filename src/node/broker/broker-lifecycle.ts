@@ -106,6 +106,8 @@ export class BrokerLifecycle {
   #timer: Timer | undefined
   #answerCheck: Timer | undefined
   #reporting = false
+  /** True if the heartbeat in flight lacks something that the controller should know now. */
+  #isOutdated = false
   #shutdownIntervalMs = FIRST_SHUTDOWN_INTERVAL_MS
   /** Error of the last heartbeat. */
   #lastError: number = ErrorCode.NONE
@@ -264,11 +266,12 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Sends a heartbeat, handles its response, and schedules the next heartbeat. Does nothing if a heartbeat is in
-   * flight.
+   * Sends a heartbeat, handles its response, and schedules the next heartbeat. If a heartbeat is in flight, the next
+   * one follows its response.
    */
   async #report(): Promise<void> {
     this.#timer?.cancel()
+    this.#isOutdated = this.#reporting
     if (this.#reporting) return
     this.#reporting = true
     const { channel, config, nodeId, system } = this.#options
@@ -294,10 +297,10 @@ export class BrokerLifecycle {
       )
       .catch(timedOut)
     this.#reporting = false
-    this.#handleResponse(response, wantShutDown, system.clock.monotonicMs() - sentMs)
+    this.#handleResponse(response, system.clock.monotonicMs() - sentMs)
   }
 
-  #handleResponse(response: HeartbeatResponse, wantedShutDown: boolean, tookMs: number): void {
+  #handleResponse(response: HeartbeatResponse, tookMs: number): void {
     if (this.#state === BROKER_STATE.SHUTTING_DOWN) return
     this.#logRefusal(response.errorCode)
     if (response.errorCode === ErrorCode.NONE) {
@@ -314,10 +317,8 @@ export class BrokerLifecycle {
         this.#onUnfenced?.()
       }
     }
-    // A shutdown may have begun while this heartbeat was in flight. If so, tell the controller by sending another
-    // heartbeat right away. Do not use a timer: the broker's timers do not keep the process alive, so the process could
-    // exit before the timer fires.
-    if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
+    // The broker's timers do not keep the process alive, so during a shutdown it could exit before one fires.
+    if (this.#isOutdated) void this.#report()
     else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }
 

@@ -110,3 +110,18 @@ t.test(
     t.equal(time.nextMs, undefined, 'no timer is left')
   },
 )
+
+t.test('reports during a heartbeat go out in one heartbeat, right after its response', async (t) => {
+  const { lifecycle, heartbeats, time } = createLifecycle({ answerMs: 100 })
+  const joined = lifecycle.register([]).then(() => lifecycle.unfence())
+  await time.run(1000)
+  await joined
+  heartbeats.length = 0
+  for (let i = 0; i < 3; i++) lifecycle.reportNow()
+  await time.run(3000)
+  t.strictSame(
+    heartbeats.map((atMs) => Math.round(atMs - heartbeats[0]!)),
+    [0, 100, 2100],
+  )
+  lifecycle.stop()
+})
