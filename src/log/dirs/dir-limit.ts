@@ -17,6 +17,9 @@ interface Candidate {
   readonly newestMs: number
 }
 
+/** A truncation may free all bytes of its log, so other logs must not lose records for them. */
+const counts = ({ isClosed, isTruncating }: Log): boolean => !isClosed && !isTruncating
+
 const mayShrink = ({ isClosed, hasTopicConfig, isFuture, config, topic }: Log): boolean =>
   !isClosed &&
   hasTopicConfig &&
@@ -40,7 +43,7 @@ export class DirLimit {
     const open = [...logs].filter(({ isClosed }) => !isClosed)
     // While topics are still being opened, the oldest segments may not be among the candidates.
     if (open.some(({ hasTopicConfig, isFuture }) => !hasTopicConfig && !isFuture)) return
-    for (const [dir, inDir] of groupBy(open, (log) => log.parentDir)) {
+    for (const [dir, inDir] of groupBy(open.filter(counts), (log) => log.parentDir)) {
       try {
         await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {
@@ -59,7 +62,7 @@ export class DirLimit {
     const canBeMet = excessBytes < sizeOf(shrinkable)
     const candidates = canBeMet ? yield* firstSegments(shrinkable, excessBytes) : []
     // Retention or the deletion of a topic may have made room meanwhile.
-    excessBytes = Math.min(excessBytes, sizeOf(logs.filter(({ isClosed }) => !isClosed)) - limitBytes)
+    excessBytes = Math.min(excessBytes, sizeOf(logs.filter(counts)) - limitBytes)
     for (const { log, segment } of candidates.sort((one, other) => one.newestMs - other.newestMs)) {
       if (excessBytes <= 0) break
       yield

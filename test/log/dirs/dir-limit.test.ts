@@ -1,6 +1,6 @@
 import t from 'tap'
 import { DirLimit } from '../../../src/log/dirs/dir-limit.ts'
-import { configWith, threeSegments } from '../world.ts'
+import { batchOf, configWith, threeSegments } from '../world.ts'
 
 t.test('the limit removes nothing before the topic configs are known', async (t) => {
   const w = await threeSegments()
@@ -26,4 +26,27 @@ t.test('the limit spares a log that changes between two removals', async (t) => 
     await new DirLimit(environment).apply([log], 600)
     t.equal(log.logStartOffset, logStartOffset)
   }
+})
+
+t.test('a log that is being truncated neither counts towards the limit nor suspends it', async (t) => {
+  const w = await threeSegments()
+  const { log } = w
+  const other = w.open({ dir: '/data/u-0', topic: 'u' })
+  for (let i = 0; i < 3; i++) {
+    w.append(batchOf(200))
+    other.roll()
+  }
+  other.highWatermark = 3
+  await other.flush()
+  const limit = new DirLimit(w.environment)
+  const { restore } = t.intercept(log, 'isTruncating', { value: true })
+  log.highWatermark = 0
+  await limit.apply([log, other], 2000)
+  t.equal(other.logStartOffset, 0)
+  log.highWatermark = 9
+  await limit.apply([log, other], 400)
+  t.same([log.logStartOffset, other.logStartOffset], [0, 1])
+  restore()
+  await limit.apply([log, other], 400)
+  t.same([log.logStartOffset, other.logStartOffset], [9, 1])
 })
