@@ -173,8 +173,10 @@ export class Repairs {
     }
     this.#maybeHandOver(partition, job, ranges, copies)
     // A move to another log directory has copied segments that the repair of a compacted log replaces.
-    await log.repair.run(copies, ranges).finally(() => copies.readReference && partition.future?.truncated(0))
-    this.#noteRepairs(partition, ranges, [...copies.suppliers])
+    const repaired = await log.repair
+      .run(copies, ranges)
+      .finally(() => copies.readReference && partition.future?.truncated(0))
+    this.#noteRepairs(partition, repaired, [...copies.suppliers])
   }
 
   /** Checks the leader epochs after each damaged range. Returns false if they have changed, or the repair is over. */
@@ -189,8 +191,7 @@ export class Repairs {
     const { log } = partition
     const uploaded = await uploadedDamage(log)
     const ranges = uploaded.slice(uploaded[0] && (await lacksOnlyOldest(log, uploaded[0])) ? 1 : 0)
-    await log.repair.run(storeCopies(log), ranges)
-    this.#noteRepairs(partition, ranges, [])
+    this.#noteRepairs(partition, await log.repair.run(storeCopies(log), ranges), [])
     return uploaded.length > 0
   }
 
@@ -198,7 +199,7 @@ export class Repairs {
   #noteRepairs({ log, topic, index }: Partition, ranges: readonly DamagedRange[], suppliers: number[]): void {
     for (const range of ranges) {
       const { start, end } = range
-      if (log.damage.ranges.some((left) => left.start < end && start < left.end) || log.repair.wasLegal(range)) continue
+      if (log.repair.wasLegal(range)) continue
       log.damage.noteRepair({ start, end, from: suppliers })
       const fields = { topic, partition: index, firstOffset: start, lastOffset: end - 1 }
       const { logger } = this.#options

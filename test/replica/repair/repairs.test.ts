@@ -5,6 +5,7 @@ import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { DiskError } from '../../../src/base/disk.ts'
+import type { Log } from '../../../src/log/log.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
@@ -66,6 +67,27 @@ function holdReads(c: Cluster, id: number): () => void {
   log.readToSend = async (options, acceptsRange) => released.then(() => read(options, acceptsRange))
   return release
 }
+
+t.test('damage that leaves the log during an attempt does not count as repaired', async (t) => {
+  const cases: [change: (log: Log) => unknown, repaired: number][] = [
+    [() => {}, 1],
+    [(log) => log.advanceLogStart(4), 0],
+    [(log) => log.truncate({ kind: 'cut', to: 1 }), 0],
+  ]
+  for (const [change, repaired] of cases) {
+    const c = await filled()
+    const { log } = c.node(3).partition()
+    const run = log.repair.run.bind(log.repair)
+    log.repair.run = (source, ranges) => {
+      change(log)
+      return run(source, ranges)
+    }
+    zero(c, 3, 2, 3)
+    void log.repair.examine(log.segments[0]!)
+    await c.run(100)
+    t.same([log.damage.ranges, log.damage.repaired], [[], repaired])
+  }
+})
 
 t.test('a leader that accepts loss first asks the replica that came back during its attempt', async (t) => {
   const c = await filled({ 'odradek.auto.recover.enable': true })

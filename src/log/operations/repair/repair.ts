@@ -118,11 +118,11 @@ export class Repair {
     })
   }
 
-  async #inSlot(work: (job: Job) => Promise<void>): Promise<void> {
+  async #inSlot<T>(work: (job: Job) => Promise<T>): Promise<T> {
     const { log } = this.#parts
     // The caller may be in the middle of a read, and a repair may begin with a roll.
     await Promise.resolve()
-    await log.slot.run('repair', (job) => {
+    return log.slot.run('repair', (job) => {
       log.ensureOnline()
       return work(job)
     })
@@ -157,11 +157,19 @@ export class Repair {
   /**
    * Rewrites the segments that hold `ranges`. Offsets that the source lacks stay damaged.
    *
+   * @returns the ranges that are whole again, without those that a truncation or a deletion has removed
    * @throws ProtocolError if the log was truncated, moved or closed meanwhile, or if more damage was found
    * @throws DiskError if the disk fails
    */
-  run(source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
-    return this.#inSlot((job) => this.#replace(job, source, ranges))
+  run(source: CopySource, ranges: readonly DamagedRange[]): Promise<DamagedRange[]> {
+    const { log } = this.#parts
+    const isDamaged = ({ start, end }: Offsets) =>
+      log.damage.ranges.some((left) => left.start < end && start < left.end)
+    return this.#inSlot(async (job) => {
+      const present = ranges.filter(isDamaged)
+      await this.#replace(job, source, present)
+      return present.filter((range) => range.end > log.logStartOffset && !isDamaged(range))
+    })
   }
 
   async #replace(job: Job, source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
