@@ -15,8 +15,14 @@ const SHOP_JVM = [
 ]
 
 export const COMMANDS = {
-  Java: ['java', ...SHOP_JVM, '-cp', `${here('target/java/shop.jar')}:${here('target/java/jars/*')}`, 'Shop'],
-  librdkafka: [here('target/bin/python'), '-B', here('shop.py')],
+  Java: [
+    'java',
+    ...SHOP_JVM,
+    '-cp',
+    `${here('target/java/shop.jar')}:${here('../groups/target/streams-jars/*')}`,
+    'Shop',
+  ],
+  librdkafka: [here('../python/target/bin/python'), '-B', here('shop.py')],
   kafkajs: [process.execPath, here('shop.js')],
 }
 

@@ -10,19 +10,20 @@
 # Needs a JDK of 17 or newer, Maven, Python and, for --all-clients, Go. They download the clients at the first run.
 set -euo pipefail
 cd "$(dirname "$0")"
-source ../lib/venv.sh
+(cd ../python && source ../lib/venv.sh)
 source ../lib/jars.sh
 (cd ../kafkajs && source ../lib/install.sh)
-download_jars target/java/jars
-if [ ! target/java/shop.jsa -nt Shop.java ] || [ ! target/java/shop.jsa -nt target/java/jars/.complete ]; then
-  javac -cp 'target/java/jars/*' -d target/java/classes Shop.java
+(cd ../groups && download_jars target/streams-jars)
+jars=$(dirname "$PWD")/groups/target/streams-jars
+if [ ! target/java/shop.jsa -nt "$(ls -t run.sh Shop.java "$jars/.complete" | sed -n 1p)" ]; then
+  javac -cp "$jars/*" -d target/java/classes Shop.java
   jar --create --file target/java/shop.jar -C target/java/classes .
   # A short run of Kafka Streams lists the classes for an archive, with which the later JVMs start sooner.
   [ -e target/java/classes.txt ] ||
   ACCOUNT=$PWD/target/java/account node ../../bin/odradek.js chaos --for 1s --topic orders --topic invoices -- \
     java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:DumpLoadedClassList=target/java/classes.txt \
-    -cp "$PWD/target/java/shop.jar:$PWD/target/java/jars/*" Shop streams >target/java/archive.log 2>&1 || true
+    -cp "$PWD/target/java/shop.jar:$jars/*" Shop streams >target/java/archive.log 2>&1 || true
   java -Xshare:dump -XX:SharedClassListFile=target/java/classes.txt -XX:SharedArchiveFile=target/java/shop.jsa \
-    -cp "$PWD/target/java/shop.jar:$PWD/target/java/jars/*" >>target/java/archive.log 2>&1
+    -cp "$PWD/target/java/shop.jar:$jars/*" >>target/java/archive.log 2>&1
 fi
 exec node --test-reporter=tap scenarios.js "$@"

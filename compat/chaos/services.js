@@ -39,7 +39,7 @@ export const SERVICES = [
     name: 'aiokafka',
     isUsual: true,
     source: 'aiokafka/billing.py',
-    command: (folder) => [here('target/bin/python'), '-B', join(folder, 'billing.py')],
+    command: (folder) => [here('../python/target/bin/python'), '-B', join(folder, 'billing.py')],
     flags: [...feed('orders-by-customer.jsonl'), '--each-record'],
     bugs: [
       {

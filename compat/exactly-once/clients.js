@@ -12,7 +12,7 @@ import { SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'
 import { eventually } from '../lib/runner.js'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
-const CLASSES = [path('target/jars/*'), path('target/classes')].join(delimiter)
+const CLASSES = [path('../retention/target/jars/*'), path('target/classes')].join(delimiter)
 const JAVA_OPTIONS = [...SHORT_LIVED_JVM, '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
 const COMMANDS = {
   java: ['java', ...JAVA_OPTIONS, '-cp', CLASSES, 'Transformer'],

@@ -7,8 +7,8 @@ set -euo pipefail
 cd "$(dirname "$0")"
 command -v go >/dev/null || { echo 'go is not installed (Debian: apt-get install golang)' >&2; exit 1; }
 source ../lib/jars.sh
-download_jars target/jars
-javac -cp 'target/jars/*' -d target/classes Transformer.java
+(cd ../retention && download_jars target/jars)
+javac -cp '../retention/target/jars/*' -d target/classes Transformer.java
 go build -o target/transformer .
 export KILLS=5
 if [[ ${1:-} =~ ^[0-9]+$ ]]; then

@@ -31,6 +31,9 @@ timed() {
 }
 cpu() { awk '{ print $1 + $2 }' "$home/$1.cpu"; }
 
+# briefly COMMAND...: runs a command that downloads nothing. Node starts sooner without extra certificates.
+briefly() { timeout 60 env -u NODE_EXTRA_CA_CERTS "$@"; }
+
 refuses_to_pack() { ! npm pack 2>"$home/pack" && grep 'use npm run release' "$home/pack"; }
 
 has_branch_content() {
@@ -83,10 +86,10 @@ install() {
   check "$name: installs" timed "$name" "$@" || return
   [ "$name" != npm-tarball ] || { check "$name: at most 15 MB and 25 packages" is_small && cat "$home/size"; }
   check "$name: has the docs, and the licences of what is bundled" has_documents
-  check "$name: schemas, console and metrics" timeout 60 node features.mjs
-  check "$name: import" timeout 60 node import.mjs
-  check "$name: require" timeout 60 node require.cjs
-  check "$name: the command" timeout 60 node command.mjs node_modules/.bin/odradek
+  check "$name: schemas, console and metrics" briefly node features.mjs
+  check "$name: import" briefly node import.mjs
+  check "$name: require" briefly node require.cjs
+  check "$name: the command" briefly node command.mjs node_modules/.bin/odradek
 }
 
 check_types() { check "$1: TypeScript, ES modules and CommonJS" node "$clone/node_modules/typescript/bin/tsc" -p tsconfig.json; }
@@ -103,8 +106,8 @@ install_main() {
 runtime() {
   local name=$1
   shift
-  check "$name: library" timeout 60 "$@" import.mjs
-  check "$name: command" timeout 60 node command.mjs "$@" node_modules/odradek/bin/odradek.js
+  check "$name: library" briefly "$@" import.mjs
+  check "$name: command" briefly node command.mjs "$@" node_modules/odradek/bin/odradek.js
 }
 
 git clone -q "$repository" "$clone" && cd "$clone" && git checkout -qB main && commit_nothing || exit 1
@@ -198,8 +201,8 @@ if has_conda; then
   runtime "$("$tools/deno/bin/deno" -V)" "$tools/deno/bin/deno" run --allow-all
   # The Bun of conda-forge is too old to serve TLS.
   [ -x "$tools/bun-1.5/node_modules/.bin/bun" ] || check 'Bun 1.5 is installed' npm install --prefix "$tools/bun-1.5" bun@1.5.0
-  check 'Bun 1.5: TLS' timeout 60 "$tools/bun-1.5/node_modules/.bin/bun" tls.mjs
-  check 'Deno: TLS' timeout 60 "$tools/deno/bin/deno" run --allow-all tls.mjs
+  check 'Bun 1.5: TLS' briefly "$tools/bun-1.5/node_modules/.bin/bun" tls.mjs
+  check 'Deno: TLS' briefly "$tools/deno/bin/deno" run --allow-all tls.mjs
   commands[bun]=$tools/bun/bin/bun
 else
   skip 'Bun, Deno, other versions of Node and actionlint' "$without_conda"

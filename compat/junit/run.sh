@@ -36,7 +36,7 @@ spring_tests() {
 }
 
 # start JAVA-OPTION...: starts a cluster in a JVM that has neither JUnit nor Spring.
-start() { TMPDIR=$data java -cp "plain/target/test-classes:$junit_jar:$platform_jar" "$@"; }
+start() { TMPDIR=$data java "${short_lived_jvm[@]}" -cp "plain/target/test-classes:$junit_jar:$platform_jar" "$@"; }
 
 ends_with_the_jvm() {
   start Start halt

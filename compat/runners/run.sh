@@ -16,8 +16,9 @@ export FAKE_S3=$here/../../dist/test/base/system/object-stores/fake-s3.js
 cd "$project"
 cp "$here/package.json" .
 npm install ./odradek-*.tgz
-# Jest 29 gets its own folder, because Jest 29 and 30 load each other's packages when they share node_modules.
-npm install --prefix jest-29 jest@29.7.0
+# Jest 29 is that of another suite. Jest 29 and 30 load each other's packages when they share node_modules.
+(cd "$here/../registry" && source ../lib/install.sh)
+ln -s "$here/../registry" jest-29
 # The example is copied out of the package and installed as its README says.
 cp -r node_modules/odradek/examples/orders example
 (cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)

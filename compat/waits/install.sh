@@ -7,5 +7,5 @@ source ../lib/jars.sh
 (cd ../python && source ../lib/venv.sh)
 (cd ../groups && download_jars target/streams-jars)
 ../lib/old-clients/install.sh
-javac -cp '../groups/target/streams-jars/*' -d target/classes Reader.java
+[ target/classes/Reader.class -nt Reader.java ] || javac -cp '../groups/target/streams-jars/*' -d target/classes Reader.java
 (cd ../go && go build -o ../waits/target/reader ./reader)

@@ -1,8 +1,10 @@
 // Packs an executable into a jar, from which the JUnit extension in java/ unpacks it.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { crc32 } from 'node:zlib'
-import { strFromU8, unzipSync, zipSync } from 'fflate'
+import { crc32, deflateRawSync } from 'node:zlib'
+import { strFromU8, unzipSync, Zip } from 'fflate'
 import { builtVersion } from '../build-version.js'
+
+const DEFLATE = 8
 
 /** Returns the Maven description of the jar, with which `mvn install:install-file` needs no further option. */
 export const pom = (artifact, version) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -27,8 +29,24 @@ export function writePlatformJar(jar, executable, { name, version, nodeLicense }
       `version=${version}\nbuild=${builtVersion()}\ncrc32=${crc32(content)}\n`,
     ),
   }
-  // With a fixed time, the same files give the same jar.
-  writeFileSync(jar, zipSync(files, { mtime: new Date(2000, 0, 1) }))
+  writeFileSync(jar, zipped(files))
+}
+
+/** Compresses with node:zlib, which is faster than fflate's JavaScript. */
+function zipped(files) {
+  const chunks = []
+  const zip = new Zip((error, chunk) => {
+    if (error) throw error
+    chunks.push(chunk)
+  })
+  for (const [filename, bytes] of Object.entries(files)) {
+    // With a fixed time, the same files give the same jar.
+    const entry = { filename, size: bytes.length, crc: crc32(bytes), compression: DEFLATE, mtime: new Date(2000, 0, 1) }
+    zip.add(entry)
+    entry.ondata(null, deflateRawSync(bytes), true)
+  }
+  zip.end()
+  return Buffer.concat(chunks)
 }
 
 /** Returns the artifact of a jar, and the version of the build in it. Another jar has neither. */
