@@ -56,9 +56,12 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
-      # These long tests depend on the operating system: file locks, sendfile, loopback addresses, sockets, native codecs.
+      # These long tests depend on the operating system: paths, file locks, sendfile, loopback addresses, sockets, native codecs.
       - run: >-
           node scripts/test.js test/base/system/lock.long.test.ts test/node/sendfile.long.test.ts
           test/node/loopback.long.test.ts test/entry/library/start-cluster.long.test.ts test/entry/cli/dump.long.test.ts
           test/entry/library/leftovers.long.test.ts test/tiered/local-files.long.test.ts
-          test/protocol/compression/scratch.long.test.ts
+          test/protocol/compression/scratch.long.test.ts test/entry/cli/compose/command.long.test.ts
+          test/entry/cli/compose/yaml-file.long.test.ts test/entry/cli/produce/produce.long.test.ts
+          test/base/system/object-stores/s3-store.long.test.ts test/http/body.long.test.ts
+          test/node/tls-certificates.long.test.ts test/security/tls/stores.long.test.ts
