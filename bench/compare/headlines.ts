@@ -19,6 +19,7 @@ const HEADLINES = [
   ['The same from the disk, batches of 1 MB', `${CATCH_UP}, Java, cold cache`, 'MB/s'],
   ['A Java consumer reads old records', 'Java consumer, old records', 'MB/s'],
   ["The broker's CPU time for that", 'Java consumer, old records', 'CPU s/GB'],
+  ['A new replica catches up', '3 nodes, a new replica catches up', 'MB/s'],
   [
     'Latency on three nodes, for a Java producer that has just started',
     '3 nodes, 1,000 records a second, client just started',

@@ -23,6 +23,9 @@ export const CONFIG = {
   'log.initial.task.delay.ms': '0',
 }
 
+/** Its weekly round begins five minutes after a start, and would pass for the cost of whichever row runs then. */
+const WITHOUT_SCRUBBER = { 'odradek.scrub.interval.ms': '0' }
+
 /**
  * The setups that measurements run on, each with a function that starts it. A setup is called a pair, because it runs
  * two Kafka implementations side by side: Odradek, and Apache Kafka, kfake (the fake broker of franz-go) or Odradek.
@@ -32,8 +35,8 @@ const PAIRS = {
   'three nodes': (other?: string) => startBoth({ count: 3, config: CONFIG, other }),
   'replicated offsets': (other?: string) =>
     startBoth({ count: 3, config: { ...CONFIG, 'offsets.topic.replication.factor': '3' }, other }),
-  'usual size': (other?: string) => startBoth({ count: 3, other }),
-  twins: (other = PROGRAM) => startBoth({ count: 3, other }),
+  'usual size': (other?: string) => startBoth({ count: 3, config: WITHOUT_SCRUBBER, other }),
+  twins: () => startBoth({ count: 3, config: WITHOUT_SCRUBBER, other: PROGRAM }),
   restarts: (other?: string) => startBoth({ count: 1, other }),
   kfake: () => startBesideKfake(Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])),
 }
