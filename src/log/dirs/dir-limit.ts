@@ -43,7 +43,7 @@ export class DirLimit {
     const open = [...logs].filter(({ isClosed }) => !isClosed)
     // While topics are still being opened, the oldest segments may not be among the candidates.
     if (open.some(({ hasTopicConfig, isFuture }) => !hasTopicConfig && !isFuture)) return
-    for (const [dir, inDir] of groupBy(open.filter(counts), (log) => log.parentDir)) {
+    for (const [dir, inDir] of groupBy(open, (log) => log.parentDir)) {
       try {
         await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {
@@ -55,11 +55,11 @@ export class DirLimit {
 
   *#applyTo(dir: string, logs: readonly Log[], limitBytes: number): DiskWork {
     const { logger, removals } = this.#environment
-    const shrinkable = logs.filter(mayShrink)
+    const shrinkable = logs.filter(counts).filter(mayShrink)
     for (const log of shrinkable) if (log.segments.at(-1)!.sizeBytes > MAX_SEGMENT_SHARE * limitBytes) log.roll()
-    let excessBytes = sizeOf(logs) - limitBytes
+    let excessBytes = sizeOf(logs.filter(counts)) - limitBytes
     // If the other logs alone exceed the limit, every new record would go at once, and in vain.
-    const canBeMet = excessBytes < sizeOf(shrinkable)
+    const canBeMet = sizeOf(logs.filter((log) => !mayShrink(log))) < limitBytes
     const candidates = canBeMet ? yield* firstSegments(shrinkable, excessBytes) : []
     // Retention or the deletion of a topic may have made room meanwhile.
     excessBytes = Math.min(excessBytes, sizeOf(logs.filter(counts)) - limitBytes)

@@ -50,3 +50,15 @@ t.test('a log that is being truncated neither counts towards the limit nor suspe
   await limit.apply([log, other], 400)
   t.same([log.logStartOffset, other.logStartOffset], [9, 1])
 })
+
+t.test('nothing is removed if a compacted log alone exceeds the limit, also during its truncation', async (t) => {
+  const w = await threeSegments()
+  const { log } = w
+  const compacted = w.open({ dir: '/data/u-0', topic: 'u' })
+  w.append(batchOf(1500))
+  await compacted.flush()
+  compacted.config = configWith({ 'cleanup.policy': ['compact'] })
+  t.intercept(compacted, 'isTruncating', { value: true })
+  await new DirLimit(w.environment).apply([log, compacted], 1200)
+  t.equal(log.logStartOffset, 0)
+})
