@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, boolean, int16, int32, int64, string } from '../schema/types.ts'
+import { array, boolean, int16, int32, int53, int64, string } from '../schema/types.ts'
 
 /**
  * ApiVersions returns the APIs and versions that a node serves (KIP-35). v1 adds the throttle time. v3 is flexible, and
@@ -32,8 +32,10 @@ export const ApiVersionsResponse = message(
     finalizedFeaturesEpoch: int64.default(-1n).tag(1, 3).ignorable(),
     finalizedFeatures: array({ name: string, maxVersionLevel: int16, minVersionLevel: int16 }).tag(2, 3).ignorable(),
     zkMigrationReady: boolean.default(false).tag(3, 3).ignorable(),
-    // Odradek's own field, which only other nodes get: the id of the node that answers.
+    // Odradek's own fields, which only other nodes get: the id of the node that answers, and the offset of the last
+    // metadata record that its broker has applied.
     nodeId: int32.default(-1).tag(10_000, 3).ignorable(),
+    appliedOffset: int53.default(-1).tag(10_001, 3).ignorable(),
   },
 )
 export type ApiVersionsResponse = typeof ApiVersionsResponse.T

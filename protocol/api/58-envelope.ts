@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { bytes, int16 } from '../schema/types.ts'
+import { bytes, int16, int53 } from '../schema/types.ts'
 
 /**
  * With Envelope, a broker forwards a client's request to the controller, together with the client's principal
@@ -23,6 +23,8 @@ export const EnvelopeResponse = message(
   {
     responseData: bytes.nullable().default(null),
     errorCode: int16,
+    // Odradek's own field: the high watermark of the metadata log, after the request was handled.
+    committedEnd: int53.default(-1).tag(10_000, 0).ignorable(),
   },
 )
 export type EnvelopeResponse = typeof EnvelopeResponse.T

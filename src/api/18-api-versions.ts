@@ -64,7 +64,7 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
       const { features, offset } = services.image()
       const answer = {
         errorCode: ErrorCode.NONE,
-        nodeId: isNode ? services.nodeId : -1,
+        ...(isNode ? { nodeId: services.nodeId, appliedOffset: services.appliedOffset() } : undefined),
         apiKeys: dispatcher.served.filter(
           ({ apiKey }) => !TELEMETRY.includes(apiKey) || services.telemetry.hasSubscriptions,
         ),

@@ -4,6 +4,7 @@
  * Behavior:
  * - Contains a client request that a broker forwards to the controller, with the client's principal and address
  *   (KIP-590). The controller handles it as if the client had sent it, and returns the whole response, header included.
+ * - Unlike Apache Kafka, also returns how far the metadata log is committed, so that the broker can wait for the change.
  * - Returns NOT_CONTROLLER if this node is not the active controller.
  * - Returns PRINCIPAL_DESERIALIZATION_FAILURE if the client's principal is invalid.
  * - Returns INVALID_REQUEST if the client's address is invalid, or if brokers may not forward requests of that API.
@@ -32,10 +33,8 @@ export const envelope = (
       if (clientHostAddress.length !== 4 && clientHostAddress.length !== 16)
         return { responseData: null, errorCode: ErrorCode.INVALID_REQUEST }
       const remote = { host: addressText(clientHostAddress), port: connection.remote.port }
-      return {
-        responseData: await handleForwarded(requestData, { ...connection, remote, principal }),
-        errorCode: ErrorCode.NONE,
-      }
+      const responseData = await handleForwarded(requestData, { ...connection, remote, principal })
+      return { responseData, errorCode: ErrorCode.NONE, committedEnd: services.quorum.highWatermark }
     },
 
     refuse: (_request, errorCode) => ({ responseData: null, errorCode }),

@@ -26,6 +26,10 @@ export const apiConfig = configTable({
     min: -1,
     doc: "Shortest wait of a consumer's Fetch for its first record. The Fetch then waits a quarter of the time that its connection has had no records, up to fetch.max.wait.ms. -1: it always waits fetch.max.wait.ms.",
   }),
+  'odradek.changes.await.all.brokers.enable': boolean({
+    default: false,
+    doc: 'Whether the response to a change of topics, configs, ACLs, users or quotas waits, for at most a second, until all running brokers have applied it. Otherwise it waits only for the broker that responds.',
+  }),
   'odradek.findings.repeats.enable': boolean({
     default: false,
     doc: 'Whether odradek doctor judges at once what otherwise takes minutes: a crashing consumer at its third try, members that a reload has left behind, and a transaction whose producer has gone. Setting it to true also makes true the default of odradek.journal.traffic.enable, which this needs.',

@@ -56,6 +56,13 @@ export interface LogDirUsage {
   }[]
 }
 
+/** The controller's answer to a forwarded request. */
+export interface Forwarded {
+  readonly response: Buffer
+  /** The high watermark of the metadata log, or -1 from Apache Kafka and older releases. */
+  readonly committedEnd: number
+}
+
 /** Validates record values against their schemas before the records are appended. */
 interface ValueCheck {
   /**
@@ -123,6 +130,13 @@ export interface Services {
    * has.
    */
   settled(): Promise<void>
+  /** The offset of the last metadata record that the broker on this node has applied, or -1. */
+  appliedOffset(): number
+  /**
+   * Resolves when a client's next request will find the metadata records below `committedEnd`, or after a bounded time.
+   * With -1 it asks the controller for that offset.
+   */
+  changeVisible(committedEnd: number): Promise<void>
   /** Log directories of this broker, with their logs. */
   logDirs(): readonly LogDirUsage[]
   readonly fetchSessions: FetchSessionCache
@@ -141,6 +155,7 @@ export interface Services {
   readonly quorum: {
     /** The leader of the metadata quorum. Its id is -1 if the leader is unknown. */
     readonly leader: { readonly id: number }
+    readonly highWatermark: number
     handle(key: ApiKey, version: number, body: unknown, context: { listener: string }): Promise<unknown>
   }
   /**
@@ -148,7 +163,7 @@ export interface Services {
    * `frame` includes the request header, and the result includes the response header. If the forwarding fails, resolves
    * with an error code instead, such as REQUEST_TIMED_OUT if no controller responds in time.
    */
-  forward(frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode>
+  forward(frame: Buffer, connection: ClientConnection): Promise<Forwarded | ErrorCode>
   /**
    * Asks the controller to create a topic, and resolves once the topic appears in this broker's metadata image. If the
    * topic cannot be created, the promise resolves with the error code and message.

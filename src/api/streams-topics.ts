@@ -107,9 +107,10 @@ export class StreamsTopics {
     const request = { topics, timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }
     const frame = Buffer.concat(encodeRequest(api, CREATE_TOPICS_VERSION, 0, clientId, request))
     const outcome = await this.#services.forward(frame.subarray(FRAME_SIZE_BYTES), connection)
-    const results = Buffer.isBuffer(outcome)
-      ? (decodeResponse(api, CREATE_TOPICS_VERSION, outcome).body as CreateTopicsResponse).topics
-      : topics.map(({ name }) => ({ name, errorCode: outcome, errorMessage: null }))
+    const results =
+      typeof outcome !== 'number'
+        ? (decodeResponse(api, CREATE_TOPICS_VERSION, outcome.response).body as CreateTopicsResponse).topics
+        : topics.map(({ name }) => ({ name, errorCode: outcome, errorMessage: null }))
     return results
       .filter(({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
       .map((result) => `${result.name} (${result.errorMessage || errorMessage(result.errorCode as ErrorCode)})`)

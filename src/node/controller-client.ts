@@ -1,11 +1,14 @@
 import { CONFIG_OPERATION } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import type { Forwarded } from '../api/services.ts'
+import type { Offset } from '../base/brand.ts'
 import { addressBytes } from '../base/ip-address.ts'
 import type { ClientConnection } from '../base/request.ts'
 import type { TopicOnDemand } from '../controller/controller.ts'
 import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
 import { PeerPool } from '../net/peer-pool.ts'
+import { inMetadataTopic } from '../raft/partition.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ReplicationPorts } from '../replica/ports.ts'
 import { encodePrincipal } from '../security/principal.ts'
@@ -45,6 +48,8 @@ export class ControllerClient {
   readonly #callLocal: (key: ApiKey, body: unknown) => Promise<unknown>
   readonly #channels = new Map<string, ControllerChannel>()
   readonly #toVoters: PeerPool
+  /** The epoch of a controller that has denied this node DESCRIBE on the cluster. Each denial is a line in its log. */
+  #deniedEpoch = -1
 
   /** Creates the client. `callLocal` sends a request to the controller in this process, without the network. */
   constructor(
@@ -166,7 +171,7 @@ export class ControllerClient {
    * controller's response, including the response header. If forwarding fails, resolves with the error code to send to
    * the client.
    */
-  async forward(frame: Buffer, { remote, principal }: ClientConnection): Promise<Buffer | ErrorCode> {
+  async forward(frame: Buffer, { remote, principal }: ClientConnection): Promise<Forwarded | ErrorCode> {
     const apiKey = frame.readInt16BE(0)
     const envelope = {
       requestData: frame,
@@ -174,16 +179,34 @@ export class ControllerClient {
       clientHostAddress: addressBytes(remote.host),
     }
     try {
-      const { errorCode, responseData } = await this.channel('forwarding').send(API_KEY.ENVELOPE, envelope, {
-        timeoutMs: FORWARDING_MS,
-        awaitsFormer: NOT_IDEMPOTENT.has(apiKey),
-      })
-      if (errorCode === ErrorCode.NONE && responseData !== null) return responseData
+      const { errorCode, responseData, committedEnd } = await this.channel('forwarding').send(
+        API_KEY.ENVELOPE,
+        envelope,
+        {
+          timeoutMs: FORWARDING_MS,
+          awaitsFormer: NOT_IDEMPOTENT.has(apiKey),
+        },
+      )
+      if (errorCode === ErrorCode.NONE && responseData !== null) return { response: responseData, committedEnd }
       return errorCode === ErrorCode.UNSUPPORTED_VERSION ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR
     } catch (error) {
       if (error instanceof ProtocolError) return error.code
       throw error
     }
+  }
+
+  /** Asks the active controller for the high watermark of the metadata log. Resolves with -1 if it refuses. */
+  async committedEnd(timeoutMs: number): Promise<Offset> {
+    const { epoch } = this.#resources.quorum
+    if (epoch === this.#deniedEpoch) return -1
+    const channel = this.channel('committed-end')
+    const { errorCode, topics } = await channel.send(
+      API_KEY.DESCRIBE_QUORUM,
+      { topics: inMetadataTopic({}) },
+      { timeoutMs },
+    )
+    if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) this.#deniedEpoch = epoch
+    return topics[0]?.partitions[0]?.highWatermark ?? -1
   }
 
   /** Sends a request to a voter, whether or not it is the active controller. The request is not repeated. */

@@ -232,6 +232,8 @@ function servicesOf(
       return outcome
     },
     settled,
+    appliedOffset: () => parts.broker()?.publisher.appliedOffset ?? -1,
+    changeVisible: (committedEnd) => broker().visibility.applied(committedEnd),
     get observer() {
       return parts.broker()?.observer
     },

@@ -102,6 +102,7 @@ export class MetadataQuorum {
   readonly #resignations: (() => void)[] = []
   readonly #leaderListeners: ((leader: QuorumLeader) => void)[] = []
   readonly #loaded: (() => void)[] = []
+  readonly #awaitingAdvance: (() => void)[] = []
   /**
    * Whether this node has caught up with the quorum since startup. Becomes true once the node has received a high
    * watermark from a leader and applied all records below that offset. Until then, the node's metadata may be out of
@@ -200,6 +201,7 @@ export class MetadataQuorum {
         this.#committed.reload(id)
         this.#generator.restart()
         this.#log.log.highWatermark = id.offset
+        this.#noteAdvance()
       },
       onTurn: (raft) => {
         this.contact.update(raft.answeringLeaderId, this.epoch)
@@ -308,6 +310,18 @@ export class MetadataQuorum {
   get imageLag(): number {
     const { transactionOpen, image } = this.loader
     return Math.max(0, this.highWatermark - (transactionOpen ? image.offset + 1 : this.#committed.nextOffset))
+  }
+
+  /** The loader has had all records below this offset. Unlike the offset of the image, it counts control records. */
+  get loadedEndOffset(): Offset {
+    return this.#committed.nextOffset
+  }
+
+  /** Resolves when more records are committed on this node. */
+  advanced(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#awaitingAdvance.push(resolve)
+    })
   }
 
   /** The metadata log, for reading only. */
@@ -484,7 +498,12 @@ export class MetadataQuorum {
       const { lastOffset, resolve } = this.#appends.shift()!
       resolve(lastOffset)
     }
+    this.#noteAdvance()
     this.#generator.maybeGenerate()
+  }
+
+  #noteAdvance(): void {
+    for (const resolve of this.#awaitingAdvance.splice(0)) resolve()
   }
 
   /** Replaces damaged files by a snapshot of the image in memory. A leader then hands over, as its disk is suspect. */

@@ -38,7 +38,13 @@ function decoded<Key extends ApiKey>(key: Key, version: number, answer: Buffer) 
 }
 
 function node(kind: ListenerKind, services: Partial<Services>) {
-  const all = { logger: silentLogger, settled: async () => {}, ...services }
+  const all = {
+    logger: silentLogger,
+    settled: async () => {},
+    changeVisible: async () => {},
+    quorum: { highWatermark: 9 },
+    ...services,
+  }
   return new Dispatcher(all as unknown as Services, kind)
 }
 
@@ -56,6 +62,7 @@ t.test(
     const controller = node('controller', { isActiveController: () => true, controller: deletes as never })
     const broker = node('broker', {
       isActiveController: () => false,
+      changeVisible: async (committedEnd) => void seen.push(committedEnd),
       forward: async (requestData, client) => {
         seen.push(client.remote.host)
         const requestPrincipal = encodePrincipal(client.principal)
@@ -63,7 +70,8 @@ t.test(
         const reply = await controller.dispatch(incoming(API_KEY.ENVELOPE, 0, body))
         if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
         const envelope = decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body
-        return envelope.responseData ?? (envelope.errorCode as ErrorCode)
+        const { responseData: response, committedEnd, errorCode } = envelope
+        return response === null ? (errorCode as ErrorCode) : { response, committedEnd }
       },
     })
     const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
@@ -75,7 +83,7 @@ t.test(
     )
     t.equal(correlationId, 77)
     t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.NONE }] })
-    t.same(seen, ['10.1.2.3'])
+    t.same(seen, ['10.1.2.3', 9])
   },
 )
 
@@ -175,7 +183,7 @@ t.test(
         const { correlationId, version, body } = decodeRequestHeader(frame)
         const { resources } = apiByKey(ALTER).request.decode(body, version)
         passedOn.push([`${correlationId}`, ...resources.map(({ resourceName }) => resourceName)])
-        return outcome
+        return typeof outcome === 'number' ? outcome : { response: outcome, committedEnd: 9 }
       },
     })
     const ask = async (...resources: ReturnType<typeof topic>[]) => {
@@ -223,7 +231,10 @@ t.test(
     const broker = node('broker', {
       isActiveController: () => true,
       controller: lost as never,
-      forward: (frame, client) => controller.handleForwarded(frame, client),
+      forward: async (frame, client) => ({
+        response: await controller.handleForwarded(frame, client),
+        committedEnd: 9,
+      }),
     })
     const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
     if (reply.kind !== 'reply') return t.fail(reply.kind)

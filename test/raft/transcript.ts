@@ -207,6 +207,7 @@ export const API_VERSIONS = {
   finalizedFeaturesEpoch: -1n,
   finalizedFeatures: [],
   zkMigrationReady: false,
+  appliedOffset: -1,
   nodeId: -1,
 }
 

@@ -1,3 +1,4 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { decodeRequestHeader } from '../../../protocol/frame.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../../protocol/header.ts'
@@ -11,6 +12,9 @@ import type { Services } from '../services.ts'
 
 /** A function that checks the client's authorization and then runs the handler of a request. */
 export type RunHandler = (handler: Handler, request: unknown, context: RequestContext) => Answer<unknown>
+
+/** The forwarded APIs that change nothing, so that their responses wait for no broker. */
+const QUERIES: ReadonlySet<number> = new Set([API_KEY.DESCRIBE_QUORUM, API_KEY.LIST_PARTITION_REASSIGNMENTS])
 
 /**
  * Forwards a client's request from this broker to the active controller, for the APIs that only the controller can
@@ -36,7 +40,7 @@ export class ForwardingToController {
    */
   async forward(handler: Handler, incoming: IncomingRequest, context: RequestContext): Promise<Reply | undefined> {
     const { header, frame, body, connection } = incoming
-    const outcome = await this.#services.forward(frame, connection)
+    const outcome = await this.#send(handler, frame, connection)
     if (Buffer.isBuffer(outcome)) return { kind: 'reply', chunks: [outcome] }
     if (outcome === ErrorCode.UNSUPPORTED_VERSION) return undefined
     const response = handler.refuse(handler.request.decode(body, header.apiVersion), outcome, context)
@@ -58,16 +62,30 @@ export class ForwardingToController {
   async #decide(handler: Handler, request: unknown, frame: Buffer, context: RequestContext): Promise<unknown> {
     if (this.#services.isActiveController()) {
       try {
-        return await this.#run(handler, request, context)
+        const response = await this.#run(handler, request, context)
+        await this.#visible(handler, this.#services.quorum.highWatermark)
+        return response
       } catch (error) {
         // NOT_CONTROLLER means that this node has resigned as controller while it handled the request. The error is
         // ignored, and the request is forwarded to the new controller below.
         if (!(error instanceof ProtocolError) || error.code !== ErrorCode.NOT_CONTROLLER) throw error
       }
     }
-    const outcome = await this.#services.forward(frame, context.connection)
+    const outcome = await this.#send(handler, frame, context.connection)
     if (Buffer.isBuffer(outcome)) return decodeResponse(handler, context.apiVersion, outcome)
     return handler.refuse(request, outcome, context)
+  }
+
+  async #send(handler: Handler, frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode> {
+    const outcome = await this.#services.forward(frame, connection)
+    if (typeof outcome === 'number') return outcome
+    await this.#visible(handler, outcome.committedEnd)
+    return outcome.response
+  }
+
+  /** A refusal waits too: after TOPIC_ALREADY_EXISTS, a client expects to find the topic. */
+  #visible({ key }: Handler, committedEnd: number): Promise<void> | undefined {
+    return QUERIES.has(key) ? undefined : this.#services.changeVisible(committedEnd)
   }
 }
 

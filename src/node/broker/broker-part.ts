@@ -45,6 +45,7 @@ import { BrokerClient, brokerAddress } from './broker-client.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { brokerLinks } from './broker-links.ts'
 import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
+import { ChangeVisibility } from './change-visibility.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { createDiagnostics } from './diagnostics.ts'
@@ -87,6 +88,7 @@ export class BrokerPart {
   readonly fetchWaits: FetchWaits
   readonly producerIds: ProducerIdManager
   readonly publisher: BrokerMetadataPublisher
+  readonly visibility: ChangeVisibility
   readonly server: NetServer
   readonly observer: Observer
   readonly journal: JournalRecorder
@@ -173,6 +175,15 @@ export class BrokerPart {
           timers.soon(() => this.lifecycle.reportNow())
       },
       onFatal: resources.onFatal,
+    })
+    this.visibility = new ChangeVisibility({
+      nodeId: values['node.id'],
+      system: resources.system,
+      quorum: resources.quorum,
+      publisher: this.publisher,
+      peers: this.#brokerClient('changes'),
+      awaitsAllBrokers: values['odradek.changes.await.all.brokers.enable'],
+      askCommittedEnd: (timeoutMs) => client.committedEnd(timeoutMs),
     })
     const slots = values['max.incremental.fetch.session.cache.slots']
     this.fetchSessions = new FetchSessionCache({
@@ -379,6 +390,7 @@ export class BrokerPart {
     this.#isClosed = true
     this.tiering?.close()
     this.publisher.close()
+    this.visibility.close()
     this.observer.close()
     this.health.close()
     this.#replacement.close()

@@ -35,6 +35,7 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.group.disconnect.grace.ms': 500 },
   { 'odradek.group.new.partitions.rebalance.enable': true },
   { 'odradek.fetch.min.wait.ms': 20 },
+  { 'odradek.changes.await.all.brokers.enable': true },
   { 'odradek.clock.skip.standstill.enable': true },
   { [BREAKPOINTS_KEY]: 'suggest' },
   { 'odradek.auto.create.topics.answer': 'warn' },
