@@ -133,6 +133,48 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     tab.assertNoFaults()
   })
 
+  scenario('records: fields of CloudEvents become columns that a reload keeps, and the drawer folds JSON', async () => {
+    await shop.admin.createTopics({ topics: [{ topic: 'events', numPartitions: 1 }] })
+    const envelope = { specversion: '1.0', source: '/shop/checkout', datacontenttype: 'application/json' }
+    const items = [{ sku: 'spool-3' }, { sku: 'thread-9' }]
+    const events = STATUSES.map((status, at) => ({
+      ...envelope,
+      id: `6f1c2a9e-41b7-4d0c-9a55-00000000000${at}`,
+      type: `shop.order.${status.toLowerCase()}`,
+      data: { note: at === 2 ? MARKUP : NOTE, items, cents: 500 + at },
+    }))
+    const messages = events.map((event, at) => ({ key: `event-${at}`, value: JSON.stringify(event) }))
+    await shop.producer.send({ topic: 'events', messages })
+    await open('topic', { name: 'events', from: 'oldest' })
+    await search('Columns', 'type, data.cents, data.items.sku')
+    await sees('data.cents', page.locator('th'))
+    await page.reload()
+    await sees('502', rows('Records'))
+    const cells = await rows('Records').first().locator('td.header').allInnerTexts()
+    assert.deepEqual(cells, ['shop.order.placed', '500', 'spool-3, thread-9'])
+    await examine('columns')
+    await search('Columns', 'data.note, data.cnts')
+    await sees('None of the listed records has the field data.cnts.')
+    await sees(MARKUP, rows('Records').locator('td.header'))
+    await search('Columns', 'type data')
+    await sees('The list of columns has a mistake at column 6')
+
+    await open('topic', { name: 'events', from: 'oldest', record: '0:2' })
+    const json = page.getByRole('region', { name: 'Value' }).locator('pre')
+    await sees('thread-9', json)
+    assert.equal(await json.innerText(), JSON.stringify(events[2], null, 2))
+    await button('items').click()
+    await sees('[ 2 items ]', json)
+    assert.doesNotMatch(await json.innerText(), /sku/)
+    await examine('folded')
+    await button('data').press('Enter')
+    await sees('{ 3 fields }', json)
+    await button('data').press('Enter')
+    await sees('[ 2 items ]', json)
+    assert.equal(await page.locator('main img, marquee').count(), 0)
+    tab.assertNoFaults()
+  })
+
   scenario('records: the view of a dead letter has its whole stack trace, and the arrow keys move on', async () => {
     await prepare()
     await open('topic', { name: 'failed-parcels', from: 'oldest', text: 'MARQUEE' })

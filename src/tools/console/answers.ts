@@ -228,6 +228,7 @@ const RECORD = {
     'The first headers; in a search, the requested headers.',
   ),
   marks: doc(list(Mark), 'The places where a search has matched.'),
+  cells: doc(list(orNull(text)), 'In a search, the text of each field in `columns`, or null if the record lacks it.'),
 }
 
 export const ShownRecord = object(RECORD)
@@ -235,6 +236,7 @@ export type ShownRecord = TypeOf<typeof ShownRecord>
 
 export const Found = object({
   records: list(ShownRecord),
+  columns: doc(list(text), 'The requested fields, in the order of the cells of each record.'),
   cursor: doc(orNull(text), 'Continues the search; null when all offsets were searched.'),
   ends: doc(orNull(text), 'For `after`, to get only later records. Null in the answer to a cursor.'),
   searched: doc(integer, 'Offsets that this request has searched.'),

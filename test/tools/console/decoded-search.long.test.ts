@@ -69,6 +69,32 @@ t.test(
   },
 )
 
+t.test('a search returns chosen fields of Avro and JSON records, named as in a filter', async (t) => {
+  const cellsOf = async (topic: string, columns: string) =>
+    (await search(topic, { columns })).records.map(({ cells }) => cells)
+  t.strictSame((await cellsOf('orders', 'status,key, header.app.source , next, nothing'))[0], [
+    'SHIPPED',
+    '4781',
+    'import',
+    'null',
+    null,
+  ])
+  const event = `{"pad":"${'x'.repeat(1000)}","a, b":12345678901234567890,"data":{"items":[{"n":1.50},{"n":2}]}}`
+  const tooLarge = `{"pad":"${'x'.repeat(600_000)}"}`
+  await broker.produce('events', [{ value: event }, { value: 'no JSON' }, { value: null }, { value: tooLarge }])
+  const none = [null, null, null, null]
+  t.strictSame(await cellsOf('events', 'pad, "a, b", data.items.n, data.items[1]'), [
+    [`${'x'.repeat(300)}…`, '12345678901234567890', '1.50, 2', '{"n":2}'],
+    none,
+    none,
+    none,
+  ])
+  t.strictSame((await search('events', { columns: ' a.b, "c d", ' })).columns, ['a.b', '"c d"'])
+  const refusalOf = (columns: string) => refusal('POST', 'topics/events/search', { columns })
+  t.match(await refusalOf('a b'), '400 The list of columns has a mistake at column 3: expected a comma')
+  t.match(await refusalOf('a,'.repeat(11)), '400 The list of columns has 11 fields; the limit is 10.')
+})
+
 t.test(
   'a search can filter on Avro fields, Protobuf fields, keys and headers, and reports the field names that occur in no record',
   async (t) => {

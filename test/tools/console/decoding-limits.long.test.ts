@@ -43,7 +43,7 @@ async function searchAll(topic: string, { from = 'oldest', limit = 200, where = 
   for (let cursor: string | null | undefined; cursor !== null; cursor = pages.at(-1)!.cursor) {
     const contents = new Contents({ decoderOf } as unknown as RecordCodec, { monotonicMs: () => nowMs } as Clock)
     const filter = filterOf({ where }, contents)
-    const wanted = { from, at: 0, filter, limit, cursor, after: undefined, headers: [] }
+    const wanted = { from, at: 0, filter, limit, cursor, after: undefined, headers: [], columns: [] }
     pages.push(await search({ client } as Call, partitions, wanted))
     ok(pages.at(-1)!.searched > 0, `no progress at ${cursor}`)
   }

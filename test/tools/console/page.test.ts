@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { CLIENT_SETTINGS } from '../../../src/tools/console/page/client-settings.ts'
 import { dateTime, duration, ranges, size } from '../../../src/tools/console/page/format.ts'
-import { indentedText } from '../../../src/tools/console/page/parts/json.ts'
+import { type Block, blocksOf, indented, indentedText } from '../../../src/tools/console/page/parts/json.ts'
 import { rebalanceLines } from '../../../src/tools/console/page/rebalances.ts'
 import { runsOf } from '../../../src/tools/console/page/schemas/fold.ts'
 import { sideBySide } from '../../../src/tools/console/page/schemas/side-by-side.ts'
@@ -19,6 +19,21 @@ t.test(
     t.ok(indentedText('['.repeat(10_000) + ']'.repeat(10_000)).length < 1_100_000, 'deep nesting stays linear')
   },
 )
+
+t.test('JSON that is grouped for folding keeps its text, also if it is cut off or deeply nested', async (t) => {
+  const textOf = (parts: Block['parts']): string =>
+    parts.map((part) => ('parts' in part ? textOf(part.parts) : part.map(({ text }) => text).join(''))).join('')
+  const keepsText = (json: string, minTokens = 0) => textOf(blocksOf(indented(json), minTokens)) === indentedText(json)
+  const property = fc.property(fc.json({ maxDepth: 5 }), fc.nat(200), fc.nat(8), (json, length, minTokens) =>
+    keepsText(json.slice(0, length), minTokens),
+  )
+  t.doesNotThrow(() => fc.assert(property))
+  t.ok(keepsText('['.repeat(10_000) + ']'.repeat(10_000)))
+  t.match(blocksOf(indented('{"none":[],"items":["a,b",{"n":1}]}'), 0)[1], {
+    size: 2,
+    parts: { 1: { name: 'items', isArray: true, size: 2 } },
+  })
+})
 
 t.test('a side-by-side diff keeps all lines of both texts, and marks only their differences', async (t) => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'))

@@ -3,6 +3,7 @@ import type { RecordHeader } from '../../../../protocol/records/record.ts'
 import type { RecordPart } from '../../../registry/records/framing.ts'
 import type { Data, Mark, ShownRecord } from '../answers.ts'
 import type { Registry } from '../registry.ts'
+import type { Source, Sources } from './cells.ts'
 import type { FoundRecord } from './lookup.ts'
 
 /** A key or value above this size is neither decoded with its schema nor parsed as JSON. */
@@ -37,7 +38,7 @@ interface Part {
  * A copy of a record, truncated to a size limit. It shares no memory with the Fetch response, so the response can be
  * freed.
  */
-export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
+export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers' | 'cells'> {
   readonly producerId: number | undefined
   readonly leaderEpoch: number | undefined
   readonly key: Part | null
@@ -88,7 +89,7 @@ async function decoding(
   which: RecordPart,
   headers: readonly RecordHeader[],
   view: View,
-): Promise<Partial<Data>> {
+): Promise<Partial<Data> & { readonly text?: string }> {
   if (bytes > MAX_DECODED_BYTES) return head[0] === 0 ? { problem: TOO_LARGE } : {}
   try {
     const decoded = await codec.decode(head, headers, which)
@@ -97,38 +98,45 @@ async function decoding(
     const name = id === undefined ? { guid: guid! } : { id }
     const subjects = view === VIEWS.line ? [] : ((await lookup.subjectsOf(name)) ?? [])
     const json = text.slice(0, view.bytes)
-    return { decoded: { schemaId: id ?? null, type, json, isCut: json !== text, subjects, message } }
+    return { decoded: { schemaId: id ?? null, type, json, isCut: json !== text, subjects, message }, text }
   } catch (error) {
     return isPlainInteger(head, which) ? {} : { problem: (error as Error).message }
   }
 }
 
-/**
- * Prepares a record for display in the web console, decoding its key and value with their schemas.
- * @param headerNames the headers to include. If a name occurs more than once in the record, the last header wins.
- */
+/** What a list shows of each record, besides its key and its value. */
+export interface Choice {
+  /** If a name occurs more than once in the record, the last header wins. Default: all headers. */
+  readonly headerNames?: readonly string[]
+  readonly cellsOf?: ((sources: Sources) => ShownRecord['cells']) | undefined
+}
+
+/** Prepares a record for display in the web console, decoding its key and value with their schemas. */
 export async function shown(
   { producerId, leaderEpoch, ...record }: KeptRecord,
   registry: Registry | undefined,
   view: View,
-  headerNames?: readonly string[],
+  { headerNames, cellsOf }: Choice = {},
 ): Promise<ShownRecord> {
   const headers = record.headers.map(({ key, value }): RecordHeader => ({ key, value: value?.head ?? null }))
-  const dataOf = async (which: RecordPart): Promise<Data | null> => {
+  const read = async (which: RecordPart): Promise<{ data: Data | null; source(): Source }> => {
     const part = record[which]
-    return (
-      part && {
-        ...undecoded(part, view.bytes),
-        ...(registry && (await decoding(registry, part, which, headers, view))),
-      }
-    )
+    if (part === null) return { data: null, source: () => ({ bytes: null, isDecoded: false }) }
+    const { text, ...decoded } = registry ? await decoding(registry, part, which, headers, view) : {}
+    const data = { ...undecoded(part, view.bytes), ...decoded }
+    if (text !== undefined) return { data, source: () => ({ bytes: Buffer.from(text), isDecoded: true }) }
+    const isReadable = data.problem === null && part.head.length === part.bytes
+    return { data, source: () => (isReadable ? { bytes: part.head, isDecoded: false } : undefined) }
   }
+  const [key, value] = [await read('key'), await read('value')]
+  const header = (name: string) => headers.findLast(({ key }) => key === name)?.value
   const shownHeaders =
     headerNames?.flatMap((name) => record.headers.findLast(({ key }) => key === name) ?? []) ?? record.headers
   return {
     ...record,
-    key: await dataOf('key'),
-    value: await dataOf('value'),
+    key: key.data,
+    value: value.data,
     headers: shownHeaders.map(({ key, value }) => ({ key, value: value && undecoded(value, view.bytes) })),
+    cells: cellsOf?.({ key: key.source(), value: value.source(), header }) ?? [],
   }
 }

@@ -7,9 +7,11 @@ import type { Found } from '../answers.ts'
 import type { Call } from '../endpoint.ts'
 import { knownOffsets } from '../partitions.ts'
 import { BatchReader } from './batch-reader.ts'
+import { cellsOf } from './cells.ts'
 import { packed, unpacked } from './cursor.ts'
 import type { Filter } from './filter/filter.ts'
-import { type KeptRecord, shown, VIEWS } from './kept.ts'
+import type { Field } from './filter/parse.ts'
+import { type Choice, type KeptRecord, shown, VIEWS } from './kept.ts'
 import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
@@ -43,6 +45,8 @@ export interface Search {
   readonly after: string | undefined
   /** The names of the headers to return with each record. */
   readonly headers: readonly string[]
+  /** The fields to return with each record. */
+  readonly columns: readonly Field[]
 }
 
 interface Start {
@@ -95,8 +99,14 @@ async function searchWith(
   // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
   // request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
+  const { headers: headerNames, columns } = wanted
+  const choice: Choice = {
+    headerNames,
+    cellsOf: columns.length > 0 ? (sources) => cellsOf(columns, sources) : undefined,
+  }
   return {
-    records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),
+    records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, choice))),
+    columns: columns.map(({ field }) => field),
     cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
     ends,
     searched: [...unread].reduce((total, [scan, before]) => total + before - scan.remaining, 0),

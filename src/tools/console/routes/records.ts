@@ -19,6 +19,7 @@ import { BatchReader } from '../records/batch-reader.ts'
 import { onePlace, unpacked } from '../records/cursor.ts'
 import { Contents } from '../records/filter/contents.ts'
 import { filterOf } from '../records/filter/filter.ts'
+import { parseColumns } from '../records/filter/parse.ts'
 import { kept, shown, VIEWS } from '../records/kept.ts'
 import { checkSize, type FoundRecord, recordsAt, wholeRecord } from '../records/lookup.ts'
 import { paceOf } from '../records/pace.ts'
@@ -129,6 +130,7 @@ export const RECORDS = [
       text: optional('string', 'A part of the key, the value or a header, in any case.'),
       where: optional('string', 'A filter by field, such as: status = SHIPPED and cents > 10000.'),
       headers: { ...optional('array', 'Names of the headers to return with each record.'), items: textShape },
+      columns: optional('string', 'Fields to return with each record, named as in `where`, such as: type, data.cents.'),
       limit: optional('integer', `At most so many records, up to ${MAX_LIMIT}; default ${DEFAULT_LIMIT}.`),
       cursor: optional('string', 'From the last answer.'),
       after: optional('string', 'The `ends` of an earlier answer: only later records.'),
@@ -138,10 +140,11 @@ export const RECORDS = [
       if (limit < 1 || limit > MAX_LIMIT) throw new HttpError(400, `limit must be from 1 to ${MAX_LIMIT}.`)
       const start = oneOfTexts('from', from, ['newest', 'oldest', 'offset', 'time'])
       const headers = headerNamesOf(rest.headers)
+      const columns = parseColumns(rest.columns ?? '')
       const filter = filterOf(rest, new Contents(call.registry?.codec, call.client.system.clock))
       const topic = await topicOf(call)
       const partitions = partition === undefined ? ledPartitions([topic]) : [partitionOf(topic, partition)]
-      return search(call, partitions, { from: start, at, filter, limit, cursor, after, headers })
+      return search(call, partitions, { from: start, at, filter, limit, cursor, after, headers, columns })
     },
   }),
   endpoint({

@@ -46,3 +46,59 @@ export const indentedText = (json: string): string =>
   indented(json)
     .map(({ text }) => text)
     .join('')
+
+/** An object or an array that is not empty. */
+export interface Block {
+  /** The name of the field whose value it is. */
+  readonly name: string | undefined
+  readonly isArray: boolean
+  /** The number of its fields or items. */
+  readonly size: number
+  /** Runs of tokens and inner blocks, from the opening bracket to the closing one. */
+  readonly parts: readonly (readonly Token[] | Block)[]
+}
+
+/**
+ * Groups the tokens of `indented` into blocks. Those with fewer than `minTokens` stay plain tokens, as do those beyond
+ * the deepest indentation. A block of JSON that is cut off ends with the text.
+ */
+export function blocksOf(tokens: readonly Token[], minTokens: number): Block['parts'] {
+  const spans = spansOf(tokens)
+  const partsOf = (start: number, end: number, depth: number): Block['parts'] => {
+    const parts: (Token[] | Block)[] = []
+    let runStart = start
+    for (let at = depth === 0 ? start : start + 1; at < end && depth < MAX_INDENT; at++) {
+      const span = spans.get(at)
+      if (span === undefined || span.end - at < minTokens) continue
+      const before = tokens[at - 1]
+      const name = before?.kind === 'name' ? before.text.slice(1, -'": '.length) : undefined
+      const isArray = tokens[at]!.text.startsWith('[')
+      parts.push(tokens.slice(runStart, at), {
+        name,
+        isArray,
+        size: span.size,
+        parts: partsOf(at, span.end, depth + 1),
+      })
+      runStart = span.end
+      at = span.end - 1
+    }
+    return [...parts, tokens.slice(runStart, end)]
+  }
+  return partsOf(0, tokens.length, 0)
+}
+
+/** Maps the index of each opening bracket to the index after its closing one, and to the number of members. */
+function spansOf(tokens: readonly Token[]): Map<number, { end: number; size: number }> {
+  const spans = new Map<number, { end: number; size: number }>()
+  const open: { end: number; size: number }[] = []
+  for (const [at, { kind, text }] of tokens.entries()) {
+    if (kind !== 'sign') continue
+    const inner = open.at(-1)
+    if (/^[[{]\n/.test(text)) {
+      open.push({ end: tokens.length, size: 1 })
+      spans.set(at, open.at(-1)!)
+    } else if (inner && text.startsWith(',')) inner.size++
+    else if (inner && text.startsWith('\n')) open.pop()!.end = at + 1
+  }
+  return spans
+}

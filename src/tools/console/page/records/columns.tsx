@@ -1,11 +1,13 @@
-// Defines the columns of the table of records, and the control with which the user adds a column for a record header.
+// Defines the columns of the table of records, and the controls with which the user adds columns for fields and headers.
 import type { Mark, ShownRecord } from '../../answers.ts'
 import { change, changedLink, useAddress } from '../address.ts'
 import { time } from '../format.ts'
+import { Input, valuesOf } from '../parts/fields.tsx'
+import { Notice } from '../parts/layout.tsx'
 import { named } from '../parts/status.tsx'
 import type { Column } from '../parts/table.tsx'
 import { DataLine, Marked } from './data.tsx'
-import { placeOf } from './search.ts'
+import { type Progress, placeOf } from './search.ts'
 import { zoneAt } from './zone.ts'
 
 const MAX_HEADER_COLUMNS = 10
@@ -37,11 +39,44 @@ const headerColumn = (name: string): Column<ShownRecord> => ({
   },
 })
 
-export const columnsWith = (headers: readonly string[]): Column<ShownRecord>[] => [
+const fieldColumn = (field: string, index: number): Column<ShownRecord> => ({
+  name: `Field ${index}`,
+  head: <span title={field}>{field}</span>,
+  style: 'mono header',
+  cell: ({ cells: { [index]: text } }) =>
+    typeof text === 'string' && (
+      <span data-name={field} title={text}>
+        <bdi>{text}</bdi>
+      </span>
+    ),
+})
+
+/** The input for the fields that are shown as columns. They are kept in the URL parameter `columns`. */
+export function FieldChoice({ chosen }: { chosen: string | undefined }) {
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault()
+    change({ columns: valuesOf(event.currentTarget as HTMLFormElement).columns })
+  }
+  return (
+    <form class="field-choice" onSubmit={submit}>
+      <Input key={chosen} label="Columns" name="columns" hint="type, data.cents" initial={chosen} />
+    </form>
+  )
+}
+
+/** Names the chosen fields that no listed record has, since they may be misspelt. */
+export function EmptyColumns({ columns, records }: Progress) {
+  const empty = columns.filter((_, index) => records.every(({ cells }) => cells[index] === null))
+  if (empty.length === 0 || records.length === 0) return null
+  return <Notice>None of the listed records has the field {empty.join(' or ')}.</Notice>
+}
+
+export const columnsWith = (headers: readonly string[], fields: readonly string[] = []): Column<ShownRecord>[] => [
   { name: `Time, ${zoneAt(Date.now())}`, style: 'muted time', cell: ({ timestamp }) => time(timestamp) },
   { name: 'Partition', style: 'number partition', cell: ({ partition }) => partition },
   { name: 'Offset', style: 'number offset', cell: (record) => <a href={recordLink(record)}>{record.offset}</a> },
   { name: 'Key', style: 'mono key', cell: (record) => <DataLine data={record.key} mark={markIn(record, 'key')} /> },
+  ...fields.map(fieldColumn),
   {
     name: 'Value',
     style: 'mono fill',

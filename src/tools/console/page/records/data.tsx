@@ -5,12 +5,11 @@ import type { Data, Mark } from '../../answers.ts'
 import { hex } from '../../binary.ts'
 import { link } from '../address.ts'
 import { size } from '../format.ts'
-import { indented, indentedText, jsonProblem } from '../parts/json.ts'
+import { jsonProblem } from '../parts/json.ts'
 import { type Content, contentOf, hexDump } from './bytes.ts'
 import { Copy } from './copy.tsx'
+import { FoldingJson } from './folding-json.tsx'
 
-/** JSON above this length is shown without colours, since colours need a DOM element for each token. */
-const MAX_COLOURED_LENGTH = 32_000
 const MAX_SUBJECT_LINKS = 5
 
 /**
@@ -89,7 +88,7 @@ export function FullData({ name, data, showAll }: FullDataProps) {
       </div>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must reach a text that scrolls */}
       <pre class={view === 'Hex' ? 'hex' : ''} tabIndex={0}>
-        {view === 'Decoded' || view === 'JSON' ? <Json text={text} /> : text}
+        {view === 'Decoded' || view === 'JSON' ? <FoldingJson text={text} /> : text}
       </pre>
       {isCut && <CutNote bytes={data.bytes} showAll={showAll} />}
       {data.decoded && <SchemaNote {...data.decoded} />}
@@ -143,17 +142,4 @@ function viewsOf(data: Data): { content: Content; views: View[]; note?: string }
   const broken = jsonProblem(content.text)
   if (broken !== undefined) return { content, views: ['Text', 'Hex'], note: `Not valid JSON: ${broken}` }
   return { content, views: ['JSON', 'Text', 'Hex'] }
-}
-
-function Json({ text }: { text: string }) {
-  if (text.length > MAX_COLOURED_LENGTH) return <>{jsonProblem(text) ? text : indentedText(text)}</>
-  return (
-    <>
-      {indented(text).map((token, index) => (
-        <span key={index} class={`json-${token.kind}`}>
-          {token.text}
-        </span>
-      ))}
-    </>
-  )
 }

@@ -6,7 +6,7 @@ import { numberOf } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { Status } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
-import { columnsWith, HeaderChoice, recordLink, useHeaderColumns } from './columns.tsx'
+import { columnsWith, EmptyColumns, FieldChoice, HeaderChoice, recordLink, useHeaderColumns } from './columns.tsx'
 import { download } from './download.ts'
 import { emptyText, Gaps, summary } from './outcome.tsx'
 import { RecordDrawer } from './record.tsx'
@@ -22,10 +22,19 @@ interface RecordsProps {
 }
 
 export function Records({ topic, round, searchAgain }: RecordsProps) {
-  const { from = 'newest', at, partition, key, text, where, live, record: place } = useAddress().query
+  const { from = 'newest', at, partition, key, text, where, columns, live, record: place } = useAddress().query
   const isLive = live !== undefined && from === 'newest'
   const headers = useHeaderColumns()
-  const criteria: Criteria = { from, at: numberOf(at), partition: numberOf(partition), key, text, where, headers }
+  const criteria: Criteria = {
+    from,
+    at: numberOf(at),
+    partition: numberOf(partition),
+    key,
+    text,
+    where,
+    headers,
+    columns,
+  }
   const { progress, more, stop } = useSearch(topic, criteria, isLive, round)
   const { records, state, error, leftOut } = progress
   const {
@@ -44,6 +53,7 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
       <SearchForm key={JSON.stringify(criteria)} criteria={criteria} isLive={isLive} onSearch={searchAgain} />
       {error && !error.isOutage && <Notice tone="bad">{error.message}</Notice>}
       <Gaps {...progress} />
+      <EmptyColumns {...progress} />
       <div class="results">
         {state === 'searching' && progress.remaining > 0 && (
           <progress aria-label="Search" value={progress.searched} max={progress.searched + progress.remaining} />
@@ -63,6 +73,7 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
           </button>
         )}
         <div class="actions last">
+          <FieldChoice chosen={columns} />
           <HeaderChoice known={progress.headerNames} chosen={headers} />
           {chosen.length > 0 && (
             <Replay
@@ -91,7 +102,7 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
           first={Number.POSITIVE_INFINITY}
           rows={records}
           keyOf={placeOf}
-          columns={[selection, ...columnsWith(headers)]}
+          columns={[selection, ...columnsWith(headers, progress.columns)]}
           onRowClick={(record) => go(recordLink(record))}
           empty={state === 'done' ? emptyText(progress, isFiltered) : isLive && 'Waiting for records…'}
         />

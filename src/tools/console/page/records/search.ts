@@ -18,6 +18,8 @@ export interface Criteria {
   readonly key?: string | undefined
   readonly text?: string | undefined
   readonly where?: string | undefined
+  /** The fields that are shown as columns, with commas between them. */
+  readonly columns?: string | undefined
   /** The first offset in each partition, such as 0:42,1:7. */
   readonly after?: string | undefined
   /** The names of the headers that are shown as columns. */
@@ -40,6 +42,7 @@ export interface Progress {
   /** Tells, for each field named in the search filter, whether any record seen so far had that field. */
   readonly fields: ReadonlyMap<string, boolean>
   readonly headerNames: readonly string[]
+  readonly columns: readonly string[]
   readonly error: ApiError | undefined
 }
 
@@ -54,6 +57,7 @@ const START: Progress = {
   undecoded: { count: 0, example: null },
   fields: new Map(),
   headerNames: [],
+  columns: [],
   error: undefined,
 }
 
@@ -77,6 +81,7 @@ function accumulated({ undecoded, fields, headerNames }: Progress, found: Found)
       count: undecoded.count + found.undecoded.count,
       example: undecoded.example ?? found.undecoded.example,
     },
+    columns: found.columns,
     fields: new Map([...fields, ...seen]),
     headerNames: [...new Set([...headerNames, ...found.headerNames])].slice(0, MAX_HEADER_NAMES),
   }

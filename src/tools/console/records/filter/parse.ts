@@ -12,8 +12,10 @@ import { HttpError } from '../../../../http/routes.ts'
  * how much work it does for each byte of a record.
  */
 export const MAX_FILTER_LENGTH = 500
+const MAX_COLUMNS = 10
 
 const SPACE = /\s*/y
+const COMMA = /,/y
 const NAME = /[^\s.[\]()=!<>~"',;&|]+/y
 const INDEX = /\[\d{1,9}\]/y
 const OPERATOR = /==?|!=|<=?|>=?|contains(?![^\s"'])/iy
@@ -22,8 +24,7 @@ const KEYWORDS = { or: /or(?![^\s(])/iy, and: /and(?![^\s(])/iy, not: /not(?=\s*
 
 type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
 
-export interface Comparison {
-  readonly kind: 'comparison'
+export interface Field {
   /** The name of the field, exactly as it is written in the filter expression. */
   readonly field: string
   readonly source: 'key' | 'value' | 'header'
@@ -32,6 +33,10 @@ export interface Comparison {
    * name alone.
    */
   readonly path: readonly (string | number)[]
+}
+
+export interface Comparison extends Field {
+  readonly kind: 'comparison'
   readonly operator: Operator
   readonly value: string
   /** A quoted value is always text, even if it looks like a number or like `null`. */
@@ -48,17 +53,37 @@ export type Condition =
  * of the error in `text`.
  */
 export function parseFilter(text: string): Condition {
-  if (text.length > MAX_FILTER_LENGTH)
-    throw new HttpError(400, `The filter has more than ${MAX_FILTER_LENGTH} characters, which is the limit.`)
-  return new Parser(text).whole()
+  return new Parser(text, 'The filter').whole()
+}
+
+/** Parses fields with commas between them, such as `type, data.cents`. Throws as `parseFilter` does. */
+export function parseColumns(text: string): Field[] {
+  const fields = new Parser(text, 'The list of columns').fields()
+  if (fields.length <= MAX_COLUMNS) return fields
+  throw new HttpError(400, `The list of columns has ${fields.length} fields; the limit is ${MAX_COLUMNS}.`)
 }
 
 class Parser {
   readonly #text: string
+  /** What messages call the text. */
+  readonly #subject: string
   #at = 0
 
-  constructor(text: string) {
+  constructor(text: string, subject: string) {
+    if (text.length > MAX_FILTER_LENGTH)
+      throw new HttpError(400, `${subject} has more than ${MAX_FILTER_LENGTH} characters, which is the limit.`)
     this.#text = text
+    this.#subject = subject
+  }
+
+  fields(): Field[] {
+    const fields: Field[] = []
+    for (this.#match(SPACE); this.#at < this.#text.length; this.#match(SPACE)) {
+      fields.push(this.#field())
+      if (!this.#token(COMMA) && this.#at < this.#text.length)
+        throw this.#expected('a comma or the end (put a name with spaces in quotes)')
+    }
+    return fields
   }
 
   whole(): Condition {
@@ -98,7 +123,7 @@ class Parser {
     return sign === '!=' ? { kind: 'not', term: comparison } : comparison
   }
 
-  #field(): Pick<Comparison, 'field' | 'source' | 'path'> {
+  #field(): Field {
     const start = this.#at
     const path: (string | number)[] = [this.#name()]
     // Keep any quotes around the path's first segment, because they change its meaning. For example, `key` is the
@@ -133,7 +158,7 @@ class Parser {
     if (quote !== '"' && quote !== "'") return undefined
     let content = ''
     for (this.#at++; !this.#accept(quote); content += this.#text[this.#at++]) {
-      if (this.#at >= this.#text.length) throw mistakeAt(start, 'the quote is not closed')
+      if (this.#at >= this.#text.length) throw this.#mistakeAt(start, 'the quote is not closed')
       const next = this.#text[this.#at + 1]
       if (next === quote || next === '\\') this.#accept('\\')
     }
@@ -161,9 +186,10 @@ class Parser {
 
   #expected(what: string): HttpError {
     const rest = /^\s*\S{1,20}/u.exec(this.#text.slice(this.#at))?.[0]
-    return mistakeAt(this.#at, `expected ${what}, got ${rest === undefined ? 'the end' : JSON.stringify(rest)}`)
+    return this.#mistakeAt(this.#at, `expected ${what}, got ${rest === undefined ? 'the end' : JSON.stringify(rest)}`)
+  }
+
+  #mistakeAt(at: number, problem: string): HttpError {
+    return new HttpError(400, `${this.#subject} has a mistake at column ${at + 1}: ${problem}.`)
   }
 }
-
-const mistakeAt = (at: number, problem: string): HttpError =>
-  new HttpError(400, `The filter has a mistake at column ${at + 1}: ${problem}.`)
