@@ -28,6 +28,18 @@ func (b *Broker) WaitForGroup(t testing.TB, group string, members int) Group {
 	return call[Group](t, b, "GET /groups/{group}", b.waiting(fields{"group": group, "members": members}))
 }
 
+// WaitForService is like WaitForGroup, and declares the group as a service: WaitForIdle and WaitForNoLag fail while it is gone.
+func (b *Broker) WaitForService(t testing.TB, group string, members int) Group {
+	t.Helper()
+	return call[Group](t, b, "GET /groups/{group}", b.waiting(fields{"group": group, "members": members, "service": true}))
+}
+
+// ExpectStop lets a group leave or die without failing a wait, until a new member joins it.
+func (b *Broker) ExpectStop(t testing.TB, group string) {
+	t.Helper()
+	call[any](t, b, "POST /groups/{group}/expect-stop", fields{"group": group})
+}
+
 // WaitForNoLag returns the offsets of a group when it has committed all records of these topics, or else of all its topics.
 func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Offset {
 	t.Helper()
@@ -36,7 +48,7 @@ func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Of
 }
 
 // WaitForIdle returns when these groups, or else all groups with members, have committed all records, no transaction is
-// open, and nothing has been written for 100 ms. A group of WaitForGroup that has left work unfinished is not idle.
+// open, and nothing has been written for 100 ms. Each group of WaitForService must be running.
 func (b *Broker) WaitForIdle(t testing.TB, groups ...string) {
 	t.Helper()
 	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored}))

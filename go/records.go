@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"unicode/utf8"
 )
 
 // A Header is a header of a record. A record may have several headers with the same key.
@@ -57,6 +58,10 @@ func (b *Broker) Produce(t testing.TB, topic string, records ...Record) []Offset
 	t.Helper()
 	encoded := make([]fields, len(records))
 	for i, record := range records {
+		// The encoder of JSON would replace the invalid bytes.
+		if (record.KeySubject != "" && !utf8.Valid(record.Key)) || (record.ValueSubject != "" && !utf8.Valid(record.Value)) {
+			t.Fatalf("odradek: produce, record %d: a subject encodes JSON, but the data is not UTF-8", i+1)
+		}
 		encoded[i] = record.fields()
 	}
 	written := call[[]Offset](t, b, "POST /topics/{topic}/messages", fields{"topic": topic, "records": encoded})
@@ -85,8 +90,9 @@ func (b *Broker) WaitForMessages(t testing.TB, topic string, count int) []Messag
 // WaitForMatches returns the records for which matches is true when there are at least count.
 func (b *Broker) WaitForMatches(t testing.TB, topic string, count int, matches func(Message) bool) []Message {
 	t.Helper()
-	for deadline := time.Now().Add(b.timeout); ; time.Sleep(50 * time.Millisecond) {
-		all := b.Messages(t, topic)
+	deadline := time.Now().Add(b.timeout)
+	// If too few records come, the broker can say why.
+	for all := b.WaitForMessages(t, topic, count); ; all = b.Messages(t, topic) {
 		selected := slices.DeleteFunc(all, func(message Message) bool { return !matches(message) })
 		if len(selected) >= count {
 			return selected
@@ -94,6 +100,7 @@ func (b *Broker) WaitForMatches(t testing.TB, topic string, count int, matches f
 		if time.Now().After(deadline) {
 			t.Fatalf("odradek: %d of the %d records of %s match, and the wait needs %d", len(selected), len(all), topic, count)
 		}
+		time.Sleep(50 * time.Millisecond)
 	}
 }
 

@@ -25,8 +25,8 @@ const quotedRoutes = (source: string) =>
 
 /** Returns the HTTP routes that Python source code calls in the form `_http.get("faults", self.id, hits=times)`. */
 function pythonRoutes(source: string) {
-  return [...source.matchAll(/_http\.(get|post|delete)\w*\(((?:\s*[\w."]+\s*[,)])+)/g)].map(([, method, list]) => {
-    const segments = list!.match(/[\w."]+/g)!.map((part) => (part.startsWith('"') ? part.slice(1, -1) : '{}'))
+  return [...source.matchAll(/_http\.(get|post|delete)\w*\(((?:\s*[\w."-]+\s*[,)])+)/g)].map(([, method, list]) => {
+    const segments = list!.match(/[\w."-]+/g)!.map((part) => (part.startsWith('"') ? part.slice(1, -1) : '{}'))
     return `${method!.toUpperCase()} /${segments.join('/')}`
   })
 }

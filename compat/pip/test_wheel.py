@@ -116,7 +116,7 @@ def test_groups_and_activity_are_shown(odradek_broker):
     consumer = Consumer({"bootstrap.servers": servers, "group.id": "a/b c", "auto.offset.reset": "earliest"})
     consumer.subscribe(["orders"])
     consumer.commit(consumer.poll(60), asynchronous=False)
-    assert odradek_broker.wait_for_group("a/b c")["group_id"] == "a/b c"
+    assert odradek_broker.wait_for_group("a/b c", service=True)["group_id"] == "a/b c"
     assert odradek_broker.wait_for_no_lag("a/b c", topics=["orders"])[0]["offset"] == 1
     activity = odradek_broker.activity
     assert activity.group_events("a/b c")[0]["event"] == "join"
@@ -129,6 +129,10 @@ def test_groups_and_activity_are_shown(odradek_broker):
     odradek_broker.wait_for_idle(groups=["a/b c"], quiet=0.001)
     assert odradek_broker.messages("orders") == []
     consumer.close()
+    with pytest.raises(odradek.WaitTimeout, match="service a/b c is gone"):
+        odradek_broker.wait_for_idle(timeout=0.01)
+    odradek_broker.expect_stop("a/b c")
+    odradek_broker.wait_for_idle(groups=[])
     producer.flush()
 
 
@@ -151,6 +155,10 @@ def test_errors_have_the_message_of_the_broker(odradek_broker):
         odradek_broker.produce("orders", [{"valeu": "a"}])
     with pytest.raises(odradek.WaitTimeout, match="orders"):
         odradek_broker.wait_for_messages("orders", timeout=0.01)
+    with pytest.raises(odradek.WaitTimeout, match="did you mean orders"):
+        odradek_broker.wait_for_messages("order", where=bool, timeout=0.01)
+    with pytest.raises(TypeError, match="record 2: JSON cannot hold a value of the type set"):
+        odradek_broker.produce("orders", ["a", {"value": {1}}])
 
 
 def test_the_wheel_has_the_packages_that_load_at_first_use(odradek_broker):

@@ -7,11 +7,13 @@ from typing import Any
 
 from ._errors import WaitTimeout
 from ._http import Http
-from ._records import Message, decoded_message_of, message_of, record_json
+from ._records import Message, decoded_message_of, message_of, records_json
 
 Fields = dict[str, Any]
 DEFAULT_TIMEOUT = 10
 POLL_SECONDS = 0.05
+# pytest then shows the line of the test in place of these functions.
+__tracebackhide__ = True
 
 
 def _ms(seconds: float | None) -> int | None:
@@ -148,7 +150,7 @@ class Controls:
         """
         if isinstance(records, str | bytes | Mapping):
             raise TypeError("records must be a list: put a single record in brackets")
-        return self._http.post("topics", topic, "messages", records=[record_json(record) for record in records])
+        return self._http.post("topics", topic, "messages", records=records_json(records))
 
     def messages(self, topic: str, *, decode: bool = False) -> list[Message]:
         """Returns the committed records of a topic. With `decode`, the schema registry decodes keys and values."""
@@ -167,8 +169,9 @@ class Controls:
         if where is None:
             return self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
         deadline = monotonic() + (DEFAULT_TIMEOUT if timeout is None else timeout)
+        # If too few records come, the broker can say why.
+        messages = self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
         while True:
-            messages = self._messages(topic, decode)
             selected = [message for message in messages if where(message)]
             if len(selected) >= count:
                 return selected
@@ -176,10 +179,21 @@ class Controls:
                 found = f"{len(selected)} of the {len(messages)} records of {topic}"
                 raise WaitTimeout(f"`where` selects {found}, and the wait needs {count}")
             sleep(POLL_SECONDS)
+            messages = self._messages(topic, decode)
 
-    def wait_for_group(self, group_id: str, *, members: int = 1, timeout: float | None = None) -> Fields:
-        """Returns a group when each member has its partitions and its positions."""
-        return self._http.get("groups", group_id, members=members, timeout_ms=_ms(timeout))
+    def wait_for_group(
+        self, group_id: str, *, members: int = 1, service: bool = False, timeout: float | None = None
+    ) -> Fields:
+        """Returns a group when each member has its partitions and its positions.
+
+        With `service`, `wait_for_idle` and `wait_for_no_lag` fail from now on while the group is gone.
+        """
+        declared = "true" if service else None
+        return self._http.get("groups", group_id, members=members, service=declared, timeout_ms=_ms(timeout))
+
+    def expect_stop(self, group_id: str) -> None:
+        """Lets a group leave or die without failing a wait, until a new member joins it."""
+        self._http.post("groups", group_id, "expect-stop")
 
     def wait_for_no_lag(
         self, group_id: str, *, topics: str | Iterable[str] = (), timeout: float | None = None
@@ -198,7 +212,7 @@ class Controls:
         """Waits until all groups with members, or `groups`, have committed all records, and no transaction is open.
 
         Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do
-        not count. A group of `wait_for_group` that has left work unfinished is not idle.
+        not count. A group that `wait_for_group` has declared as a service must be running.
         """
         names = {"groups": _names(groups), "ignore_topics": _names(ignore_topics) or None}
         self._http.get("idle", **names, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))

@@ -8,6 +8,8 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import ControlError, WaitTimeout
 
+__tracebackhide__ = True
+
 
 class Http:
     """Calls the routes of /openapi.json, with names in snake case. Unlike urllib it ignores HTTP_PROXY."""

@@ -2,12 +2,15 @@
 
 import json
 from base64 import b64decode, b64encode
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
+from inspect import isawaitable
+from typing import Any, NoReturn
 
 from ._http import camel_case
+
+__tracebackhide__ = True
 
 
 @dataclass(frozen=True)
@@ -44,7 +47,18 @@ def message_of(record: dict[str, Any]) -> Message:
     )
 
 
-def record_json(record: str | bytes | Mapping[str, Any]) -> dict[str, Any]:
+def records_json(records: Iterable[str | bytes | Mapping[str, Any]]) -> list[dict[str, Any]]:
+    converted = []
+    for number, record in enumerate(records, 1):
+        try:
+            converted.append(_record_json(record))
+        except (TypeError, ValueError) as error:
+            kind = TypeError if isinstance(error, TypeError) else ValueError
+            raise kind(f"produce, record {number}: {error}") from None
+    return converted
+
+
+def _record_json(record: str | bytes | Mapping[str, Any]) -> dict[str, Any]:
     """Leaves unknown and missing fields to the broker, whose message names them."""
     given = record if isinstance(record, Mapping) else {"value": record}
     fields = {_field_name(name): value for name, value in given.items()}
@@ -81,4 +95,9 @@ def _encoded(name: str, value: object) -> dict[str, str | None]:
     if value is None or isinstance(value, str):
         return {name: value}
     # Written here, since JavaScript would round large integers.
-    return {name: json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)}
+    return {name: json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_refuse)}
+
+
+def _refuse(value: object) -> NoReturn:
+    remedy = "await it first" if isawaitable(value) else "convert it first"
+    raise TypeError(f"JSON cannot hold a value of the type {type(value).__name__}: {remedy}")

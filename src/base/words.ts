@@ -25,3 +25,9 @@ export const printable = (text: string): string =>
     /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu,
     (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
+
+/** Refuses an unknown name, and lists the known ones: `there is no option json; the options are decode, count`. */
+export function noSuch(noun: string, name: string | number, known: Iterable<string | number>): string {
+  const names = [...known].join(', ')
+  return `there is no ${noun} ${name}; ${names === '' ? `there are no ${noun}s` : `the ${noun}s are ${names}`}`
+}

@@ -1,3 +1,4 @@
+import { noSuch } from '../base/words.ts'
 import { HttpError } from './routes.ts'
 import type { Shape } from './shape.ts'
 
@@ -86,7 +87,7 @@ export function wholeNumber(name: string, text: string): number {
 
 function fieldOf(fields: Fields, name: string, kind: string): Field {
   if (Object.hasOwn(fields, name)) return fields[name]!
-  throw new HttpError(400, `there is no ${kind} ${name}: ${Object.keys(fields).join(', ') || 'none is allowed here'}`)
+  throw new HttpError(400, noSuch(kind, name, Object.keys(fields)))
 }
 
 const wrongType = (name: string, type: string) =>

@@ -134,6 +134,16 @@ func TestGroupCatchesUp(t *testing.T) {
 	broker.Clear(t, "orders")
 	broker.WaitForIdleLasting(t, time.Millisecond, "billing/eu")
 	equal(t, len(broker.Messages(t, "orders")), 0)
+	broker.WaitForService(t, "billing/eu", 1)
+	client.Close()
+	hasty := broker.WithTimeout(time.Millisecond)
+	failsWith(t, "service billing/eu is gone", func(t testing.TB) { hasty.WaitForIdle(t) })
+	failsWith(t, "did you mean orders", func(t testing.TB) { hasty.WaitForMatches(t, "order", 1, nil) })
+	failsWith(t, "not UTF-8", func(t testing.TB) {
+		broker.Produce(t, "orders", odradektest.Record{Value: []byte{255}, ValueSubject: "orders-value"})
+	})
+	broker.ExpectStop(t, "billing/eu")
+	broker.WaitForIdle(t)
 	broker.ResetWithNodes(t)
 	equal(t, broker.Produce(t, "orders", odradektest.Record{Value: []byte("new")})[0].Offset, 0)
 }

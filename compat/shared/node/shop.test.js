@@ -16,7 +16,8 @@ describe('the shop', () => {
   let broker
   let stages = []
   let first
-  const groups = () => Promise.all(stages.map(({ groupId }) => broker.waitForGroup(groupId, PATIENT)))
+  const groups = () =>
+    Promise.all(stages.map(({ groupId }) => broker.waitForGroup(groupId, { ...PATIENT, service: true })))
 
   before(async () => {
     const topics = { orders: 3, accepted: 3, invoices: 3, parcels: 3 }

@@ -29,7 +29,7 @@ def run_stage(group, source, target, stopping):
 
 
 def members():
-    return [broker.wait_for_group(group, timeout=60)["members"] for group, _, _ in STAGES]
+    return [broker.wait_for_group(group, service=True, timeout=60)["members"] for group, _, _ in STAGES]
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -32,7 +32,7 @@ async function withService({ command, groupId = 'billing', wait }, variant, work
     return (await broker.messages('invoices')).map((invoice) => invoice.value)
   }
   try {
-    await broker.waitForGroup(groupId, PATIENT)
+    await broker.waitForGroup(groupId, { ...PATIENT, service: true })
     await work({ broker, invoicesFor, warnings, output })
   } catch (cause) {
     throw new Error(`${warnings()}${output().slice(-1000)}`, { cause })
@@ -65,9 +65,10 @@ async function throws({ broker, invoicesFor, warnings, output }, isSwallowed, no
   }
   // On a busy machine, the first wait may have ended before the handler ran.
   const again = await broker.waitForIdle(FAILING).catch(String)
-  for (const message of [outcome, again]) assert.match(message, /group billing.* offset \d+ of orders-0 \(key "17"\)/)
+  for (const message of [outcome, again])
+    assert.match(message, /(group|service) billing.* offset \d+ of orders-0 \(key "17"\)/)
   note(again.split('\n')[0])
-  if (again.includes('it left with')) await assert.rejects(invoicesFor('cancelled', FAILING), /it is still gone/)
+  if (again.includes('is gone')) await assert.rejects(invoicesFor('cancelled', FAILING), /is gone: it left/)
 }
 
 async function warnsOfEarlyCommit({ invoicesFor, warnings }, setting, note) {

@@ -18,7 +18,7 @@ const GO = path('target/billing')
 
 /**
  * - `variants`: those to run beside `plain`.
- * - `swallows`: the variants that commit a record whose handler has thrown.
+ * - `swallows`: the variants that commit a record whose handler has thrown, and go on.
  * - `early`, `slow`: the setting that the broker must name for the variant of that name.
  */
 export const SERVICES = {
@@ -35,10 +35,10 @@ export const SERVICES = {
     early: 'enable.auto.offset.store=false',
   },
   aiokafka: { command: [...PYTHON, 'aiokafka'], early: 'enable_auto_commit=False' },
-  'kafka-python': { command: [...PYTHON, 'kafka_python'], variants: ['close'], swallows: ['close'] },
+  'kafka-python': { command: [...PYTHON, 'kafka_python'], variants: ['close'] },
   FastStream: { command: [...FRAMEWORKS, 'faststream'], variants: ['ACK'], swallows: ['ACK'], early: 'NACK_ON_ERROR' },
   'Quix Streams': { command: [...FRAMEWORKS, 'quix'] },
-  Java: { command: [...JAVA, 'consumer'], variants: ['close'], swallows: ['close'] },
+  Java: { command: [...JAVA, 'consumer'], variants: ['close'] },
   'Java with `group.protocol=consumer`': { command: [...JAVA, 'KIP-848'] },
   Spring: { command: [...jvm('../spring/target/jars/*', 'billing.SpringBilling'), 'spring'], swallows: ['plain'] },
   'Kafka Streams': { command: [...JAVA, 'streams'], variants: ['KIP-1071'], slow: 'set commit.interval.ms=100' },

@@ -24,7 +24,7 @@ abstract class ShopTest {
     static class On3 extends ShopTest {}
 
     static List<?> groups(Broker broker) {
-        return GROUPS.stream().map(group -> broker.withTimeout(PATIENT).waitForGroup(group, 1)).toList();
+        return GROUPS.stream().map(group -> broker.withTimeout(PATIENT).waitForService(group, 1)).toList();
     }
 
     @BeforeAll

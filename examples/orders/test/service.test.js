@@ -26,7 +26,7 @@ beforeAll(async () => {
     onFatal: (error) => expect.unreachable(error.message),
     logLevel: logLevel.NOTHING,
   })
-  await broker.waitForGroup('billing')
+  await broker.waitForGroup('billing', { service: true })
 })
 
 beforeEach(async () => {

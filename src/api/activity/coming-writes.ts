@@ -61,6 +61,8 @@ export class ComingWrites implements Facts {
   readonly #unanswered = new WeakMap<ClientConnection, Map<RequestHeader, readonly string[]>>()
   /** The newest connection of each client id that has done nothing since but prepare. */
   readonly #starting = new BoundedMap<string, { readonly number: number; readonly atMs: number }>(MAX_STARTING)
+  #testSinceMs = -Infinity
+  #watchedSinceMs: number | undefined
 
   constructor(clock: Clock, topicNameOf: (topicId: string) => string | undefined) {
     this.#topicNameOf = topicNameOf
@@ -111,12 +113,39 @@ export class ComingWrites implements Facts {
     }
   }
 
-  /** Returns the refused batches that may still come again: within this time, or later if their client backs off. */
-  awaitedRetries(withinMs: number): Refusal[] {
+  beginTest(): void {
+    this.#testSinceMs = this.#clock.monotonicMs()
+    this.#watchedSinceMs = undefined
+  }
+
+  /** Returns the last client id for each topic that clients have written to since `beginTest`. */
+  writersOfTest(): Map<string, string> {
+    const written = [...this.attempts].filter(([, { acceptedMs }]) => acceptedMs > this.#testSinceMs)
+    return new Map(written.map(([topic, { clientId }]) => [topic, clientId]))
+  }
+
+  /** To be called when a test begins to wait for the hits of a fault, and so not for the sends that they refuse. */
+  beginWatch(): void {
+    this.#watchedSinceMs ??= this.#clock.monotonicMs()
+  }
+
+  /** Returns the time of `beginWatch`, or else the present. */
+  endWatch(): number {
+    const sinceMs = this.#watchedSinceMs ?? this.#clock.monotonicMs()
+    this.#watchedSinceMs = undefined
+    return sinceMs
+  }
+
+  /**
+   * Returns the refused batches that may still come again: within this time, or later if their client backs off.
+   * @param watchedSinceMs a backoff counts only for later refusals. After an earlier one the test has usually seen its
+   *   send fail for good.
+   */
+  awaitedRetries(withinMs: number, watchedSinceMs: number): Refusal[] {
     const nowMs = this.#clock.monotonicMs()
-    return [...this.#refused.values()].filter(
-      ({ atMs, pauseMs }) => nowMs - atMs < Math.max(withinMs, Math.min(BACKOFF.factor * pauseMs, BACKOFF.maxMs)),
-    )
+    const backoffOf = ({ atMs, pauseMs }: Refusal): number =>
+      atMs < watchedSinceMs ? 0 : Math.min(BACKOFF.factor * pauseMs, BACKOFF.maxMs)
+    return [...this.#refused.values()].filter((one) => nowMs - one.atMs < Math.max(withinMs, backoffOf(one)))
   }
 
   /** Returns the id of a client that has connected within this time, and may be preparing its first write. */

@@ -10,7 +10,8 @@ const OPTIONS = ['topic', 'partition', 'clientId', 'times', 'probability', 'seed
 /** Throws for options that do not exist, and for options with which the fault could never match a request. */
 export function checkFaultOptions(api: string, effect: Effect, options: FaultOptions): void {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
-  if (unknown !== undefined) throw new TypeError(`a fault has no option ${unknown}: ${OPTIONS.join(', ')}`)
+  if (unknown !== undefined)
+    throw new TypeError(`a fault has no option ${unknown}; the options are ${OPTIONS.join(', ')}`)
   checkNumbers(options)
   for (const name of ['topic', 'clientId'] as const)
     if (typeof (options[name] ?? '') !== 'string') throw new TypeError(`${name} must be a string, got ${options[name]}`)

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import type { Timers } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
+import { noSuch } from '../../base/words.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 import { ActiveFault, type Wait } from './active-fault.ts'
 import { ClientPause } from './client-pause.ts'
@@ -82,8 +83,7 @@ export class InjectedFaults implements Faults {
 
   find(id: number): Fault {
     const fault = this.#known.get(id)
-    if (fault === undefined)
-      throw new RangeError(`there is no fault ${id}: ${[...this.#known.keys()].join(', ') || 'none was added'}`)
+    if (fault === undefined) throw new RangeError(noSuch('fault', id, this.#known.keys()))
     return fault
   }
 
@@ -193,7 +193,7 @@ function known(table: Readonly<Record<string, number>>, name: string, what: stri
     names.find((one) => one.toLowerCase() === nearest) ??
     (typed.length > 2 ? names.find((one) => one.toLowerCase().startsWith(typed)) : undefined)
   throw new TypeError(
-    `there is no ${what} ${name}${suggestion ? `; did you mean ${suggestion}?` : `: ${names.join(', ')}`}`,
+    `there is no ${what} ${name}${suggestion ? `; did you mean ${suggestion}?` : `; the ${what}s are ${names.join(', ')}`}`,
   )
 }
 

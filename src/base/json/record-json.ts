@@ -90,6 +90,19 @@ const RECORD_FIELDS = [
   ...['keyEncoding', 'valueEncoding', 'keySubject', 'valueSubject', 'keyMessage', 'valueMessage'],
 ]
 const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
+/** Beside these, whatever can be iterated, such as a Map, has its content outside its properties. */
+const OPAQUE = [
+  'ArrayBuffer',
+  'Blob',
+  'DataView',
+  'Error',
+  'File',
+  'RegExp',
+  'Response',
+  'WeakMap',
+  'WeakRef',
+  'WeakSet',
+]
 const MAX_PARTITION = 2 ** 31 - 1
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
 
@@ -198,6 +211,7 @@ function jsonText(json: unknown, field: string): string {
   const exact = (_: string, value: unknown) => {
     if (typeof value === 'bigint') throw refuse('a bigint')
     if (Number.isNaN(value)) throw refuse('NaN')
+    refuseOpaque(value, field)
     if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
     throw new RecordJsonError(
       `"${field}" has a number above 2^53, which would lose digits; write "${field}" as a string`,
@@ -206,8 +220,23 @@ function jsonText(json: unknown, field: string): string {
   try {
     return JSON.stringify(json, exact)
   } catch (error) {
+    if (/circular/.test((error as Error)?.message)) throw refuse('a circular reference')
     throw error instanceof RangeError ? new RecordJsonError(`"${field}" is nested too deeply`) : error
   }
+}
+
+/** Refuses an object of which JSON would keep nothing, since its content is not in its properties. */
+export function refuseOpaque(value: unknown, field: string): void {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return
+  if (typeof (value as PromiseLike<unknown>).then === 'function')
+    throw new RecordJsonError(`"${field}" has a promise: await it first`)
+  // Unlike `instanceof`, the tag is the same in each context of node:vm, as under Jest.
+  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const hasHiddenContent = Symbol.iterator in value || Symbol.asyncIterator in value || OPAQUE.includes(kind)
+  if (hasHiddenContent && kind !== 'String' && Object.keys(value).length === 0)
+    throw new RecordJsonError(
+      `"${field}" has ${/^[AEIO]/.test(kind) ? 'an' : 'a'} ${kind}, of which JSON keeps nothing: convert it first`,
+    )
 }
 
 function headersOf(json: unknown): RecordHeader[] {

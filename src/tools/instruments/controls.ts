@@ -126,6 +126,11 @@ export interface MessageWaitOptions extends WaitOptions {
 export interface GroupWaitOptions extends WaitOptions {
   /** The minimum number of members to wait for. The default is 1. */
   readonly members?: number
+  /**
+   * Declares the group as a service of the application. While it is gone, `waitForIdle` and `waitForNoLag` do not resolve,
+   * unless the test has called `expectStop`. The declaration lasts until `reset` or `restore`.
+   */
+  readonly service?: boolean
 }
 
 export interface LagWaitOptions extends WaitOptions {
@@ -139,7 +144,7 @@ export interface LagWaitOptions extends WaitOptions {
 export interface IdleWaitOptions extends WaitOptions {
   /**
    * The groups to wait for. Writes and transactions then count only in the topics that these groups read. The default
-   * is every group that has members, and each group named in `waitForGroup` that has left with unfinished work.
+   * is every group that has members. With an empty list, only the writes and transactions of all topics count.
    */
   readonly groups?: readonly string[] | undefined
   /** Topics whose lag, writes and transactions do not count, such as a heartbeat. */
@@ -265,6 +270,8 @@ export interface TestControls {
    * written next. A member that does not fetch is given 2 seconds. By default, it rejects after 10 seconds.
    */
   waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
+  /** Says that a group may leave or die. The waits then do not miss it, until a new member joins it. */
+  expectStop(groupId: string): Promise<void>
   /**
    * Waits until a group has consumed all records of its topics and committed its offsets, and resolves with those
    * offsets. By default it rejects after 10 seconds.
@@ -272,8 +279,8 @@ export interface TestControls {
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /**
    * Resolves when, at one moment, every group with members has committed all records of its topics, no transaction is
-   * open, and nothing has been written for a short time. A service that has left with a record that it has not committed
-   * is not idle, if `waitForGroup` has named its group. By default it rejects after 10 seconds.
+   * open, and nothing has been written for a short time. A group that `waitForGroup` has declared as a service must be
+   * running. By default it rejects after 10 seconds.
    */
   waitForIdle(options?: IdleWaitOptions): Promise<void>
   /**

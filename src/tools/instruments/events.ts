@@ -18,7 +18,7 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   checkOptionNames(selection, ['topic', 'groupId', 'clientId', 'kind', 'withTools'])
   const { topic, groupId, clientId, kind, withTools } = selection
   if (kind !== undefined && !EVENT_KINDS.includes(kind))
-    throw new TypeError(`there is no kind of event ${kind}: ${EVENT_KINDS.join(', ')}`)
+    throw new TypeError(`there is no kind of event ${kind}; the kinds are ${EVENT_KINDS.join(', ')}`)
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))
   return [...writesFirst(sinceClear(accountOf(journals)))]
     .filter((event) => (kind ?? event.kind) === event.kind && fits(event, { topics, groupIds, clientIds, withTools }))

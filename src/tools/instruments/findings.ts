@@ -95,6 +95,6 @@ function kindsToIgnore(options: FindingsOptions): readonly FindingKind[] {
   if (!Array.isArray(ignore)) throw new TypeError("ignore must be a list of kinds, such as ['idle-members']")
   for (const kind of ignore)
     if (!FINDING_KINDS.includes(kind))
-      throw new TypeError(`there is no kind of finding ${kind}: ${FINDING_KINDS.join(', ')}`)
+      throw new TypeError(`there is no kind of finding ${kind}; the kinds are ${FINDING_KINDS.join(', ')}`)
   return ignore
 }

@@ -10,6 +10,7 @@ import {
   missingInput,
   NO_COORDINATOR,
 } from './application/group-progress.ts'
+import { goneServices, goneText } from './application/services.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
 import { shareGroupDelay } from './share-groups.ts'
 
@@ -20,10 +21,12 @@ export async function waitForGroup(
   groupId: string,
   options: GroupWaitOptions = {},
 ): Promise<GroupState> {
-  checkOptionNames(options, ['timeoutMs', 'members'])
-  const { members = 1 } = options
+  checkOptionNames(options, ['timeoutMs', 'members', 'service'])
+  const { members = 1, service = false } = options
+  checkGroupId(groupId)
+  if (typeof service !== 'boolean') throw new TypeError(`service must be true or false, got ${service}`)
   const { view, known } = sources
-  known.name(groupId)
+  known.name(groupId, service)
   let last: GroupState = { groupId, state: 'Dead', members: [] }
   let cause: string | undefined
   let isAssigned = false
@@ -32,8 +35,12 @@ export async function waitForGroup(
     const { state, members: joined } = group ?? last
     last = { groupId, state, members: joined.map(({ memberId, clientId }) => ({ memberId, clientId })) }
     if (lacksCoordinator(view, group)) cause = NO_COORDINATOR
-    else if (joined.length === 0) cause = await (await GroupProgress.of(sources, groupId, group))?.absence()
-    else cause = missingInput(view, group) ?? (await shareGroupDelay(view, groupId))
+    else if (known.goneSince(groupId, group) !== undefined) {
+      const progress = await GroupProgress.of(sources, groupId, group)
+      cause =
+        (await (joined.length > 0 || known.isService(groupId) ? progress?.end() : progress?.absence())) ??
+        NO_COORDINATOR
+    } else cause = missingInput(view, group) ?? (await shareGroupDelay(view, groupId))
     isAssigned = state === 'Stable' && joined.length >= members && cause === undefined
     if (!isAssigned) return undefined
     cause = await missingPosition(view, positions, group!)
@@ -47,6 +54,16 @@ export async function waitForGroup(
     if (error instanceof WaitTimeout && isAssigned) return last
     throw error
   }
+}
+
+/** Excuses a group until a new member joins it. */
+export async function expectStop({ known }: GroupSources, groupId: string): Promise<void> {
+  checkGroupId(groupId)
+  known.expectStop(groupId)
+}
+
+function checkGroupId(groupId: unknown): void {
+  if (typeof groupId !== 'string') throw new TypeError(`a group id is a string, such as 'billing', got ${groupId}`)
 }
 
 /** The position of a share group is on the broker, and `shareGroupDelay` waits for it. */
@@ -76,6 +93,8 @@ export async function waitForNoLag(
   let offsets: CommittedOffset[] = []
   const obstacle = async (): Promise<Cause | undefined> => {
     if (view.hasEndingTransaction) return 'a transaction has not ended'
+    const [gone] = await goneServices(sources)
+    if (gone !== undefined) return goneText(gone)
     const progress = await GroupProgress.of(sources, groupId, await findGroup(view, groupId))
     if (progress === undefined) return NO_COORDINATOR
     const topics = options.topics ?? progress.topics

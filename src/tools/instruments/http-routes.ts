@@ -55,6 +55,8 @@ const MAX_RECORDS_BYTES = 32 * 1024 * 1024
 
 const TIMEOUT = optional('integer', 'Milliseconds to wait; default 10,000.')
 
+const namesIn = (text: string | undefined): string[] | undefined => (text === '' ? [] : text?.split(','))
+
 const FAULT_FIELDS = {
   api: required('string', 'Name of the API, such as Produce.'),
   error: optional('string', 'Error to answer with, such as NOT_ENOUGH_REPLICAS.'),
@@ -282,9 +284,24 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     method: 'GET',
     path: '/groups/{group}',
     doc: 'Returns a group when all its members have their partitions and their positions.',
-    fields: { members: optional('integer', 'Number of members to wait for; default 1.'), timeoutMs: TIMEOUT },
+    fields: {
+      members: optional('integer', 'Number of members to wait for; default 1.'),
+      service: optional('boolean', 'Declares the group as a service: later waits fail while it is gone.'),
+      timeoutMs: TIMEOUT,
+    },
     returns: ref('Group'),
     run: ({ controls }, options, { group }) => controls.waitForGroup(group, options),
+  }),
+  command({
+    command: 'expect-stop',
+    method: 'POST',
+    path: '/groups/{group}/expect-stop',
+    doc: 'Lets a group leave or die without failing a wait, until a new member joins it.',
+    returns: ref('Nothing'),
+    run: async ({ controls }, _input, { group }) => {
+      await controls.expectStop(group)
+      return {}
+    },
   }),
   command({
     command: 'wait-for-no-lag',
@@ -305,17 +322,14 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     path: '/idle',
     doc: 'Returns when all groups have committed all records, no transaction is open, and nothing is being written.',
     fields: {
-      groups: optional(
-        'string',
-        'Groups, separated by commas; default: all that have members, or have left work unfinished.',
-      ),
+      groups: optional('string', 'Groups, separated by commas, or empty for none; default: all that have members.'),
       ignoreTopics: optional('string', 'Topics whose lag and writes do not count, separated by commas.'),
       quietMs: optional('integer', 'Milliseconds without writes after the last commit; default 100.'),
       timeoutMs: TIMEOUT,
     },
     returns: ref('Nothing'),
     run: async ({ controls }, { groups, ignoreTopics, ...wait }) => {
-      await controls.waitForIdle({ ...wait, ignoreTopics: ignoreTopics?.split(','), groups: groups?.split(',') })
+      await controls.waitForIdle({ ...wait, ignoreTopics: namesIn(ignoreTopics), groups: namesIn(groups) })
       return {}
     },
   }),

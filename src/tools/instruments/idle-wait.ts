@@ -7,6 +7,7 @@ import { type Cause, checkNames, checkOptionNames, type Subject, wordsOf } from 
 import { judgeDepartures } from './application/departed-groups.ts'
 import { GroupProgress, type GroupSources, NO_COORDINATOR } from './application/group-progress.ts'
 import type { Checked, IdleWarnings } from './application/idle-warnings.ts'
+import { goneServices, goneText } from './application/services.ts'
 import type { IdleWaitOptions } from './controls.ts'
 import { heldBack } from './message-waits.ts'
 
@@ -41,13 +42,11 @@ export interface IdleSources extends GroupSources {
 export async function waitForIdle(sources: IdleSources, options: IdleWaitOptions = {}): Promise<void> {
   checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', 'timeoutMs'])
   const { groups, ignoreTopics = [], quietMs = DEFAULT_QUIET_MS } = options
-  checkNames('groups', groups, 'billing')
-  if (!Array.isArray(ignoreTopics) || ignoreTopics.length > 0) checkNames('ignoreTopics', ignoreTopics, 'heartbeats')
+  checkNames('groups', groups, 'billing', { mayBeEmpty: true })
+  checkNames('ignoreTopics', ignoreTopics, 'heartbeats', { mayBeEmpty: true })
   if (!(Number.isFinite(quietMs) && quietMs >= 0))
     throw new RangeError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
-  const { view, known, warnings } = sources
-  if (groups === undefined) known.markResidents()
-  for (const groupId of groups ?? []) known.name(groupId).isResident = true
+  const { view, warnings } = sources
   const wait = new IdleWait(sources, groups, new Set(ignoreTopics), quietMs)
   await view.waits.untilNo(
     () => wait.look(),
@@ -68,7 +67,11 @@ class IdleWait {
   subject: Subject | undefined
   checked: Checked | undefined
   readonly #sources: IdleSources
+  /** The option `groups`. */
+  readonly #groupIds: readonly string[] | undefined
+  /** The groups whose topics alone count. Undefined if all topics do. */
   readonly #named: readonly string[] | undefined
+  readonly #watchedSinceMs: number
   readonly #ignored: ReadonlySet<string>
   readonly #quietMs: number
   readonly #attemptsBefore: ReadonlyMap<string, Attempts>
@@ -78,12 +81,14 @@ class IdleWait {
 
   constructor(
     sources: IdleSources,
-    named: readonly string[] | undefined,
+    groupIds: readonly string[] | undefined,
     ignored: ReadonlySet<string>,
     quietMs: number,
   ) {
     this.#sources = sources
-    this.#named = named
+    this.#groupIds = groupIds
+    this.#named = groupIds?.length ? groupIds : undefined
+    this.#watchedSinceMs = sources.coming.endWatch()
     this.#ignored = ignored
     this.#quietMs = quietMs
     this.#attemptsBefore = new Map(sources.coming.attempts)
@@ -119,14 +124,15 @@ class IdleWait {
   readonly #counts = (topic: string): boolean => !this.#ignored.has(topic)
 
   async #checkGroups(): Promise<Checked | Unfinished> {
-    const { view, warnings } = this.#sources
-    const [named, ignored, seen] = [this.#named, this.#ignored, this.#seen]
+    const { view } = this.#sources
+    const [named, ignored, seen] = [this.#groupIds, this.#ignored, this.#seen]
     const missing = missingCoordinator(view)
     if (missing !== undefined) return { cause: missing }
+    const [gone] = await goneServices(this.#sources)
+    if (gone !== undefined) return { cause: goneText(gone), subject: { groupId: gone.groupId } }
     const running = await groupsWithMembers(view)
     const groupIds = named ?? running
     if (groupIds === undefined) return { cause: 'a coordinator is loading its groups' }
-    for (const groupId of groupIds) seen.add(groupId)
     const groups = new Map<string, readonly string[]>()
     for (const groupId of groupIds) {
       const topics = await this.#finishedTopics(groupId)
@@ -137,14 +143,16 @@ class IdleWait {
       return { groups, ignored, doubts: [], omits: running?.every((id) => seen.has(id)) ? 'producers' : 'groups' }
     const counts = (groupId: string, topic: string): boolean =>
       this.#counts(topic) && !groups.get(groupId)?.includes(topic)
-    const doubts = await judgeDepartures(this.#sources, { counts, seen, isWrittenByTest: warnings.isWrittenByTest })
+    const doubts = await judgeDepartures(this.#sources, { counts, seen })
     return Array.isArray(doubts) ? { groups, ignored, doubts, omits: 'nothing' } : behind(doubts.groupId, doubts.cause)
   }
 
   /** Returns the topics of a group, or what it has not finished. */
   async #finishedTopics(groupId: string): Promise<string[] | Cause> {
-    const { view } = this.#sources
+    const { view, known } = this.#sources
     const group = await findGroup(view, groupId)
+    if (this.#named === undefined && known.isLeftBehind(groupId, group)) return []
+    this.#seen.add(groupId)
     // Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet.
     if (group?.state === 'Stable' && !group.topics.some((name) => view.findTopic(name))) return []
     const progress = await GroupProgress.of(this.#sources, groupId, group)
@@ -174,7 +182,7 @@ class IdleWait {
     const isOfService = (clientId: string): boolean =>
       this.#named?.some((id) => known.inputsOf(id).some(({ client }) => client.clientId === clientId)) ?? true
     const refused = coming
-      .awaitedRetries(RETRY_FACTOR * startMs)
+      .awaitedRetries(RETRY_FACTOR * startMs, this.#watchedSinceMs)
       .find(({ topic, clientId }) => topics.has(topic) || (this.#counts(topic) && isOfService(clientId)))
     if (refused !== undefined)
       return `client ${refused.clientId} may retry its write to ${refused.topic}, which failed with ${refused.error}`

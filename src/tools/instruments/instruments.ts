@@ -22,16 +22,18 @@ import {
 } from '../local-cluster/readiness.ts'
 import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
-import { goneServices } from './application/departed-groups.ts'
+import type { GroupSources } from './application/group-progress.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'
 import { KnownGroups } from './application/known-groups.ts'
+import { goneLines, goneServices } from './application/services.ts'
+import { withCallSite, withCallSites } from './call-site.ts'
 import type { HttpChaos } from './chaos-routes.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type { ClearOptions, ResetOptions, RunningNode, TestControls } from './controls.ts'
-import { waitForGroup, waitForNoLag } from './group-waits.ts'
+import { expectStop, waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
 import { waitForIdle } from './idle-wait.ts'
-import { messagePages, messagesOf, waitForMessages } from './message-waits.ts'
+import { type MessageSources, messagePages, messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { waitForPartition } from './partition-waits.ts'
 import { Snapshots } from './snapshots.ts'
@@ -85,6 +87,7 @@ export class Instruments {
   readonly #comingWrites: ComingWrites
   readonly #known: KnownGroups
   readonly #idleWarnings: IdleWarnings
+  readonly #sources: GroupSources & MessageSources
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
@@ -107,25 +110,22 @@ export class Instruments {
     this.#cleared = new ClearedOffsets(this.#view)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
-      wait: (hit, progress, waitOptions) => {
+      wait: withCallSite((hit, progress, waitOptions) => {
         checkOptionNames(waitOptions, ['timeoutMs'])
+        this.#comingWrites.beginWatch()
         return waits.for(hit, progress, waitOptions)
-      },
+      }),
     })
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
+    const { journals, requestLog: requests } = this.#activity
+    this.#sources = { view: this.#view, known: this.#known, coming: this.#comingWrites, journals, requests }
     waits.historyOf = async (subject) => [
-      ...('topic' in subject ? goneServices(this.#known, subject.topic) : []),
+      ...('topic' in subject ? await goneLines(this.#sources, subject.topic) : []),
       ...(await this.#activity.historyOf(subject)),
     ]
-    this.observed = {
-      view: this.#view,
-      system,
-      requests: this.#activity.requestLog,
-      journals: this.#activity.journals,
-      recording: undefined,
-    }
-    this.controls = this.#createControls()
+    this.observed = { view: this.#view, system, requests, journals, recording: undefined }
+    this.controls = withCallSites(this.#createControls())
   }
 
   /**
@@ -140,7 +140,7 @@ export class Instruments {
     if (this.#positions.forgetFetches()) for (const { broker } of this.#view.nodes()) broker?.witness.retell()
     const context: Controlled = {
       controls: this.controls,
-      messagePages: (...args) => messagePages(this.#view, this.#activity.requestLog, ...args),
+      messagePages: (...args) => messagePages(this.#sources, ...args),
       members: this.#options.members,
       chaos: this.#options.chaos?.controls,
     }
@@ -195,7 +195,7 @@ export class Instruments {
     const { clock } = this.#system
     const snapshots = new Snapshots(view, this.#shift)
     const warnings = this.#idleWarnings
-    const sources = { view, known: this.#known, journals: this.#activity.journals }
+    const sources = this.#sources
     return {
       faults: this.#faults,
       clock: testClock(view, this.#options.logger, {
@@ -216,13 +216,15 @@ export class Instruments {
         warnings.expectWrites()
         const written = await produce(view, name, records, clock.wallMs(), this.#wallMs)
         warnings.testWrote(name)
+        this.#known.testWrote(name)
         return written
       },
       messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
-        waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
+        waitForMessages(sources, topic, goal, options)) as TestControls['waitForMessages'],
       waitForGroup: (...args) => waitForGroup(sources, this.#positions, ...args),
-      waitForIdle: (options = {}) => waitForIdle({ ...sources, clock, coming: this.#comingWrites, warnings }, options),
+      expectStop: (groupId) => expectStop(sources, groupId),
+      waitForIdle: (options = {}) => waitForIdle({ ...sources, clock, warnings }, options),
       waitForNoLag: (...args) => waitForNoLag(sources, ...args),
       waitForPartition: (...args) => waitForPartition(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),
@@ -253,10 +255,17 @@ export class Instruments {
   async #clear(options: ClearOptions): Promise<void> {
     const topics = topicsToClear(this.#view, options)
     await this.#endDisruptions()
+    // This notes the last record of each service that is gone, while the log has it.
+    await goneServices(this.#sources)
     await this.#cleared.clear(topics, options)
     this.#activity.beginAfter('clear')
-    this.#known.markResidents()
+    this.#known.cleared(topics.map(({ name }) => name))
+    this.#beginTest()
+  }
+
+  #beginTest(): void {
     this.#idleWarnings.beginTest()
+    this.#comingWrites.beginTest()
   }
 
   async #reset(withNodes: boolean): Promise<void> {
@@ -288,7 +297,7 @@ export class Instruments {
         const { aheadMs } = this.#shift
         await replace().finally(() => {
           this.#known.reset()
-          this.#idleWarnings.beginTest()
+          this.#beginTest()
           this.#idleWarnings.expectWrites()
           if (this.#shift.aheadMs < aheadMs) this.#activity.clockSetBack()
         })

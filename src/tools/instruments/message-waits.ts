@@ -1,8 +1,11 @@
+import type { ComingWrites } from '../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type ClusterView, withRefusal } from '../local-cluster/cluster-view.ts'
 import { codecOf, decodedMessages } from '../local-cluster/framed-records.ts'
 import { checkOptionNames } from '../local-cluster/waits.ts'
+import type { KnownGroups } from './application/known-groups.ts'
+import { readElsewhere, writtenElsewhere } from './application/misdirected.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from './controls.ts'
 import { committedPages, countCommitted } from './messages.ts'
 
@@ -11,6 +14,14 @@ import { committedPages, countCommitted } from './messages.ts'
  * few replicas are running.
  */
 const HIGH_WATERMARK_MS = 2000
+
+/** What a wait for records knows of the clients, to explain why the records are missing. */
+export interface MessageSources {
+  readonly view: ClusterView
+  readonly requests: RequestLog
+  readonly coming: ComingWrites
+  readonly known: KnownGroups
+}
 
 /** Returns all committed records of a topic. */
 export async function messagesOf(
@@ -42,22 +53,23 @@ export type MessagePages = () => AsyncIterable<readonly StoredMessage[]>
  * time.
  */
 export async function messagePages(
-  view: ClusterView,
-  requests: RequestLog,
+  sources: MessageSources,
   topic: string,
   { count, decode, ...wait }: MessageWaitOptions & { readonly decode: boolean },
 ): Promise<MessagePages> {
+  const { view } = sources
   if (decode) await codecOf(view, 'decoding')
   const partitions = await (count === undefined
     ? currentPartitions(view, topic)
-    : waitForCount(view, requests, topic, count, wait))
+    : waitForCount(sources, topic, count, wait))
   return async function* () {
     for await (const page of committedPages(partitions))
       yield decode ? ((await decodedMessages(view, page)) as StoredMessage[]) : page
   }
 }
 
-function waitForCount(view: ClusterView, requests: RequestLog, topic: string, count: number, options: WaitOptions) {
+function waitForCount(sources: MessageSources, topic: string, count: number, options: WaitOptions) {
+  const { view } = sources
   const reader = new TopicReader(view, topic, (partitions) => countCommitted(partitions, count))
   let found = 0
   const look = async () => {
@@ -66,7 +78,7 @@ function waitForCount(view: ClusterView, requests: RequestLog, topic: string, co
     return found >= count && !isEnding && reader.hasLeaders ? reader.partitions : undefined
   }
   const state = () => `topic ${topic} has ${found} of ${count} records`
-  return view.waits.until(look, () => [state(), reader.cause(requests, found)], options, { topic })
+  return view.waits.until(look, () => [state(), reader.cause(sources, found)], options, { topic })
 }
 
 /**
@@ -84,12 +96,12 @@ async function read(view: ClusterView, partitions: readonly Partition[], { decod
  * `goal` is a predicate, resolves with the matching records.
  */
 export async function waitForMessages(
-  view: ClusterView,
-  requests: RequestLog,
+  sources: MessageSources,
   topic: string,
   goal: number | MessageTest,
   options: MessageWaitOptions & Partial<DecodeOptions> = {},
 ): Promise<StoredMessage[]> {
+  const { view } = sources
   const isTest = typeof goal === 'function'
   checkOptionNames(options, isTest ? ['timeoutMs', 'count', 'decode'] : ['timeoutMs', 'decode'])
   const count = isTest ? (options.count ?? 1) : goal
@@ -106,7 +118,7 @@ export async function waitForMessages(
   }
   const state = () =>
     `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
-  return view.waits.until(look, () => [state(), reader.cause(requests, all.length)], options, { topic })
+  return view.waits.until(look, () => [state(), reader.cause(sources, all.length)], options, { topic })
 }
 
 function passes(test: MessageTest, message: StoredMessage): boolean {
@@ -146,8 +158,13 @@ class TopicReader<Result> {
   }
 
   /** Returns the likely reason why the topic has only `found` records. */
-  cause(requests: RequestLog, found: number): string | undefined {
-    const cause = this.#obstacle ?? refusedProduce(requests) ?? (found === 0 ? noProduce(requests) : undefined)
+  cause({ requests, coming, known }: MessageSources, found: number): string | undefined {
+    const cause =
+      this.#obstacle ??
+      refusedProduce(requests) ??
+      known.topicsOfTest.map((input) => readElsewhere(known, input)).find(Boolean) ??
+      writtenElsewhere(coming, this.#topic) ??
+      (found === 0 ? noProduce(requests) : undefined)
     return withRefusal(this.#view, cause)
   }
 

@@ -1,6 +1,7 @@
 import { BatchView } from '../../../protocol/records/batch.ts'
 import type { ClockShift } from '../../base/adjustable-time.ts'
 import type { Offset } from '../../base/brand.ts'
+import { noSuch } from '../../base/words.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type CommittedOffset, commitOffsets } from '../client/group-offsets.ts'
@@ -109,7 +110,7 @@ export class Snapshots {
   /** @throws RangeError that lists the existing snapshots */
   ensureExists(name: string): void {
     if (this.#known.has(name)) return
-    throw new RangeError(`there is no snapshot ${name}: ${[...this.#known.keys()].join(', ') || 'none was taken'}`)
+    throw new RangeError(noSuch('snapshot', name, this.#known.keys()))
   }
 
   /** Replaces all topics and groups by those of a snapshot. */

@@ -5,6 +5,7 @@ import { isCompacted } from '../../log/topic-config.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import { type ClusterView, transactionsOf } from '../local-cluster/cluster-view.ts'
 import { checkOptionNames, DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
+import { withCallSite } from './call-site.ts'
 import type { TestClock } from './controls.ts'
 
 /**
@@ -24,7 +25,7 @@ export function testClock(view: ClusterView, warnings: Logger, time: SettableTim
     get now() {
       return new Date(time.wallMs())
     },
-    async advance(duration, options = {}) {
+    advance: withCallSite(async (duration, options = {}) => {
       checkOptionNames(options, ['keepSessions'])
       const ms = millisecondsOf(duration)
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
@@ -36,7 +37,7 @@ export function testClock(view: ClusterView, warnings: Logger, time: SettableTim
       for (const left of [ofIsrs, ofLogs]) if (left) warnings.warn(`the clock has advanced, but ${left}`)
       await Promise.all(view.nodes().map(cleanLogs))
       if (view.brokers.some(({ tiering }) => tiering !== undefined)) await applyTiering(view)
-    },
+    }),
   }
 }
 

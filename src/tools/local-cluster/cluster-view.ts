@@ -101,7 +101,7 @@ export class ClusterView {
   topic(name: string): TopicImage {
     const topic = this.findTopic(name)
     if (topic !== undefined) return topic
-    throw new RangeError(`there is no topic ${name}: ${this.#topicNames.join(', ') || 'there are none'}`)
+    throw new RangeError(this.describeMissing(name))
   }
 
   /** Returns the error message for an unknown topic, with a "did you mean" hint or a list of the existing topics. */

@@ -3,7 +3,7 @@
 
 import { types } from 'node:util'
 import type { PlacedRecord } from '../../base/json/record-file.ts'
-import { fromRecordJson, RecordJsonError } from '../../base/json/record-json.ts'
+import { fromRecordJson, RecordJsonError, refuseOpaque } from '../../base/json/record-json.ts'
 import { isObject } from '../../base/json/value.ts'
 import type { StoredMessage } from './types.ts'
 
@@ -21,7 +21,8 @@ const BYTES_PER_WEIGHT = 64
 /** Returns `records` if it is an array, and otherwise throws a TypeError. */
 export function listOfRecords(records: unknown, source: string): readonly unknown[] {
   if (Array.isArray(records)) return records
-  throw new TypeError(`${source} needs a list of records, such as [{ key: 'a', value: 'b' }]`)
+  const hint = types.isPromise(records) ? ', and got a promise: await it first' : ''
+  throw new TypeError(`${source} needs a list of records, such as [{ key: 'a', value: 'b' }]${hint}`)
 }
 
 /**
@@ -72,8 +73,10 @@ function checkedRecord(record: unknown, place: string): PlacedRecord {
 function asJson(record: unknown): unknown {
   if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record)
   if (!isObject(record)) return record
+  refuseOpaque(record, 'record')
   const { bytes, ...fields } = record as Record<string, unknown> & Partial<Pick<StoredMessage, 'bytes'>>
   const { key, value, headers, timestamp } = { ...fields, ...bytes } as Record<string, unknown>
+  refuseOpaque(headers, 'headers')
   const listed = isObject(headers)
     ? Object.entries(headers).flatMap(([name, values]) => [values].flat().map((one) => ({ key: name, value: one })))
     : headers

@@ -1,6 +1,7 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Timers } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
+import { noSuch } from '../../base/words.ts'
 import type { WaitOptions } from './types.ts'
 
 /** The error that a method such as `waitForMessages` rejects with when it times out. */
@@ -13,13 +14,13 @@ export function checkOptionNames(options: object, known: readonly string[]): voi
   if (options === null || typeof options === 'string' || (Array.isArray(options) && options.length > 0))
     throw new TypeError(`the options are an object with any of ${known.join(', ')}`)
   const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known.join(', ')}`)
+  if (unknown !== undefined) throw new TypeError(noSuch('option', unknown, known))
 }
 
 /** Refuses an option that is given, but is no list of names. */
-export function checkNames(option: string, names: unknown, example: string): void {
+export function checkNames(option: string, names: unknown, example: string, { mayBeEmpty = false } = {}): void {
   if (names === undefined) return
-  if (!(Array.isArray(names) && names.length > 0 && names.every((name) => typeof name === 'string')))
+  if (!(Array.isArray(names) && (mayBeEmpty || names.length > 0) && names.every((name) => typeof name === 'string')))
     throw new TypeError(`${option} must be a list of names, such as ['${example}']`)
 }
 

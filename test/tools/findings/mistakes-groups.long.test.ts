@@ -143,7 +143,9 @@ t.test('a group that keeps failing at a record is reported as stuck, until it ge
   t.match(await onlyFinding(t, broker), { kind: 'group-stuck', summary: /billing is stuck at offset 1 of orders-0\./ })
   t.same(await broker.findings({ ignore: ['group-stuck'] }), [])
   t.match(await broker.findings({ ignore: ['idle-members'] }), [{ kind: 'group-stuck' }])
-  await t.rejects(broker.findings({ ignored: [] } as never), { message: 'there is no option ignored: ignore' })
+  await t.rejects(broker.findings({ ignored: [] } as never), {
+    message: 'there is no option ignored; the options are ignore',
+  })
   await t.rejects(broker.findings({ ignore: ['stuck'] } as never), {
     message: /no kind of finding stuck: .*group-stuck/,
   })

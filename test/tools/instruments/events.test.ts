@@ -20,8 +20,14 @@ t.test('a test gets the events of its broker, and a wait that times out ends wit
   const writes = await broker.activity.events({ topic: 'orders', kind: 'wrote' })
   t.match(writes, { length: 1, 0: { text: 'odradek wrote 2 records to orders-0, offsets 0 to 1', start: 0, end: 2 } })
   t.same(await broker.activity.events({ clientId: 'other' }), [])
-  await t.rejects(broker.activity.events({ group: 'billing' } as never), /there is no option group: topic, groupId/)
-  await t.rejects(broker.activity.events({ kind: 'write' as never }), /there is no kind of event write: .*wrote/)
+  await t.rejects(
+    broker.activity.events({ group: 'billing' } as never),
+    /there is no option group; the options are topic, groupId/,
+  )
+  await t.rejects(
+    broker.activity.events({ kind: 'write' as never }),
+    /there is no kind of event write; the kinds are .*wrote/,
+  )
 
   const get = (query: string) => fetch(`${broker.controlsUrl}/events?${query}`)
   t.same([(await get('withTools=true')).status, (await get('withTools=yes')).status], [200, 400])

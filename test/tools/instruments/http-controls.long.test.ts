@@ -74,7 +74,10 @@ t.test('the HTTP control API refuses an invalid request with a message that says
     t.match(await ask(...request), { status, json: { error } }, String(error))
   await refused(400, 'there is no API produce; did you mean Produce?', 'POST /faults', { api: 'produce', delayMs: 1 })
   await refused(400, /^a fault is one of three: an error, /, 'POST /faults', { api: 'Produce' })
-  await refused(400, /^there is no field topics: api, error, /, 'POST /faults', { api: 'Produce', topics: 'x' })
+  await refused(400, /^there is no field topics; the fields are api, error, /, 'POST /faults', {
+    api: 'Produce',
+    topics: 'x',
+  })
   await refused(400, 'the field api is missing', 'POST /faults', {})
   await refused(400, 'times must be a whole number, 0 or more', 'POST /faults', {
     api: 'Produce',
@@ -84,12 +87,12 @@ t.test('the HTTP control API refuses an invalid request with a message that says
   await refused(400, 'the body must be a JSON object', 'POST /clock', '[1]')
   await refused(400, /^the body must be a JSON object: /, 'POST /clock', '{')
   await refused(413, 'a request has at most 65536 bytes', 'POST /clock', ' '.repeat(70_000))
-  await refused(400, 'there is no parameter n: count, timeoutMs', 'GET /topics/orders/messages?n=1')
+  await refused(400, 'there is no parameter n; the parameters are count, timeoutMs', 'GET /topics/orders/messages?n=1')
   await refused(400, 'count must be a whole number', 'GET /topics/orders/messages?count=many')
-  await refused(400, 'there is no topic nope: orders', 'GET /topics/nope/messages')
+  await refused(400, 'there is no topic nope; the topics are orders', 'GET /topics/nope/messages')
   await refused(400, 'there is no kind of finding stuck', 'GET /findings?ignore=idle-members,stuck')
   await refused(400, 'URI malformed', 'GET /topics/%ff/messages')
-  await refused(400, 'there is no fault 9: none was added', 'GET /faults/9')
+  await refused(400, 'there is no fault 9; there are no faults', 'GET /faults/9')
   await refused(405, '/clock supports GET and POST', 'DELETE /clock')
 })
 
@@ -112,8 +115,11 @@ t.test('a control request with a harmful value, such as a negative clock advance
   )
   t.equal(await errorOf('DELETE /faults/first'), 'id must be a whole number, 0 or more')
   t.equal(await errorOf('GET /requests?api=produce'), 'there is no API produce; did you mean Produce?')
-  t.match(await errorOf('GET /topics/%3Cb%3E/messages'), 'there is no topic <b>: orders')
-  t.match(await errorOf('POST /topics/nope/leader', { partition: 0, nodeId: 1 }), 'there is no topic nope: orders')
+  t.match(await errorOf('GET /topics/%3Cb%3E/messages'), 'there is no topic <b>; the topics are orders')
+  t.match(
+    await errorOf('POST /topics/nope/leader', { partition: 0, nodeId: 1 }),
+    'there is no topic nope; the topics are orders',
+  )
   t.match(await errorOf('POST /topics/orders/leader', { partition: 9, nodeId: 1 }), /orders-9: orders has 0$/)
   const missing = await fetch(`http://${at}/nope`)
   t.equal(missing.headers.get('content-type'), 'text/plain')
@@ -179,7 +185,7 @@ t.test('the command odradek control offers the operations of the HTTP control AP
   t.same(await control('messages', 'orders'), [])
   t.same(await control('restore', 'one/two'), {})
   t.match(await control('messages', 'orders'), [{ value: 'a' }])
-  t.equal(await control('restore', 'other'), 'odradek: there is no snapshot other: one/two\n')
+  t.equal(await control('restore', 'other'), 'odradek: there is no snapshot other; the snapshots are one/two\n')
   t.equal(
     await control('move-leader', 'orders', '0', '7'),
     'odradek: orders-0 has its replicas on the nodes 1, not on 7\n',

@@ -112,10 +112,10 @@ t.test(
     })
     // @ts-expect-error
     t.throws(() => faults.error('Produce', 'BROKEN_CHAIR'), {
-      message: /^there is no error BROKEN_CHAIR: UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
+      message: /^there is no error BROKEN_CHAIR; the errors are UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
     })
     t.throws(() => faults.delay('Produce', 1, { topics: 'x' } as never), {
-      message: /^a fault has no option topics: topic/,
+      message: /^a fault has no option topics; the options are topic/,
     })
     t.throws(() => faults.delay('Fetch', 10, { partition: 1 }), { message: 'a fault for a partition needs its topic' })
     await t.rejects(clock.advance('a week'), { message: /such as 90s, 2h or 7d; got a week$/ })
@@ -170,10 +170,10 @@ t.test(
       message: 'topic orders has 2 of 3 records after 20 ms',
     })
     await t.rejects(broker.waitForGroup('readers', { timeout: 1 } as never), {
-      message: 'there is no option timeout: timeoutMs, members',
+      message: 'there is no option timeout; the options are timeoutMs, members, service',
     })
     await t.rejects(broker.waitForMessages('orders', undefined as never), { message: /needs a number of records/ })
-    await t.rejects(broker.messages('nope'), { message: 'there is no topic nope: orders' })
+    await t.rejects(broker.messages('nope'), { message: 'there is no topic nope; the topics are orders' })
   },
 )
 
@@ -241,7 +241,7 @@ t.test(
       const [sent] = await send('next')
       t.equal(sent!.baseOffset, '3')
     }
-    await t.rejects(broker.restore('else'), { message: 'there is no snapshot else: filled' })
+    await t.rejects(broker.restore('else'), { message: 'there is no snapshot else; the snapshots are filled' })
   },
 )
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { ConfigError, startBroker } from '../../../src/index.ts'
 import { start, valuesOf } from './setup.ts'
@@ -111,4 +112,45 @@ t.test('concurrent produce() calls append their records in call order, even if o
   t.strictSame(await broker.produce('orders', ['c']), [{ partition: 0, offset: 5000 }])
   t.strictSame((await long).at(-1), { partition: 0, offset: 4999 })
   await failing
+})
+
+t.test('a value whose content JSON would drop is refused, wherever it stands', async (t) => {
+  const { broker } = await start(t, { orders: 1 })
+  const circle: Record<string, unknown> = {}
+  circle.self = circle
+  for (const [record, message] of [
+    [{ value: Promise.resolve({ cents: 5 }) }, /record 1: "value" has a promise: await it first$/],
+    [{ value: { order: Promise.resolve() } }, /"value" has a promise/],
+    [Promise.resolve({ value: 'a' }), /"record" has a promise/],
+    [{ value: new Map([['a', 1]]) }, /"value" has a Map, of which JSON keeps nothing/],
+    [{ key: [new Set([1])], value: 'a' }, /"key" has a Set/],
+    [{ value: { cause: new Error('a') } }, /"value" has an Error/],
+    [{ value: [1].values() }, /"value" has an Array Iterator/],
+    [{ value: runInNewContext('new Map([[1, 2]])') }, /"value" has a Map/],
+    [{ value: 'a', headers: new Map([['a', 'b']]) }, /"headers" has a Map/],
+    [{ value: 'a', headers: new Headers({ a: 'b' }) }, /"headers" has a Headers/],
+    [{ value: 'a', headers: { a: Promise.resolve('b') } }, /"headers\[0\].value" has a promise/],
+    [{ value: circle }, /"value" has a circular reference/],
+  ] as const)
+    await t.rejects(broker.produce('orders', [record as never]), { name: 'TypeError', message })
+  await t.rejects(broker.produce('orders', Promise.resolve([]) as never), /got a promise: await it first/)
+
+  class Empty {}
+  const healthy = [
+    {},
+    [],
+    new Empty(),
+    new Date(0),
+    { url: new URL('http://a/') },
+    JSON.parse('{"then":"later"}'),
+    Object.create(null),
+  ]
+  await broker.produce(
+    'orders',
+    healthy.map((value) => ({ value })),
+  )
+  t.same(
+    (await broker.messages('orders')).map(({ value }) => value),
+    healthy.map((value) => JSON.stringify(value)),
+  )
 })

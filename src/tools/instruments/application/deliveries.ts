@@ -37,3 +37,9 @@ export function deliveriesOf(journals: Journals, groupId: string, topic: string)
   )
   return { received, starts, isWhole: !lacksTraffic && !hasForgotten }
 }
+
+/** Returns the last records that were sent to a reader that may be of the group. */
+export const lastDeliveryOf = (journals: Journals, groupId: string): ClusterEvent<'received'> | undefined =>
+  accountOf(journals.read()).findLast(
+    (event): event is ClusterEvent<'received'> => event.kind === 'received' && event.groupIds.includes(groupId),
+  )

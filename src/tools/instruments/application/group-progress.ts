@@ -13,6 +13,7 @@ import type { Input, KnownGroups } from './known-groups.ts'
 import { describeRecord, firstUnread, type Unread, unreadFrom } from './unread.ts'
 
 export const NO_COORDINATOR = 'it has no coordinator'
+const NOT_BACK = 'and has not come back: see the log of the service'
 /** A client fetches a record once more after a pause or a rebalance. */
 const USUAL_DELIVERIES = 2
 
@@ -34,6 +35,8 @@ export function missingInput(view: ClusterView, group: GroupInfo | undefined): s
 }
 
 export const leftWith = (record: string): string => `it left with ${record} received and not committed`
+
+export const ifStopped = (groupId: string): string => `If the test expects that, call expectStop for ${groupId}`
 
 /** How far one group has come, at one look of a wait. */
 export class GroupProgress {
@@ -76,11 +79,11 @@ export class GroupProgress {
 
   /** The topics that it had, and that none of its members reads any more. */
   get formerInputs(): Input[] {
-    if (this.#isRebalancing) return []
-    const current = new Set(this.#group?.members.flatMap(({ topics }) => topics))
-    return this.#sources.known
-      .inputsOf(this.#groupId)
-      .filter(({ topic }) => !current.has(topic) && !this.#isOwnChangelog(topic))
+    const { known } = this.#sources
+    const isLeftBehind = known.isLeftBehind(this.#groupId, this.#group)
+    if (this.#isRebalancing && !isLeftBehind) return []
+    const current = new Set(isLeftBehind ? [] : this.#group?.members.flatMap(({ topics }) => topics))
+    return known.inputsOf(this.#groupId).filter(({ topic }) => !current.has(topic) && !this.#isOwnChangelog(topic))
   }
 
   /** Says why the group's topics are not known, if they are not. */
@@ -140,24 +143,40 @@ export class GroupProgress {
     )
   }
 
-  /** Names the work that the group has left unfinished in its former topics, or that has waited for it since. */
+  /** Names the work that the group has left unfinished in its former topics. */
   async crash(inputs: readonly Input[]): Promise<string | undefined> {
     for (const input of inputs) {
-      const { departure } = input
       const record = await this.unfinished(input)
       if (typeof record === 'string') return record
-      if (record === undefined) continue
-      departure.unfinished ??= describeRecord(record)
-      return `${leftWith(departure.unfinished)}, and has not come back: see the log of the service`
-    }
-    const earlier = this.#sources.known.inputsOf(this.#groupId).find(({ departure }) => departure.unfinished)
-      ?.departure.unfinished
-    for (const { topic } of earlier === undefined ? [] : inputs) {
-      const unread = await this.unread(topic)
-      if (typeof unread === 'string') return unread
-      if (unread) return `it is still gone since ${leftWith(earlier!)}, and ${describeRecord(unread)} waits for it`
+      if (record !== undefined) return `${leftWith(describeRecord(record))}, ${NOT_BACK}`
     }
     return undefined
+  }
+
+  /** Says at which record a group without connected members has ended, also if it has committed that record. */
+  async end(): Promise<string> {
+    const inputs = this.#sources.known.inputsOf(this.#groupId)
+    const noted = inputs.find(({ departure }) => departure.lastWork)?.departure.lastWork
+    if (noted !== undefined || inputs.length === 0) return noted ?? this.absence()
+    const text = (await this.crash(inputs)) ?? (await this.#lastDelivery(inputs))
+    inputs[0]!.departure.lastWork = text
+    return text
+  }
+
+  async #lastDelivery(inputs: readonly Input[]): Promise<string> {
+    const { view, journals } = this.#sources
+    const last = (await import('./deliveries.ts')).lastDeliveryOf(journals, this.#groupId)
+    const input = inputs.find(({ topic }) => topic === last?.topic)
+    if (last === undefined || input === undefined) return `it has left, ${NOT_BACK}`
+    const { topic, partition, start, end } = last
+    const commit = input.commits[partition] ?? -1
+    const offset = Math.min(Math.max(start, commit), end - 1)
+    const leader = view.findLeader(topic, partition)?.partition
+    const stored = leader && (await unreadFrom(leader, offset))
+    const record = stored?.offset === offset ? describeRecord(stored) : `offset ${offset} of ${topic}-${partition}`
+    return commit < end
+      ? `${leftWith(record)}, ${NOT_BACK}`
+      : `it left after ${record}, ${NOT_BACK}, since a client may commit a failed record as it closes`
   }
 
   /** Returns the first record that the group had received and not committed when it left, if the log still has it. */

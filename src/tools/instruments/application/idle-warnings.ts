@@ -3,8 +3,9 @@ import { BoundedMap } from '../../../base/bounded.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Clock } from '../../../base/time.ts'
 import { type Client, earlyCommitAdvice } from './commit-advice.ts'
-import type { Doubt } from './departed-groups.ts'
+import { type Doubt, IF_SERVICE } from './departed-groups.ts'
 import type { KnownGroups } from './known-groups.ts'
+import { readElsewhere } from './misdirected.ts'
 
 const MAX_TRACKED = 10_000
 /** A write that follows a wait by more than this is not taken for the work of that wait. */
@@ -48,8 +49,6 @@ export class IdleWarnings implements Facts {
     this.#logger = logger
   }
 
-  readonly isWrittenByTest = (topic: string): boolean => this.#ofTest.has(topic)
-
   testWrote(topic: string): void {
     this.#ofTest.set(topic, true)
     this.#written.set(topic, true)
@@ -90,7 +89,7 @@ export class IdleWarnings implements Facts {
       if (!this.#toldInTest.has(text)) this.#logger.warn(text)
       this.#toldInTest.set(text, true)
     }
-    for (const { input, isLasting } of doubts) input.departure.isDismissed = !isLasting
+    for (const { input } of doubts) input.departure.isTold = true
     const busy = [...groups].flatMap(([groupId, topics]) => {
       const topic = topics.find((name) => written.has(name))
       return topic === undefined ? [] : { groupId, client: this.#known.find(groupId)?.inputs.get(topic)?.client }
@@ -114,18 +113,22 @@ export class IdleWarnings implements Facts {
     const remedy = (usual: string): string => this.#known.describeMissingTopic() ?? usual
     if (groups.size === 0) {
       const usual = 'call waitForGroup after the start of a service, and waitForMessages for one without a group'
-      return doubts.length > 0 ? [] : [`waitForIdle has checked no group, since none reads a topic: ${remedy(usual)}`]
+      const isExplained = doubts.length > 0 || omits !== 'nothing' || this.#known.all.some(({ stopping }) => stopping)
+      return isExplained ? [] : [`waitForIdle has checked no group, since none reads a topic: ${remedy(usual)}`]
     }
     // What a client writes is usually output. But if no group had any input, it was the input.
     const hadNoInput = omits === 'nothing' && [...written].every(([topic, isOfTest]) => !isOfTest && !read.has(topic))
+    const isExplained = (name: string): boolean =>
+      doubts.some(({ input }) => input.topic === name) ||
+      this.#known.all.some(({ stopping, inputs }) => stopping && inputs.has(name))
     const [topic] =
-      [...written].find(
-        ([name, isOfTest]) =>
-          (isOfTest || hadNoInput) && !read.has(name) && !doubts.some(({ input }) => input.topic === name),
-      ) ?? []
+      [...written].find(([name, isOfTest]) => (isOfTest || hadNoInput) && !read.has(name) && !isExplained(name)) ?? []
+    if (topic === undefined) return []
     const usual =
       'its consumer may be gone, have no group, or have a pattern that has not found the topic yet. Use waitForMessages, or list the topic in ignoreTopics'
-    return topic === undefined ? [] : [`waitForIdle has checked no group that reads ${topic}: ${remedy(usual)}`]
+    const former = this.#known.all.findLast(({ isNamed, inputs }) => isNamed && inputs.get(topic)?.members.size === 0)
+    const cause = former ? `group ${former.groupId} has left. ${IF_SERVICE}` : readElsewhere(this.#known, topic)
+    return [`waitForIdle has checked no group that reads ${topic}: ${cause ?? remedy(usual)}`]
   }
 
   #tellLate({ sinceMs, busy }: Rest, clientId: string, topic: string): void {

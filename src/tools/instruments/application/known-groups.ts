@@ -1,5 +1,6 @@
 import type { Commit, Facts, Link, Member, Place } from '../../../api/witness/facts.ts'
 import { BoundedMap, shortened } from '../../../base/bounded.ts'
+import type { GroupInfo } from '../../client/group-types.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { type Client, clientOf } from './commit-advice.ts'
 import type { Deliveries } from './deliveries.ts'
@@ -8,20 +9,19 @@ const MAX_GROUPS = 1000
 const MAX_MEMBERS = 1000
 const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_MISSING_TOPICS = 16
+const MAX_TOPICS = 10_000
 
 /** The end of a group's reading of a topic, and what the waits have found out about it. */
 interface Departure {
   /** The log end of each partition at that time. Undefined if the coordinator has removed a connected member. */
   readonly ends?: readonly number[]
   deliveries?: Deliveries
-  /** Names the uncommitted record for which a wait was held. It outlasts `clear()`, which removes that record. */
-  unfinished?: string
   /** Set once the group is known to have left no work behind. */
   isClean?: boolean
-  /** Whether the group has left during a `waitForIdle`, when a test is unlikely to stop it. */
-  isSudden?: boolean
-  /** Set once `waitForIdle` has nothing more to say about it. */
-  isDismissed?: boolean
+  /** Set once `waitForIdle` has warned of it. */
+  isTold?: boolean
+  /** Names the last record of a service, which `clear()` may remove. */
+  lastWork?: string | undefined
 }
 
 /** A topic that was assigned to a group. */
@@ -43,10 +43,12 @@ export interface KnownGroup {
   readonly inputs: Map<string, Input>
   /** The topics of each member. */
   readonly members: Map<string, readonly Input[]>
-  /** Whether the test has named it in `waitForGroup` or `groups`. */
+  /** The latest connection of each member, or the moment at which its client has closed that. */
+  readonly links: Map<string, Link | number>
+  /** Whether the test has named it in `waitForGroup`. */
   isNamed: boolean
-  /** Whether it has run during a `clear()` or a `waitForIdle()`, unlike a consumer that a test opens for a moment. */
-  isResident: boolean
+  /** Set while the test expects its stop: the members that it had then. Any other member ends that. */
+  stopping: Set<string> | undefined
   /** Its first and last assignment. The numbers count the assignments and departures of all groups. */
   joinedAt: number
   assignedAt: number
@@ -59,7 +61,11 @@ export class KnownGroups implements Facts {
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
   /** The client id that has last asked for each unknown topic. */
   readonly #missing = new BoundedMap<string, string>(MAX_MISSING_TOPICS)
+  readonly #services = new BoundedMap<string, true>(MAX_GROUPS)
+  /** The topics that have records of `produce`. */
+  readonly #ofTest = new BoundedMap<string, true>(MAX_TOPICS)
   #changes = 0
+  #clearedAt = 0
 
   constructor(view: ClusterView) {
     this.#view = view
@@ -79,19 +85,81 @@ export class KnownGroups implements Facts {
     return inputs.filter(({ topic, topicId }) => this.#view.findTopic(topic)?.id === topicId)
   }
 
-  name(groupId: string): KnownGroup {
-    return Object.assign(this.#meet(groupId), { isNamed: true })
+  /** The groups that the test has declared as its services. */
+  get services(): string[] {
+    return [...this.#services.keys()]
   }
 
-  markResidents(): void {
-    for (const { groupId, inputs } of this.all)
-      if ([...inputs.values()].some(({ members }) => members.size > 0)) this.#meet(groupId).isResident = true
+  isService(groupId: string): boolean {
+    return this.#services.has(groupId)
+  }
+
+  name(groupId: string, isService: boolean): void {
+    const group = Object.assign(this.#meet(groupId), { isNamed: true })
+    if (!isService) return
+    this.#services.set(groupId, true)
+    group.stopping = undefined
+  }
+
+  expectStop(groupId: string): void {
+    const group = this.#meet(groupId)
+    group.stopping = new Set(group.members.keys())
+  }
+
+  isExcused(groupId: string): boolean {
+    return this.find(groupId)?.stopping !== undefined
+  }
+
+  /**
+   * Returns the moment since which a group has no connected member, or undefined if it has one. The member of a process
+   * that has died stays in its group until its session ends.
+   */
+  goneSince(groupId: string, group: GroupInfo | undefined): number | undefined {
+    const links = (group?.members ?? []).map(({ memberId }) => this.find(groupId)?.links.get(memberId))
+    return links.every((link) => typeof link === 'number') ? Math.max(0, ...links) : undefined
+  }
+
+  /** Whether a group has only members whose clients are gone, and the test expects that or has gone on since. */
+  isLeftBehind(groupId: string, group: GroupInfo | undefined): boolean {
+    const since = this.goneSince(groupId, group)
+    if (!since) return false
+    return this.isExcused(groupId) || this.#clearedAt > since || this.hasNamedJoinAfter(since, this.find(groupId)!)
+  }
+
+  hasNamedJoinAfter(moment: number, except: KnownGroup): boolean {
+    return this.all.some((other) => other !== except && other.isNamed && other.joinedAt > moment)
+  }
+
+  /** Returns a group for each topic that connected members read. */
+  readers(): Map<string, string> {
+    const read = (groupId: string): Input[] => this.inputsOf(groupId).filter(({ members }) => members.size > 0)
+    return new Map(this.all.flatMap(({ groupId }) => read(groupId).map(({ topic }) => [topic, groupId] as const)))
+  }
+
+  get topicsOfTest(): string[] {
+    return [...this.#ofTest.keys()]
+  }
+
+  isWrittenByTest(topic: string): boolean {
+    return this.#ofTest.has(topic)
+  }
+
+  testWrote(topic: string): void {
+    this.#ofTest.set(topic, true)
+  }
+
+  cleared(topics: readonly string[]): void {
+    this.#clearedAt = ++this.#changes
+    for (const topic of topics) this.#ofTest.delete(topic)
   }
 
   /** To be called when all topics and groups are replaced. The names stay, since running services join again. */
   reset(): void {
-    this.#missing.clear()
-    for (const { inputs, members } of this.#groups.values()) for (const table of [inputs, members]) table.clear()
+    for (const table of [this.#missing, this.#services, this.#ofTest]) table.clear()
+    for (const group of this.#groups.values()) {
+      for (const table of [group.inputs, group.members, group.links]) table.clear()
+      group.stopping = undefined
+    }
   }
 
   /** Names the last topic that a client has asked for in vain. librdkafka joins no group until its topic exists. */
@@ -110,6 +178,9 @@ export class KnownGroups implements Facts {
     const found = this.#view.coordinators.flatMap(({ groups }) => groups.departures.find(groupId, memberId) ?? [])[0]
     if (found === undefined) return
     const group = this.#meet(groupId)
+    // A test may expect the stop of a group that has yet to start.
+    if (group.joinedAt === 0) group.stopping?.add(memberId)
+    if (!group.stopping?.has(memberId)) group.stopping = undefined
     group.assignedAt = ++this.#changes
     group.joinedAt ||= group.assignedAt
     const inputs = found.partitions().flatMap(({ topic }) => this.#inputOf(group, topic, link) ?? [])
@@ -130,6 +201,7 @@ export class KnownGroups implements Facts {
     if (!inputs) return
     const ofLink = this.#ofLink.get(link) ?? new BoundedMap<string, Member>(MAX_MEMBERS_OF_CONNECTION)
     this.#ofLink.set(link, ofLink.set(member.memberId, member))
+    this.find(member.groupId)!.links.set(member.memberId, link)
     for (const input of inputs) {
       if (input.members.size < MAX_MEMBERS) input.members.add(member.memberId)
       input.departure = {}
@@ -147,16 +219,24 @@ export class KnownGroups implements Facts {
 
   left(_link: Link, member: Member): void {
     this.#depart(member)
-    this.find(member.groupId)?.members.delete(member.memberId)
+    const group = this.find(member.groupId)
+    for (const table of [group?.members, group?.links]) table?.delete(member.memberId)
   }
 
   disconnected(link: Link): void {
-    if (link.connection.isEndedByClient)
-      for (const member of this.#ofLink.get(link)?.values() ?? []) this.#depart(member)
+    for (const member of this.#ofLink.get(link)?.values() ?? []) {
+      const links = this.find(member.groupId)?.links
+      // The member may have moved to another connection.
+      if (links?.get(member.memberId) !== link) continue
+      links.delete(member.memberId)
+      if (!link.connection.isEndedByClient) continue
+      this.#depart(member)
+      links.set(member.memberId, ++this.#changes)
+    }
   }
 
   /** Returns the log end of each partition, which is infinite without a leader. */
-  endsOf(topic: string): number[] {
+  #endsOf(topic: string): number[] {
     const view = this.#view
     return Array.from(
       { length: view.findTopic(topic)?.partitions.size ?? 0 },
@@ -169,7 +249,7 @@ export class KnownGroups implements Facts {
     for (const input of this.find(groupId)?.members.get(memberId) ?? []) {
       input.members.delete(memberId)
       input.changedAt = ++this.#changes
-      input.departure = input.members.size > 0 ? {} : { ends: this.endsOf(input.topic) }
+      input.departure = input.members.size > 0 ? {} : { ends: this.#endsOf(input.topic) }
     }
   }
 
@@ -188,8 +268,9 @@ export class KnownGroups implements Facts {
       groupId,
       inputs: new Map(),
       members: new BoundedMap(MAX_MEMBERS),
+      links: new BoundedMap(MAX_MEMBERS),
       isNamed: false,
-      isResident: false,
+      stopping: undefined,
       joinedAt: 0,
       assignedAt: 0,
     }

@@ -1,7 +1,7 @@
+// Crashes of groups that the test has not declared as services.
 import t from 'tap'
-import { Program } from '../../../node/broker-process.ts'
 import { valuesOf } from '../setup.ts'
-import { BROKEN, checked, IN_VAIN, PATIENT, SOON, startShop } from './shop.ts'
+import { BROKEN, checked, IN_VAIN, SOON, startShop } from './shop.ts'
 
 const leftAt = (offset: number, topic = 'orders') => ({
   name: 'WaitTimeout',
@@ -13,7 +13,7 @@ for (const [where, config, isCluster] of [
   ['without traffic in the journal', { 'odradek.journal.traffic.enable': false }, false],
   ['on a cluster', {}, true],
 ] as const) {
-  t.test(`a crash at the first record fails every wait for its group, also in later tests, ${where}`, async (t) => {
+  t.test(`a crash at the first record fails every wait for its group until clear, ${where}`, async (t) => {
     const { broker, service, order, warnings } = await startShop(t, { config }, isCluster)
     await broker.produce('orders', ['before its start'])
     const { crashed } = await service('billing')
@@ -25,14 +25,11 @@ for (const [where, config, isCluster] of [
     await t.rejects(broker.waitForNoLag('billing', { ...SOON, topics: ['orders'] }), leftAt(1))
     await t.rejects(broker.waitForGroup('billing', SOON), leftAt(1))
 
-    const gone = { message: /is still gone since it left with offset 1 of orders-0 \(key "17"\)/ }
+    await t.rejects(broker.waitForMessages('invoices', 1, SOON), /Group billing has left, and no longer reads orders/)
+
     await broker.clear()
-    await broker.waitForIdle(PATIENT)
-    t.match(warnings(), gone.message, 'a test without work for it gets a warning')
-    await broker.produce('orders', ['paid'])
-    await t.rejects(broker.waitForIdle(IN_VAIN), gone)
-    await t.rejects(broker.waitForNoLag('billing', SOON), gone)
-    await t.rejects(broker.waitForMessages('invoices', 1, SOON), gone)
+    await t.resolves(order(), 'whatever the earlier waits have seen')
+    t.match(warnings(), /^waitForIdle has checked no group.*$/)
 
     await broker.clear()
     await service('billing')
@@ -73,18 +70,20 @@ t.test('a crash counts beside a healthy group with the same topic and client id'
   await broker.produce('orders', ['paid', ...BROKEN])
   await Promise.all([crashed, broker.waitForNoLag('audit')])
   await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(1))
-  await t.rejects(broker.waitForIdle(SOON), /stopped it on purpose, name the running services in the option groups/)
+  await t.rejects(broker.waitForIdle(SOON), /If the test expects that, call expectStop for billing/)
   await t.resolves(broker.waitForIdle({ groups: ['audit'] }))
 })
 
-t.test('a crash of the second service of a chain fails the wait', async (t) => {
-  const { broker, service, send } = await startShop(t)
+t.test('a crash of the second service of a chain causes one warning', async (t) => {
+  const { broker, service, send, warnings } = await startShop(t)
   await service('billing', { handle: (value) => send('invoices', value) })
   const { crashed } = await service('shipping', { topics: ['invoices'], handle: checked })
-  await broker.clear()
   await broker.produce('orders', BROKEN)
   await Promise.all([crashed, broker.waitForNoLag('billing')])
-  await t.rejects(broker.waitForIdle(IN_VAIN), /group shipping .* it left with offset 0 of invoices-0/)
+  await broker.waitForIdle()
+  t.match(warnings(), /^.* group shipping: it left with offset 0 of invoices-0 .* the option service.*$/)
+  await broker.waitForIdle()
+  t.equal(warnings(), '')
 })
 
 t.test('a crash counts although a transaction has sent its offset, whether that is open or aborted', async (t) => {
@@ -109,22 +108,14 @@ t.test('a crash counts although a transaction has sent its offset, whether that 
 })
 
 t.test('a process that dies in its handler is gone before and after its session ends', async (t) => {
-  const { broker } = await startShop(t)
-  const source = `const kafka = new (require('kafkajs').Kafka)({ brokers: ['${broker.bootstrapServers}'] })
-    const consumer = kafka.consumer({ groupId: 'billing' })
-    consumer.subscribe({ topic: 'orders' }).then(() => consumer.run({ eachMessage: () => process.exit(1) }))`
-  const program = new Program({ command: [process.execPath, '-e', source] })
-  t.teardown(() => program.kill())
-  await broker.waitForGroup('billing', PATIENT)
+  const { broker, dyingService } = await startShop(t)
+  const program = await dyingService()
   await broker.produce('orders', BROKEN)
   await program.exited
   await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(0))
-  for (const passed of ['1s', '1m'] as const) {
-    await broker.clear()
-    await broker.clock.advance(passed)
-    await broker.produce('orders', ['paid'])
-    await t.rejects(broker.waitForIdle(IN_VAIN), /it is still gone since it left with offset 0 /)
-  }
+  await t.rejects(broker.waitForGroup('billing', SOON), leftAt(0))
+  await broker.clock.advance('1m')
+  await t.rejects(broker.waitForIdle(IN_VAIN), leftAt(0))
 })
 
 t.test('a restart that begins past the failed record is named as the cause', async (t) => {
@@ -145,14 +136,14 @@ t.test('a crash of a group that the test has not named causes a warning', async 
   t.match(warnings(), /^waitForIdle has not waited for group billing: it left with .*"17".* call waitForGroup.*$/)
 })
 
-t.test('each test that writes for a stopped service gets one warning', async (t) => {
+t.test('a test that writes for a stopped group gets one warning', async (t) => {
   const { broker, service, order, warnings } = await startShop(t)
-  await (await service('billing')).consumer.disconnect()
-  for (const offset of [0, 2]) {
-    await order()
-    await order()
-    t.match(warnings(), new RegExp(`^.* group billing: it has left, and offset ${offset} of orders-0 .*$`))
-    await t.rejects(broker.waitForNoLag('billing', SOON), /its members have left/)
-    await broker.clear()
-  }
+  await Promise.all([
+    service('billing').then(({ consumer }) => consumer.disconnect()),
+    service('audit', { topics: ['refunds'] }),
+  ])
+  await order()
+  await order()
+  t.match(warnings(), /^waitForIdle has checked no group that reads orders: group billing has left.*$/)
+  await t.rejects(broker.waitForNoLag('billing', SOON), /its members have left/)
 })

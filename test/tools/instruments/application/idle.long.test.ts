@@ -1,5 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../../../protocol/api/index.ts'
+import { ComingWrites } from '../../../../src/api/activity/coming-writes.ts'
+import { ManualTime } from '../../../../src/testing/manual-time.ts'
 import { Wire } from '../../../api/harness.ts'
 import { runCommand } from '../../../entry/cli/command.ts'
 import { until } from '../../../until.ts'
@@ -141,4 +143,68 @@ t.test('a timeout names the missing topic of a client that has not joined', asyn
   await t.rejects(broker.waitForGroup('billing', SOON), /joined it; client .* no topic ordres; did you mean orders\?/)
   await broker.produce('ordres', ['a'])
   await t.rejects(broker.waitForGroup('billing', SOON), /no consumer has joined it$/)
+})
+
+t.test('a wait after a send that has given up does not allow for its next backoff', async (t) => {
+  const time = new ManualTime()
+  const coming = new ComingWrites(time, () => undefined)
+  const request = { acks: -1, topicData: [{ name: 'orders', partitionData: [{ index: 0, records: null }] }] }
+  const refuseAfter = (pauseMs: number) => {
+    time.advance(pauseMs)
+    const exchange = { incoming: { header: { apiKey: API_KEY.PRODUCE } }, request, response: null, error: 19 }
+    coming.answered({ clientId: 'shop', connection: {} } as never, exchange as never)
+  }
+  for (const isWatched of [false, true]) {
+    if (isWatched) coming.beginWatch()
+    for (const pauseMs of [10_000, 300, 600, 1200]) refuseAfter(pauseMs)
+    time.advance(1)
+    const sinceMs = coming.endWatch()
+    t.equal(coming.awaitedRetries(1500, sinceMs).length, 1)
+    time.advance(1500)
+    t.equal(coming.awaitedRetries(1500, sinceMs).length, isWatched ? 1 : 0, 'unless the test has waited for the hits')
+  }
+})
+
+t.test('a wait resolves after a send with three retries has failed', async (t) => {
+  const { broker, kafka } = await startShop(t)
+  const producer = kafka.producer({ retry: { retries: 3 } })
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS')
+  await t.rejects(producer.send({ topic: 'orders', messages: [{ value: 'a' }] }))
+  await broker.waitForIdle()
+  t.same([fault.hits, await broker.messages('orders')], [4, []])
+})
+
+t.test('a wait for records names the topic that a service writes or reads in place of the right one', async (t) => {
+  const { broker, service, send, order, warnings } = await startShop(t, { controls: 0 })
+  let output = 'invoice'
+  await service('billing', { handle: (value) => send(output, value) })
+  await order()
+  const misspelt = /^topic invoices has 0 of 1 .*: client kafkajs has written to invoice, not to invoices$/m
+  await t.rejects(broker.waitForMessages('invoices', 1, SOON), { message: misspelt })
+  const response = await fetch(`${broker.controlsUrl}/topics/invoices/messages?count=1&timeoutMs=1`)
+  t.match(await response.json(), { error: misspelt })
+  await broker.clear()
+  output = 'refunds'
+  await order()
+  await t.rejects(broker.waitForMessages('invoices', 1, SOON), /: clients have written only to refunds$/m)
+  await broker.produce('order', ['paid'])
+  await t.rejects(broker.waitForMessages('invoices', 1, SOON), /: group billing reads orders, not order$/m)
+  await broker.waitForIdle()
+  t.match(warnings(), /no group that reads order: group billing reads orders, not order$/)
+})
+
+t.test('the error of a control has the line of its caller', async (t) => {
+  const { broker } = await startShop(t)
+  const calls = [
+    () => broker.waitForMessages('orders', 1, SOON),
+    () => broker.waitForGroup('billing', SOON),
+    () => broker.waitForNoLag('billing', SOON),
+    () => broker.waitForIdle({ ...SOON, quietMs: 60_000 }),
+    () => broker.waitForPartition('orders', 0, { ...SOON, leader: 7 }),
+    () => broker.faults.delay('Fetch', 1).hit(1, SOON),
+    () => broker.produce('orders', [{ value: 'a', partition: 7 }]),
+  ]
+  for (const call of calls) t.match(await call().catch(({ stack }) => stack), /\n +at .*idle\.long\.test/, `${call}`)
 })

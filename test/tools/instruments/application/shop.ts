@@ -1,6 +1,7 @@
 import { type ConsumerRunConfig, Kafka, logLevel, Partitioners } from 'kafkajs'
 import type { Test } from 'tap'
 import { type BrokerOptions, startBroker, startCluster } from '../../../../src/index.ts'
+import { Program } from '../../../node/broker-process.ts'
 import { QUICK } from '../setup.ts'
 
 export const SOON = { timeoutMs: 1 }
@@ -12,6 +13,7 @@ export const BROKEN = [{ key: '17', value: 'broken' }]
 interface ServiceOptions extends Pick<ConsumerRunConfig, 'autoCommit'> {
   readonly topics?: string[]
   readonly isNamed?: boolean
+  readonly isService?: boolean
   readonly fromBeginning?: boolean
   handle?(value: string): unknown
 }
@@ -43,8 +45,30 @@ export async function startShop(t: Test, options: Pick<BrokerOptions, 'config' |
     const handled = new Promise((resolve) => consumer.on('consumer.end_batch_process', resolve))
     await consumer.subscribe({ topics, fromBeginning })
     await consumer.run({ autoCommit, eachMessage: async ({ message }) => void (await handle(String(message.value))) })
-    if (isNamed) await broker.waitForGroup(groupId, PATIENT)
+    if (isNamed) await broker.waitForGroup(groupId, { ...PATIENT, service: given.isService ?? false })
     return { consumer, crashed, handled }
+  }
+
+  /** Starts billing as a process, which dies in its handler. */
+  async function dyingService(isService = false): Promise<Program> {
+    const source = `const kafka = new (require('kafkajs').Kafka)({ brokers: ['${broker.bootstrapServers}'] })
+      const consumer = kafka.consumer({ groupId: 'billing' })
+      consumer.subscribe({ topic: 'orders' }).then(() => consumer.run({ eachMessage: () => process.exit(1) }))`
+    const program = new Program({ command: [process.execPath, '-e', source] })
+    t.teardown(() => program.kill())
+    await broker.waitForGroup('billing', { ...PATIENT, service: isService })
+    return program
+  }
+
+  /** Starts billing, and stops it gracefully while it handles the first of three orders. */
+  async function stopsWithinBatch(given: ServiceOptions): Promise<void> {
+    let stop: (stopped: Promise<void>) => void
+    const stopped = new Promise<void>((resolve) => {
+      stop = resolve
+    })
+    const { consumer } = await service('billing', { ...given, handle: (): void => stop(consumer.disconnect()) })
+    await broker.produce('orders', ['first', 'second', 'third'])
+    await stopped
   }
 
   async function order(value = 'paid'): Promise<void> {
@@ -57,7 +81,7 @@ export async function startShop(t: Test, options: Pick<BrokerOptions, 'config' |
     written()
       .flatMap(({ args }) => /waitForIdle .*/.exec(String(args[0])) ?? [])
       .join('\n')
-  return { broker, kafka, send, service, order, warnings }
+  return { broker, kafka, send, service, dyingService, stopsWithinBatch, order, warnings }
 }
 
 export function checked(value: string): string {

@@ -94,7 +94,11 @@ class ControlsTest {
             broker.clear("orders");
             broker.waitForIdle(Duration.ofMillis(1), "billing/eu $1");
             assertEquals(List.of(), broker.messages("orders"));
+            broker.waitForService("billing/eu $1", 1);
         }
+        failsWith("service billing/eu $1 is gone", () -> broker.withTimeout(Duration.ofMillis(1)).waitForIdle());
+        broker.expectStop("billing/eu $1");
+        broker.waitForIdle();
     }
 
     @Test
@@ -103,6 +107,8 @@ class ControlsTest {
         failsWith("nowhere", () -> Broker.start("--load=nowhere"));
         failsWith("NO_SUCH_ERROR", () -> broker.inject(Fault.error("Produce", "NO_SUCH_ERROR")));
         failsWith("orders", () -> broker.withTimeout(Duration.ofMillis(1)).waitForMessages("orders", 1));
+        failsWith("did you mean orders", () -> broker.withTimeout(Duration.ofMillis(1)).waitForMessages("order", 1, any -> true));
+        failsWith("half of a surrogate pair", () -> broker.produce("orders", "\ud83d"));
     }
 
     private static void failsWith(String text, Runnable action) {

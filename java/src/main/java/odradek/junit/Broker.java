@@ -101,8 +101,9 @@ public final class Broker implements AutoCloseable {
 
     /** Returns the records that a condition selects when there are at least {@code count}. */
     public List<Message> waitForMessages(String topic, int count, Predicate<Message> where) {
-        for (var deadline = Instant.now().plus(timeout); ; LockSupport.parkNanos(POLL.toNanos())) {
-            var all = messages(topic);
+        var deadline = Instant.now().plus(timeout);
+        // If too few records come, the broker can say why.
+        for (var all = waitForMessages(topic, count); ; LockSupport.parkNanos(POLL.toNanos()), all = messages(topic)) {
             var selected = all.stream().filter(where).toList();
             if (selected.size() >= count) return selected;
             if (Instant.now().isAfter(deadline) || Thread.currentThread().isInterrupted())
@@ -121,6 +122,16 @@ public final class Broker implements AutoCloseable {
         return waiting(http.route("GET /groups/{group}", groupId).with("members", members)).fields();
     }
 
+    /** Like {@link #waitForGroup}, and declares the group as a service: the waits for idleness and lag fail while it is gone. */
+    public Map<String, Object> waitForService(String groupId, int members) {
+        return waiting(http.route("GET /groups/{group}", groupId).with("members", members).with("service", true)).fields();
+    }
+
+    /** Lets a group leave or die without failing a wait, until a new member joins it. */
+    public void expectStop(String groupId) {
+        http.route("POST /groups/{group}/expect-stop", groupId).send();
+    }
+
     /** Returns the offsets of a group when it has committed all records of these topics, or else of all its topics. */
     public List<Offset> waitForNoLag(String groupId, String... topics) {
         return waiting(http.route("GET /groups/{group}/lag", groupId).with("topics", joined(topics)))
@@ -129,7 +140,7 @@ public final class Broker implements AutoCloseable {
 
     /**
      * Returns when these groups, or else all groups with members, have committed all records, no transaction is open, and
-     * nothing has been written for 100 ms. A group of {@link #waitForGroup} that has left work unfinished is not idle.
+     * nothing has been written for 100 ms. Each group of {@link #waitForService} must be running.
      */
     public void waitForIdle(String... groups) {
         waiting(http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics));

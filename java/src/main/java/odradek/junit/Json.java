@@ -27,7 +27,9 @@ record Json(Object value) {
         if (value instanceof List<?> list) return list.stream().map(Json::write).collect(joining(",", "[", "]"));
         if (!(value instanceof String text)) return String.valueOf(value);
         var quoted = new StringBuilder("\"");
-        for (var c : text.toCharArray()) quoted.append(c < ' ' || c == '"' || c == '\\' ? "\\u%04x".formatted((int) c) : c);
+        // UTF-8 would turn half of a surrogate pair into a question mark. Escaped, it reaches the broker, which refuses it.
+        for (var c : text.toCharArray())
+            quoted.append(c < ' ' || c == '"' || c == '\\' || Character.isSurrogate(c) ? "\\u%04x".formatted((int) c) : c);
         return quoted.append('"').toString();
     }
 

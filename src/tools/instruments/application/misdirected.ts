@@ -1,0 +1,29 @@
+// Finds the topic names that the test and its application do not agree on.
+import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
+import { nearestName } from '../../../base/nearest-name.ts'
+import { listed } from '../../../base/words.ts'
+import type { KnownGroups } from './known-groups.ts'
+
+/** Returns the one of `names` that looks like a misspelling of `name`. */
+export function lookAlike(names: readonly string[], name: string): string | undefined {
+  const others = names.filter((other) => other !== name)
+  const lowered = others.map((other) => other.toLowerCase())
+  return others[lowered.indexOf(nearestName(lowered, name)!)]
+}
+
+/** Says where clients have written instead, for a topic that none has written to in this test. */
+export function writtenElsewhere(coming: ComingWrites, topic: string): string | undefined {
+  const written = coming.writersOfTest()
+  if (written.size === 0 || written.has(topic)) return undefined
+  const near = lookAlike([...written.keys()], topic)
+  return near === undefined
+    ? `clients have written only to ${listed(written.keys())}`
+    : `client ${written.get(near)} has written to ${near}, not to ${topic}`
+}
+
+/** Names a group that reads a look-alike of a topic that none reads. */
+export function readElsewhere(known: KnownGroups, topic: string): string | undefined {
+  const readers = known.readers()
+  const near = readers.has(topic) ? undefined : lookAlike([...readers.keys()], topic)
+  return near && `group ${readers.get(near)} reads ${near}, not ${topic}`
+}

@@ -1,0 +1,41 @@
+// Judges the groups that a test has declared as its services.
+import { findGroup } from '../../local-cluster/groups.ts'
+import { GroupProgress, type GroupSources, ifStopped, lacksCoordinator, NO_COORDINATOR } from './group-progress.ts'
+
+const MAX_GONE_LINES = 3
+
+interface GoneService {
+  readonly groupId: string
+  readonly cause: string
+}
+
+/** Returns the services that have no connected member, apart from those whose stop the test expects. */
+export async function goneServices(sources: GroupSources): Promise<GoneService[]> {
+  const { view, known } = sources
+  const gone: GoneService[] = []
+  for (const groupId of known.services) {
+    if (known.isExcused(groupId)) continue
+    const group = await findGroup(view, groupId)
+    if (!lacksCoordinator(view, group) && known.goneSince(groupId, group) === undefined) continue
+    const progress = await GroupProgress.of(sources, groupId, group)
+    const cause = progress ? `${await progress.end()}. ${ifStopped(groupId)}` : NO_COORDINATOR
+    gone.push({ groupId, cause })
+  }
+  return gone
+}
+
+export const goneText = ({ groupId, cause }: GoneService): string => `service ${groupId} is gone: ${cause}`
+
+/** Returns lines on the services and the named groups that are gone, for a wait that misses their output in `topic`. */
+export async function goneLines(sources: GroupSources, topic: string): Promise<string[]> {
+  const { known } = sources
+  const named = known.all.flatMap((group) => {
+    const { groupId } = group
+    if (!group.isNamed || known.isService(groupId) || known.isExcused(groupId)) return []
+    const input = known.inputsOf(groupId).find((one) => one.members.size === 0 && one.topic !== topic)
+    const isRelevant = input !== undefined && !known.hasNamedJoinAfter(input.changedAt, group)
+    return isRelevant ? `Group ${groupId} has left, and no longer reads ${input.topic}.` : []
+  })
+  const services = (await goneServices(sources)).map((gone) => `The ${goneText(gone)}.`)
+  return [...named, ...services].slice(-MAX_GONE_LINES)
+}
