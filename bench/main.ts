@@ -24,7 +24,7 @@ import { waits } from './waits/waits.ts'
 
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|registry|transactions|tls-crowd|console|trace|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
-                    compares the start, the idle memory, startCluster and a small test under Jest with another commit, in paired rounds
+                    compares the start, the idle memory, startCluster and a small test, also under Jest, with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
                     compares a producer's latency during a search of the console with that on another commit
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]

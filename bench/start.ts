@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { BINARY, residentMiB, type StartedBroker, withBroker } from './child.ts'
 import { buildCommit } from './commit.ts'
 import { groupOffsets } from './group-offsets.ts'
@@ -12,6 +13,7 @@ import { batchOf, produceRequest, sendOnce } from './workload.ts'
 const IDLE_MS = 1500
 const REQUEST = produceRequest('bench', 1, batchOf(100, 80))
 const TOPIC_ARGS = ['--topic', 'bench:1']
+const SMALL_TEST = fileURLToPath(new URL('compare/small-test.js', import.meta.url))
 /** Prints how long a cluster takes to start in a process that has started three before. */
 const WARM_CLUSTER = `(async () => {
   const { startCluster } = require(process.argv[1])
@@ -51,7 +53,8 @@ export async function start({ rounds, commit }: Settings): Promise<object> {
 
 /**
  * Compares this build with a build of `commit`: the time until a broker is ready and until it acknowledges a first
- * record, its memory when idle, the start of a cluster in a warm process, and the time of a small test under Jest.
+ * record, its memory when idle, the start of a cluster in a warm process, and the time of a small test: first and
+ * later in a process, and under Jest.
  */
 async function startAgainst(commit: string, rounds: number): Promise<object> {
   const other = buildCommit(commit)
@@ -63,11 +66,12 @@ async function startAgainst(commit: string, rounds: number): Promise<object> {
       idleMiB: await withBroker(idleMiB, TOPIC_ARGS, binaries[build]),
     }))
     const cluster = await paired(fewerRounds, async (build) => ({ warmClusterMs: warmClusterMs(binaries[build]) }))
+    const small = await paired(rounds, async (build) => smallTestMs(binaries[build]))
     const underJest = await withJest((projectWith) => {
       const tests = { own: projectWith(binaries.own), other: projectWith(binaries.other) }
       return paired(fewerRounds, async (build) => tests[build]())
     })
-    return { commit, ...times, ...memory, ...cluster, ...underJest }
+    return { commit, ...times, ...memory, ...cluster, ...small, ...underJest }
   } finally {
     other.remove()
   }
@@ -103,6 +107,13 @@ async function paired(rounds: number, measure: (build: Build) => Promise<Figures
 function warmClusterMs(binary: string): number {
   const library = join(binary, '../../dist/index.cjs')
   return Number(execFileSync(process.execPath, ['-e', WARM_CLUSTER, library], { encoding: 'utf8' }))
+}
+
+function smallTestMs(binary: string): Figures {
+  const env = { ...process.env, ODRADEK_LIBRARY: join(binary, '../../dist/index.cjs') }
+  const printed = execFileSync(process.execPath, [SMALL_TEST, 'defaults'], { env, encoding: 'utf8', stdio: 'pipe' })
+  const [firstTestMs, laterTestMs] = JSON.parse(printed)
+  return { firstTestMs, laterTestMs }
 }
 
 async function timesOf({ address, readyMs, spawnedAt }: StartedBroker) {

@@ -216,7 +216,10 @@ function servicesOf(
         quorum.voters.filter(({ id }) => ids.has(id)),
         question,
       ),
-    logDirs: () => logs.usage(),
+    logDirs() {
+      parts.broker()?.replicas.openAll()
+      return logs.usage()
+    },
     isActiveController: () => parts.controller()?.role.isActive ?? false,
     get controller() {
       const part = parts.controller()

@@ -29,6 +29,10 @@ export class HostedPartitions {
    * topic id and partition index. Creating the log is retried after each change of the metadata.
    */
   readonly #blocked = new Map<string, { topicId: string; index: number }>()
+  /** The new replicas that have no log until they are first asked for, by topic and partition (ADR 20). */
+  readonly #unopened = new Map<string, Map<number, LocalPartition>>()
+  readonly #opensLate: (topic: string) => boolean
+  #image: MetadataImage = EMPTY_IMAGE
   readonly #context: PartitionContext
   readonly #topicConfig: (image: MetadataImage, topic: string, partition: number) => TopicConfig
   readonly #changed: (partition: Partition) => void
@@ -42,7 +46,9 @@ export class HostedPartitions {
     changed: (partition: Partition) => void
     /** Called when a replica is opened with damage, and whenever more is found. */
     damaged: (partition: Partition) => void
+    opensLate?: ((topic: string) => boolean) | undefined
   }) {
+    this.#opensLate = options.opensLate ?? (() => false)
     this.#damaged = options.damaged
     this.#logs = options.logs
     this.#absent = new AbsentReplicas(options)
@@ -53,9 +59,41 @@ export class HostedPartitions {
   }
 
   get(topic: string, index: number): Partition | undefined {
+    return this.opened(topic, index) ?? this.#open(topic, index)
+  }
+
+  /** Unlike `get`, this opens no replica. */
+  opened(topic: string, index: number): Partition | undefined {
     return this.#byTopic.get(topic)?.get(index)
   }
 
+  isUnopened(topic: string, index: number): boolean {
+    return this.#unopened.get(topic)?.has(index) ?? false
+  }
+
+  openAll(): void {
+    for (const [topic, waiting] of this.#unopened) for (const index of waiting.keys()) this.#open(topic, index)
+  }
+
+  #open(topic: string, index: number): Partition | undefined {
+    const change = this.#unopened.get(topic)?.get(index)
+    if (change === undefined) return undefined
+    this.#unopened.get(topic)!.delete(index)
+    this.#change(change, this.#image, new Set())
+    return this.opened(topic, index)
+  }
+
+  /** Notes a replica for later if it is new and has no followers, so that nothing happens to it unasked. */
+  #maybePutOff(change: LocalPartition): boolean {
+    const { topic, partition } = change
+    const { index, replicas, leader, partitionEpoch } = partition
+    const isAlone = replicas.length === 1 && leader === this.#context.brokerId
+    if (!isAlone || partitionEpoch > 0 || !this.#opensLate(topic) || this.#logs.get(topic, index)) return false
+    this.#unopened.set(topic, (this.#unopened.get(topic) ?? new Map()).set(index, change))
+    return true
+  }
+
+  /** Leaves out the replicas that are not opened yet, which are empty. */
   *all(): IterableIterator<Partition> {
     for (const partitions of this.#byTopic.values()) yield* partitions.values()
   }
@@ -75,6 +113,7 @@ export class HostedPartitions {
 
   close(): void {
     this.#absent.close()
+    this.#unopened.clear()
     this.#blocked.clear()
   }
 
@@ -83,6 +122,7 @@ export class HostedPartitions {
     // If a log directory is offline, remember which replicas existed at startup. Those replicas may have their logs in
     // the offline directory, so the broker must not create new, empty logs for them elsewhere.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
+    this.#image = image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
     // all changes have been applied, so that no request sees a half-applied state.
@@ -90,6 +130,7 @@ export class HostedPartitions {
     for (const { topic, index } of changes.deletes) this.#delete(topic, index, image, changed)
     restarted.push(...changed)
     for (const change of [...this.#takeBlocked(image), ...changes.leaders, ...changes.followers]) {
+      if (this.#maybePutOff(change)) continue
       const partition = this.#change(change, image, changed)
       if (partition !== undefined) restarted.push(partition)
     }
@@ -163,6 +204,7 @@ export class HostedPartitions {
 
   #delete(topic: string, index: number, image: MetadataImage, changed: Set<Partition>): void {
     this.#absent.delete(topic, index)
+    this.#unopened.get(topic)?.delete(index)
     const siblings = this.#byTopic.get(topic)
     const partition = siblings?.get(index)
     if (siblings === undefined || partition === undefined) return

@@ -104,6 +104,8 @@ export interface ReplicaManagerOptions {
   onAppend?: AppendListener | undefined
   clearedOffsetOf?: ClearedOffsetOf | undefined
   onDivergence?: DivergenceListener
+  /** Returns whether a new partition of this topic with one replica gets its log only at its first use. */
+  opensLate?: ((topic: string) => boolean) | undefined
 }
 
 /**
@@ -189,6 +191,7 @@ export class ReplicaManager {
       logger: options.logger,
       timers,
       topicConfig: options.topicConfig,
+      opensLate: options.opensLate,
       changed: (partition) => this.changed(partition),
       damaged: (partition) => this.#repairs.add(partition),
       context: {
@@ -383,7 +386,7 @@ export class ReplicaManager {
    * controller has been told of the move, and the new directory from then on.
    */
   directoryOf(topic: string, index: number): string | undefined {
-    const partition = this.#hosted.get(topic, index)
+    const partition = this.#hosted.opened(topic, index)
     if (partition === undefined) return undefined
     const move = this.moves.of(partition)
     return move?.isAssigned ? move.directory : this.#logs.dirOf(partition.log)?.id
@@ -393,8 +396,8 @@ export class ReplicaManager {
    * Yields the batches of a partition that this broker leads. Batches that are appended after reading has begun are
    * left out. Coordinators use this method to load their state.
    */
-  readBatches(topic: string, partition: number): AsyncIterable<Buffer> {
-    return readBatches(this, { topic, topicId: ZERO_UUID, partition })
+  async *readBatches(topic: string, partition: number): AsyncIterable<Buffer> {
+    if (!this.#hosted.isUnopened(topic, partition)) yield* readBatches(this, { topic, topicId: ZERO_UUID, partition })
   }
 
   /**
@@ -428,21 +431,28 @@ export class ReplicaManager {
   /** Call this as soon as the newest image lacks these topics, so that fetch sessions are refused like other requests. */
   topicsDeleted(topics: Iterable<TopicImage>): void {
     for (const { name, partitions } of topics)
-      for (const index of partitions.keys()) this.#hosted.get(name, index)?.topicDeleted()
+      for (const index of partitions.keys()) this.#hosted.opened(name, index)?.topicDeleted()
   }
 
   #isDeleted(topicId: string): boolean {
     return !this.#newestImage().topics.byId.has(topicId)
   }
 
+  /** Leaves out empty replicas that have not been used yet. Call `openAll` first to list these too. */
   partitions(): IterableIterator<Partition> {
     return this.#hosted.all()
+  }
+
+  /** Gives each replica its log; see the option `opensLate`. */
+  openAll(): void {
+    this.#hosted.openAll()
   }
 
   /**
    * Counts replicas for metrics such as UnderReplicatedPartitions. Each call iterates over all replicas on this broker.
    */
   counts(): ReplicaCounts {
+    this.openAll()
     return countReplicas(this.#hosted.all(), this.#hosted.unavailable)
   }
 

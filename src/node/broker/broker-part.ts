@@ -3,7 +3,7 @@ import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
 import { FetchWaits } from '../../api/fetch-waits.ts'
-import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
+import { GROUP_METADATA_TOPIC, INTERNAL_TOPICS, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import type { JournalRecorder } from '../../api/journal/recorder.ts'
 import type { Observer } from '../../api/observer/observer.ts'
 import type { Services } from '../../api/services.ts'
@@ -438,6 +438,7 @@ export class BrokerPart {
       directoryReports: () => this.assignments,
       onAppend: this.#resources.setup.hooks?.onAppend,
       clearedOffsetOf: this.#resources.setup.hooks?.clearedOffsetOf,
+      opensLate: (topic) => this.#resources.setup.temporary && INTERNAL_TOPICS.some(({ name }) => name === topic),
       onDivergence: (follower, offset) => this.observer.diverged(follower, offset),
       replication: {
         links: brokerLinks({

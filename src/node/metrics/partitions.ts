@@ -8,6 +8,7 @@ import { isUnderReplicated } from '../../replica/replica-metrics.ts'
  * large, so the config that enables these metrics, `odradek.metrics.partitions`, is off by default.
  */
 export function partitionMetrics(brokerId: number, replicas: ReplicaManager): Metric[] {
+  replicas.openAll()
   const here = [...replicas.partitions()].filter(({ state }) => state !== 'offline' && state !== 'deleted')
   const led = here.filter(({ isLeader }) => isLeader)
   const of = (partitions: readonly Partition[], value: (partition: Partition) => number): Sample[] =>
