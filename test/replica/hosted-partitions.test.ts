@@ -15,7 +15,7 @@ async function answersOf(broker: TestBroker) {
   const configs = [{ name: 'retention.ms', configOperation: 0, value: '1234' }]
   const resources = [{ resourceType: 2, resourceName: TOPIC, configs }]
   await broker.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, 1, { resources, validateOnly: false })
-  const latest = [{ name: TOPIC, partitions: [{ partitionIndex: 1, timestamp: -1 }] }]
+  const latest = [{ name: TOPIC, partitions: [{ partitionIndex: 1, timestamp: -1n }] }]
   const wanted = [
     { topic: TOPIC, topicId: ZERO_UUID, partitions: [{ partition: 2, fetchOffset: 0, partitionMaxBytes: 100 }] },
   ]

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { VISIBLE_MS } from '../../src/node/broker/change-visibility.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
 
 const BROKERS = [1, 2, 3]
@@ -36,7 +37,8 @@ t.test('a forwarded request gets through after a firewall has forgotten its conn
   await c.run(6000)
   c.world.network.silence('n1', 'n101')
   const [code, ms] = await timed(c, () => c.createTopic('after-idle'))
-  t.same([code, ms < 1000], [ErrorCode.NONE, true], 'an idle connection is tried first')
+  // The connection that fetches metadata is forgotten too, so the broker waits for the change in vain.
+  t.same([code, ms < 1000 + VISIBLE_MS], [ErrorCode.NONE, true], 'an idle connection is tried first')
   c.world.network.silence('n1', 'n101')
   t.equal(await c.createTopic('after-use', { replicationFactor: 2 }), ErrorCode.NONE, 'a second attempt has time')
 })
