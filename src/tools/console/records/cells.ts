@@ -5,7 +5,7 @@ import { valuesAt } from './filter/compare.ts'
 import { jsonOf } from './filter/contents.ts'
 import type { Field } from './filter/parse.ts'
 
-export const MAX_CELL_LENGTH = 300
+const MAX_CELL_LENGTH = 300
 
 /** A key or value: its bytes, or the JSON into which its schema has decoded them. It is undefined if it cannot be read. */
 export type Source = { readonly bytes: Buffer | null; readonly isDecoded: boolean } | undefined
