@@ -1,7 +1,7 @@
 import { ADDRCONFIG, lookup } from 'node:dns'
 import net from 'node:net'
 import { LookupError, NameResolver, SLOW } from '../name-resolver.ts'
-import { type ConnectOptions, type HostPort, NetworkError, type Socket } from '../network.ts'
+import { type ConnectOptions, type HostPort, NetworkError } from '../network.ts'
 import { poolThreads } from './thread-pool.ts'
 import { systemTimers } from './time.ts'
 
@@ -23,15 +23,24 @@ export const systemResolver: NameResolver = new NameResolver({
 /** The options of net.connect and tls.connect that say where to connect. */
 export interface Target extends HostPort {
   readonly lookup?: net.LookupFunction
+  /** Set if the addresses are those of an earlier look-up. `signal` aborts when the name has others. */
+  readonly keptAddresses?: readonly string[]
   readonly signal?: AbortSignal
 }
 
+/** An attempt at a name's last address has ended because the name has another one. */
+export class AddressChanged extends NetworkError {
+  constructor(host: string, cause: unknown) {
+    super('EHOSTUNREACH', `${host} has a new address`, cause)
+  }
+}
+
 /** Resolves the host, and lets `open` connect to it within the remaining time. */
-export async function connectByName(
+export async function connectByName<Connected>(
   { host, port }: HostPort,
   { timeoutMs, currentAddressMs, onLookup }: ConnectOptions,
-  open: (target: Target, timeoutMs: number) => Promise<Socket>,
-): Promise<Socket> {
+  open: (target: Target, timeoutMs: number) => Promise<Connected>,
+): Promise<Connected> {
   if (host === '' || net.isIP(host) !== 0) return open({ host, port }, timeoutMs)
   const startMs = performance.now()
   const needsCurrent = currentAddressMs !== undefined
@@ -42,15 +51,15 @@ export async function connectByName(
     onLookup: host === 'localhost' ? undefined : onLookup,
   })
   const leftMs = needsCurrent ? timeoutMs : Math.max(1, timeoutMs - Math.floor(performance.now() - startMs))
-  const target = { host, port, lookup: asLookup(async () => addresses) }
+  const target = { host, port, lookup: asLookup(addresses) }
   if (problem === undefined) return open(target, leftMs)
   // An abandoned address may be silent until the timeout, while the host is long back at another one.
   const moved = new AbortController()
   const watch = systemResolver.watch(host, addresses, () => moved.abort())
   try {
-    return await open({ ...target, signal: moved.signal }, leftMs)
+    return await open({ ...target, signal: moved.signal, keptAddresses: addresses }, leftMs)
   } catch (error) {
-    if (moved.signal.aborted) throw new NetworkError('EHOSTUNREACH', `${host} has a new address`, error)
+    if (moved.signal.aborted) throw new AddressChanged(host, error)
     throw problem !== SLOW && isUnanswered(error) ? new LookupError(host, problem) : error
   } finally {
     watch.cancel()
@@ -60,18 +69,16 @@ export async function connectByName(
 const isUnanswered = (error: unknown): boolean =>
   error instanceof NetworkError && ['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH'].includes(error.code)
 
-/** Returns the option `lookup` for Node's HTTP clients. */
-export const httpLookup = (timeoutMs: number): net.LookupFunction =>
-  asLookup(async (host) => (await systemResolver.resolve(host, { timeoutMs })).addresses)
+/** Waits for a current look-up, and returns whether it has an address that the attempt has not tried. */
+export const hasMoved = ({ host, keptAddresses = [] }: Target, timeoutMs: number): Promise<boolean> =>
+  systemResolver.resolve(host, { timeoutMs, needsCurrent: true }).then(
+    ({ addresses }) => addresses.some((address) => !keptAddresses.includes(address)),
+    () => false,
+  )
 
 const asLookup =
-  (addressesOf: (host: string) => Promise<readonly string[]>): net.LookupFunction =>
-  (host, { all }, done) =>
-    void addressesOf(host).then(
-      (addresses) => {
-        const found = addresses.map((address) => ({ address, family: net.isIP(address) }))
-        if (all) done(null, found)
-        else done(null, found[0]!.address, found[0]!.family)
-      },
-      (error) => done(error, []),
-    )
+  (addresses: readonly string[]): net.LookupFunction =>
+  (_host, { all }, done) => {
+    const found = addresses.map((address) => ({ address, family: net.isIP(address) }))
+    void Promise.resolve().then(() => (all ? done(null, found) : done(null, found[0]!.address, found[0]!.family)))
+  }

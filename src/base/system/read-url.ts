@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { ReadUrl } from '../read-url.ts'
-import { httpLookup } from './names.ts'
+import { followingNames, repeatIfMoved } from './http-by-name.ts'
 import { systemTimers } from './time.ts'
 
 const DOCUMENT_LIMITS = { timeoutMs: 5000, maxBytes: 1024 * 1024 }
@@ -70,11 +70,14 @@ async function send(
 ): Promise<IncomingMessage> {
   const http = url.protocol === 'https:' ? await import('node:https') : await import('node:http')
   // `signal` has the time limit.
-  const lookup = httpLookup(Number.POSITIVE_INFINITY)
-  const options = { method, headers, ca, ...(path !== undefined && { path }), agent: false, signal, lookup }
-  return new Promise((resolve, reject) => {
-    http.request(url, options, resolve).on('error', reject).end(body)
-  })
+  const agent = followingNames(new http.Agent(), Number.POSITIVE_INFINITY)
+  const options = { method, headers, ca, ...(path !== undefined && { path }), agent, signal }
+  return repeatIfMoved(
+    () =>
+      new Promise((resolve, reject) => {
+        http.request(url, options, resolve).on('error', reject).end(body)
+      }),
+  )
 }
 
 async function bytesOf(stream: Readable, maxBytes: number): Promise<Buffer> {

@@ -2,7 +2,7 @@ import http, { type ClientRequest, type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { AwsV4Signer } from 'aws4fetch'
 import { type BucketLocation, type Credentials, ObjectStoreError, STORE_CLOSED } from '../../object-store.ts'
-import { httpLookup } from '../names.ts'
+import { followingNames, repeatIfMoved } from '../http-by-name.ts'
 import { readCredentials } from './credentials-file.ts'
 import { errorOfResponse, notS3, reasonOf } from './s3-errors.ts'
 
@@ -42,21 +42,16 @@ export class S3Client {
   constructor(location: BucketLocation) {
     this.#location = location
     this.#transport = location.url.startsWith('https:') ? https : http
+    const agent = new this.#transport.Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, timeout: location.timeoutMs })
     // The look-up gives up first, so that the error names DNS. The next attempt gets a late answer.
-    const lookup = httpLookup(location.timeoutMs / 2)
-    this.#agent = new this.#transport.Agent({
-      keepAlive: true,
-      maxSockets: MAX_SOCKETS,
-      timeout: location.timeoutMs,
-      lookup,
-    })
+    this.#agent = followingNames(agent, location.timeoutMs / 2)
   }
 
   /** `receive` reads a successful response to its end, in each attempt anew. */
   async send<T>(request: S3Request, receive: (response: IncomingMessage) => Promise<T>): Promise<T> {
     for (let attempt = 0; ; attempt++) {
       try {
-        return await this.#attempt(request, receive)
+        return await repeatIfMoved(() => this.#attempt(request, receive))
       } catch (cause) {
         const code = cause instanceof ObjectStoreError ? cause.code : this.#closed ? 'closed' : 'unavailable'
         const delayMs = this.#location.retryDelaysMs[attempt]
