@@ -39,7 +39,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     exits with 1 if the broker ends or stalls
        npm run bench -- disks [CASE ...] [--against COMMIT]
                     measures three nodes on volumes that are slower than their writers, beside Apache Kafka; needs root;
-                    cases: backfill, java, acks-1, new-replica, controller-kill, synced
+                    cases: backfill, java, acks-1, new-replica, controller-kill, synced;
+                    beside the same build without pacing: backup, direct-backup, whole-files, quick-1, quick-1000, quick-replica
        npm run bench -- waits [PART OF A NAME ...]
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
        npm run bench -- compare [PART OF A NAME ...] [options]

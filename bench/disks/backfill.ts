@@ -1,9 +1,11 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { Program, ROOT } from '../../test/node/broker-process.ts'
 import { apacheKafkaJars } from '../../test/soak/apache-kafka.ts'
 import { expect } from '../../test/soak/content.ts'
+import { until } from '../../test/soak/waiting.ts'
 import { round } from '../numbers.ts'
 import type { Stage } from './stage.ts'
 
@@ -11,6 +13,7 @@ export const BACKFILL = 'backfill'
 /** With smaller records, the clients on a machine with two cores do not outrun the disks. */
 const RECORD_BYTES = 8000
 const LINES_AT_ONCE = 8
+const CATCH_UP_WITHIN_MS = 600_000
 
 /** With its usual queue of 1 GB, kcat would go on for a minute after its input has ended. */
 const kcat = (bootstrap: string, setting: string): string[] =>
@@ -60,6 +63,19 @@ export function storedMb({ nodes }: Stage): number {
   const names = readdirSync(dir, { recursive: true, encoding: 'utf8' })
   const segments = names.filter((name) => name.startsWith(BACKFILL) && name.endsWith('.log'))
   return segments.reduce((sum, name) => sum + statSync(join(dir, name)).size, 0) / 1e6
+}
+
+/** Moves the topic to these replicas, and resolves when all are in sync. */
+export async function reassign({ client }: Stage, count: number, replicas: number[]): Promise<void> {
+  const partitions = Array.from({ length: count }, (_, partitionIndex) => ({ partitionIndex, replicas }))
+  const request = { timeoutMs: CATCH_UP_WITHIN_MS, topics: [{ name: BACKFILL, partitions }] }
+  await client.any((peer) => peer.send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, request))
+  await until(
+    CATCH_UP_WITHIN_MS,
+    'the reassignment did not end',
+    () => client.partitions([BACKFILL]),
+    (all) => all.every(({ isr }) => isr.length === replicas.length),
+  )
 }
 
 /** Throws unless the topic has each of the records. */

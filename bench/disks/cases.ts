@@ -1,25 +1,37 @@
-import { API_KEY } from '../../protocol/api/index.ts'
 import { sleep, until } from '../../test/soak/waiting.ts'
 import { round } from '../numbers.ts'
 import { createTopic } from '../workload.ts'
-import { BACKFILL, backfill, type Producer, readBack, storedMb } from './backfill.ts'
+import { BACKFILL, backfill, type Producer, readBack, reassign, storedMb } from './backfill.ts'
 import { beside } from './bystanders.ts'
 import type { Stage } from './stage.ts'
 import { syncedWrites } from './synced-writes.ts'
+import { besideBackup, quickDisk, quickReplica, wholeFiles } from './unpaced.ts'
 
-interface Case {
-  readonly volume: { readonly mbPerSecond: number; readonly writeMs: number }
-  /** Whether Apache Kafka runs it too. */
-  readonly isCompared?: boolean
+export interface Case {
+  /** Without it, the nodes use the machine's own disk. */
+  readonly volume?: {
+    readonly mbPerSecond: number
+    readonly writeMs: number
+    /** The requests that the device's queue takes. */
+    readonly queue?: number
+    readonly isOverlay?: boolean
+  }
+  /** The default is 3. */
+  readonly nodes?: number
+  readonly comparedWith?: 'apache' | 'unpaced'
   measure(stage: Stage): Promise<object>
 }
 
 const SLOW = { mbPerSecond: 20, writeMs: 0 }
 const PARTITIONS = 6
-const CATCH_UP_WITHIN_MS = 600_000
+const SHARED = { mbPerSecond: 40, writeMs: 0, queue: 128 }
 
 export const CASES: Readonly<Record<string, Case>> = {
-  backfill: { volume: SLOW, isCompared: true, measure: (stage) => besideBackfill(stage, 'librdkafka', PARTITIONS) },
+  backfill: {
+    volume: SLOW,
+    comparedWith: 'apache',
+    measure: (stage) => besideBackfill(stage, 'librdkafka', PARTITIONS),
+  },
   java: { volume: SLOW, measure: (stage) => besideBackfill(stage, 'Java', 100) },
   'acks-1': { volume: SLOW, measure: (stage) => besideBackfill(stage, 'librdkafka with acks=1', PARTITIONS) },
   'new-replica': { volume: SLOW, measure: newReplica },
@@ -27,7 +39,18 @@ export const CASES: Readonly<Record<string, Case>> = {
     volume: SLOW,
     measure: (stage) => besideBackfill(stage, 'librdkafka', PARTITIONS, killController),
   },
-  synced: { volume: { mbPerSecond: 125, writeMs: 1 }, isCompared: true, measure: syncedWrites },
+  synced: { volume: { mbPerSecond: 125, writeMs: 1 }, comparedWith: 'apache', measure: syncedWrites },
+  backup: { volume: SHARED, nodes: 1, comparedWith: 'unpaced', measure: besideBackup('conv=fdatasync') },
+  'direct-backup': { volume: SHARED, nodes: 1, comparedWith: 'unpaced', measure: besideBackup('oflag=direct') },
+  'whole-files': {
+    volume: { mbPerSecond: 125, writeMs: 10, isOverlay: true },
+    nodes: 1,
+    comparedWith: 'unpaced',
+    measure: wholeFiles,
+  },
+  'quick-1': { nodes: 1, comparedWith: 'unpaced', measure: quickDisk(1) },
+  'quick-1000': { nodes: 1, comparedWith: 'unpaced', measure: quickDisk(1000) },
+  'quick-replica': { nodes: 2, comparedWith: 'unpaced', measure: quickReplica },
 }
 
 async function besideBackfill(
@@ -61,26 +84,14 @@ async function killController({ nodes, client, seconds }: Stage): Promise<object
 
 /** Node 3 copies what a backfill has written to nodes 1 and 2. */
 async function newReplica(stage: Stage): Promise<object> {
-  const { nodes, client } = stage
-  await createTopic(nodes.bootstrap[0]!, BACKFILL, PARTITIONS, [1, 2])
+  await createTopic(stage.nodes.bootstrap[0]!, BACKFILL, PARTITIONS, [1, 2])
   const { records } = await backfill(stage, 'librdkafka')
-  const reassign = async (replicas: number[]): Promise<void> => {
-    const partitions = Array.from({ length: PARTITIONS }, (_, partitionIndex) => ({ partitionIndex, replicas }))
-    const request = { timeoutMs: CATCH_UP_WITHIN_MS, topics: [{ name: BACKFILL, partitions }] }
-    await client.any((peer) => peer.send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, request))
-    await until(
-      CATCH_UP_WITHIN_MS,
-      'the reassignment did not end',
-      () => client.partitions([BACKFILL]),
-      (all) => all.every(({ isr }) => isr.length === replicas.length),
-    )
-  }
   const figures = await beside(stage, async () => {
     const startMs = performance.now()
-    await reassign([1, 2, 3])
+    await reassign(stage, PARTITIONS, [1, 2, 3])
     return { mbPerSecond: round((1000 * storedMb(stage)) / (performance.now() - startMs), 1), records }
   })
-  await reassign([3])
+  await reassign(stage, PARTITIONS, [3])
   await readBack(stage, records)
   return figures
 }

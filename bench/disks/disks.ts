@@ -5,7 +5,8 @@ import { ROOT } from '../../test/node/broker-process.ts'
 import { apacheKafkaJars } from '../../test/soak/apache-kafka.ts'
 import { buildCommit } from '../commit.ts'
 import type { Settings } from '../main.ts'
-import { CASES } from './cases.ts'
+import { mediansOf, round } from '../numbers.ts'
+import { CASES, type Case } from './cases.ts'
 import type { Run } from './run.ts'
 
 const PROGRAMS = ['nbdkit', 'nbdfuse', 'fusermount3', 'losetup', 'mkfs.ext4', 'ip', 'unshare', 'kcat', 'java']
@@ -21,8 +22,8 @@ function ensureEquipped(): void {
   process.exit(1)
 }
 
-/** Measures three nodes on volumes that are slower than their writers. Each run has a process and volumes of its own. */
-export async function disks({ workloads, seconds, commit }: Settings): Promise<object> {
+/** Measures nodes on volumes of a limited speed. Each run has a process and volumes of its own. */
+export async function disks({ workloads, seconds, rounds, commit }: Settings): Promise<object> {
   const names = workloads.length > 0 ? workloads : Object.keys(CASES)
   const unknown = names.find((name) => !(name in CASES))
   if (unknown !== undefined) throw new Error(`no case ${unknown}: ${Object.keys(CASES).join(', ')}`)
@@ -33,20 +34,45 @@ export async function disks({ workloads, seconds, commit }: Settings): Promise<o
   const result: Record<string, unknown> = {}
   try {
     for (const name of names) {
-      const { volume, isCompared } = CASES[name]!
+      const { volume, comparedWith } = CASES[name]!
       const runs: Record<string, Run> = { odradek: { name, seconds } }
       if (other !== undefined) runs.other = { name, seconds, binary: other.binary }
-      else if (isCompared) runs.apache = { name, seconds, isApache: true }
-      for (const [contender, run] of Object.entries(runs)) {
-        const command = [process.execPath, fileURLToPath(new URL('run.js', import.meta.url)), JSON.stringify(run)]
-        const args = [join(ROOT, 'bench/disks/volumes.sh'), `${volume.mbPerSecond}`, `${volume.writeMs}`, ...command]
-        const figures = execFileSync('bash', args, { env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
-        process.stderr.write(`# ${name}, ${contender}: ${figures}`)
-        result[`${name}.${contender}`] = JSON.parse(figures)
-      }
+      else if (comparedWith === 'apache') runs.apache = { name, seconds, isApache: true }
+      else if (comparedWith === 'unpaced') runs.unpaced = { name, seconds, isUnpaced: true }
+      // Only the runs on the machine's own disk are short, and depend on what else the machine does.
+      const figures = inTurns(runs, volume === undefined ? rounds : 1, (run) => measure(run, volume, env))
+      for (const [contender, own] of figures) result[`${name}.${contender}`] = own
+      const unpaced = figures.get('unpaced')?.mbPerSecond
+      if (unpaced) result[`${name}.ofUnpaced`] = round(figures.get('odradek')!.mbPerSecond! / unpaced, 2)
     }
   } finally {
     other?.remove()
   }
   return result
+}
+
+type Figures = Record<string, number | null>
+
+/** Returns each contender's medians. Each round reverses the order of the last. */
+function inTurns(runs: Record<string, Run>, rounds: number, measure: (run: Run) => Figures): Map<string, Figures> {
+  const contenders = Object.entries(runs).map(([name, run]) => ({ name, run, rows: [] as Figures[] }))
+  for (let count = 0; count < rounds; count++)
+    for (const { name, run, rows } of count % 2 === 0 ? contenders : [...contenders].reverse()) {
+      rows.push(measure(run))
+      process.stderr.write(`# ${run.name}, ${name}: ${JSON.stringify(rows.at(-1))}\n`)
+    }
+  return new Map(contenders.map(({ name, rows }) => [name, rounds === 1 ? rows[0]! : mediansOf(rows)]))
+}
+
+function measure(run: Run, volume: Case['volume'], env: NodeJS.ProcessEnv): Figures {
+  const [command, ...args] = [
+    ...(volume ? ['bash', join(ROOT, 'bench/disks/volumes.sh'), `${volume.mbPerSecond}`, `${volume.writeMs}`] : []),
+    process.execPath,
+    fileURLToPath(new URL('run.js', import.meta.url)),
+    JSON.stringify(run),
+  ]
+  const variables = { ...env, QUEUE: `${volume?.queue ?? ''}`, OVERLAY: `${volume?.isOverlay}` }
+  return JSON.parse(
+    execFileSync(command!, args, { env: variables, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }),
+  )
 }

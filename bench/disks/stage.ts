@@ -1,7 +1,7 @@
 import type { ClusterClient } from '../../test/soak/cluster-client.ts'
 import type { Nodes } from '../../test/soak/nodes.ts'
 
-/** The three nodes of one run, and how long its load lasts. */
+/** The nodes of one run, and how long its load lasts. */
 export interface Stage {
   readonly nodes: Nodes
   readonly client: ClusterClient

@@ -3,6 +3,7 @@
 # Runs the command beside three ext4 volumes of that speed, whose writes each take WRITE_MS longer. They are mounted at
 # $SLOW_VOLUMES/1 to 3, in mount and network namespaces of their own, and are removed when the command ends.
 # DIRTY_MB limits the dirty pages of each volume. 0, the default, leaves the limit of the machine.
+# QUEUE is the number of requests in a device's queue. OVERLAY=true puts overlayfs on top, which syncs only whole files.
 [ -n "$SLOW_VOLUMES" ] || SLOW_VOLUMES=$(mktemp -d) exec unshare --mount --net bash "$0" "$@"
 root=$SLOW_VOLUMES bits=$(($1 * 8000000)) delay=$2
 shift 2
@@ -13,6 +14,7 @@ set_device() { echo "$3" >"/sys/block/${1#/dev/}/$2"; }
 remove() {
   set +e
   for n in 1 2 3; do echo 100G >"$root/rate$n"; done
+  if [ "${OVERLAY:-}" = true ]; then umount "$root"/{1,2,3}; fi
   for n in 1 2 3; do umount "$root/$n" || umount --lazy "$root/$n"; done
   # A loop device keeps its settings for its next user.
   for device in "${devices[@]}"; do
@@ -38,12 +40,16 @@ create() {
   devices+=("$device")
   # A full queue then takes about 100 ms at 20 MB/s, as it does on a cloud's volume.
   set_device "$device" queue/max_sectors_kb 128
-  set_device "$device" queue/nr_requests 16
+  set_device "$device" queue/nr_requests "${QUEUE:-16}"
   if [ "${DIRTY_MB:-0}" != 0 ]; then
     set_device "$device" bdi/strict_limit 1
     set_device "$device" bdi/max_bytes $((DIRTY_MB * 1000000))
   fi
   mount "$device" "$root/$1"
+  if [ "${OVERLAY:-}" = true ]; then
+    mkdir "$root/$1"/{lower,upper,work}
+    mount -t overlay overlay -o "lowerdir=$root/$1/lower,upperdir=$root/$1/upper,workdir=$root/$1/work" "$root/$1"
+  fi
 }
 
 trap remove EXIT

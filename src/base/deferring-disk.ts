@@ -98,6 +98,10 @@ export class DeferringDisk implements Disk {
     return this.#diskFor(file).space(file)
   }
 
+  trafficOf(dir: string): (() => number) | undefined {
+    return this.#disk.trafficOf(dir)
+  }
+
   list(dir: string): DirEntry[] {
     return this.#diskForTree(dir).list(dir)
   }

@@ -20,6 +20,11 @@ export interface Disk {
   stat(path: string): FileStat | undefined
   /** Returns the size and available space of the volume that holds `path`. */
   space(path: string): { totalBytes: number; usableBytes: number }
+  /**
+   * Returns a counter of the bytes that the device under `path` has read and written, for all programs. Returns
+   * undefined if the operating system does not tell.
+   */
+  trafficOf(path: string): (() => number) | undefined
   /** Creates a directory and its missing parents. */
   makeDir(path: string): void
   list(path: string): DirEntry[]

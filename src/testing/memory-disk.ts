@@ -271,6 +271,10 @@ export class MemoryDisk implements Disk {
     return { totalBytes: Number.MAX_SAFE_INTEGER, usableBytes: Number.MAX_SAFE_INTEGER }
   }
 
+  trafficOf(_path: string): (() => number) | undefined {
+    return () => 0
+  }
+
   makeDir(path: string): void {
     const name = this.#name(path)
     const found = this.#entries.get(name)

@@ -219,11 +219,14 @@ export function slowDisk(
     syncDir: (path) => disk.syncDir(path),
     syncDirAsync: async (path) => delayed(path, disk.beginDirSync(path)),
     space: (path) => disk.space(path),
+    trafficOf: (path) => disk.trafficOf(path),
     lock: (path) => disk.lock(path, host),
   }
 }
 
 function slowFile(file: DiskFile, delayed: Delayed, written: NodeSystemOptions['written']): DiskFile {
+  // A write-back makes nothing durable.
+  file.underlying.writeBack ??= () => delayed(file.path, () => {})
   return {
     path: file.path,
     underlying: file.underlying,

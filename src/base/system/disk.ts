@@ -4,6 +4,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat, type
 import { keepDirectory } from './abandoned-directories.ts'
 import { CachedPages, evictPages } from './cached-pages.ts'
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
+import { deviceTraffic } from './device-traffic.ts'
 import { takeLock } from './lock.ts'
 import { freeingLater, removeDirectory, removeFile } from './removal.ts'
 import { retryWhileShared } from './sharing.ts'
@@ -51,6 +52,10 @@ class SystemDisk implements Disk {
       const blockBytes = stats.frsize || stats.bsize
       return { totalBytes: blockBytes * stats.blocks, usableBytes: blockBytes * stats.bavail }
     })
+  }
+
+  trafficOf(dir: string): (() => number) | undefined {
+    return deviceTraffic(dir)
   }
 
   makeDir(dir: string): void {

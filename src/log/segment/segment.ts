@@ -346,14 +346,26 @@ export class Segment {
     return Math.max(0, this.writtenBytes - this.#sentBytes)
   }
 
-  /** Writes the oldest dirty bytes to the disk, or all of them if the file system cannot write a part. */
-  writeBackStep(maxBytes: number): Promise<void> {
-    const step = this.#files.useAsync(this.path, (file) => {
-      const length = Math.min(maxBytes, this.dirtyBytes)
-      const part = file.underlying.writeBack?.(this.#sentBytes, length)
-      this.#sentBytes = part === undefined ? this.writtenBytes : this.#sentBytes + length
-      return part ?? file.syncAsync()
+  /** Leaves the dirty bytes to the operating system. */
+  skipWriteBack(): void {
+    this.#sentBytes = this.writtenBytes
+  }
+
+  /**
+   * Writes the oldest dirty bytes to the disk, in whole pages: an append would wait for a last page that is being
+   * written. Returns undefined if the file system cannot write a part of a file.
+   */
+  writeBackStep(maxBytes: number, pageBytes: number): Promise<void> | undefined {
+    let isSupported = true
+    const step = this.#files.useAsync(this.path, async (file) => {
+      const limit = Math.min(this.#sentBytes + maxBytes, this.writtenBytes)
+      const end = limit - (limit % pageBytes)
+      const part = file.underlying.writeBack?.(this.#sentBytes, end - this.#sentBytes)
+      isSupported = part !== undefined
+      this.#sentBytes = end
+      await part
     })
+    if (!isSupported) return undefined
     const ended = step.catch((error: unknown) => {
       // The unfinished copy of a compaction does not follow a rename of its directory.
       if (!(error instanceof DiskError && error.code === 'ENOENT')) throw error

@@ -29,6 +29,8 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.set.aside.retention.ms': Number.MAX_SAFE_INTEGER },
   { 'odradek.set.aside.retention.bytes': Number.MAX_SAFE_INTEGER },
   { 'odradek.disk.reserve.file.enable': false },
+  // A single node has no quorum to protect, and the nodes of a local cluster share their disk.
+  { 'odradek.disk.pacing.enable': false },
   // An idle cluster leaves the disk alone.
   { 'metadata.max.idle.interval.ms': 0 },
   // Clients reconnect within a few hundred milliseconds, and an application takes about as long to start again.

@@ -162,8 +162,9 @@ export function volumesOf(system: System, setup: NodeSetup, logger: Logger): Vol
   const dirs = allDirsOf(setup)
   const isPaced = options.config['odradek.disk.pacing.enable'] && !setup.temporary
   // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
-  const burstBytes = memoryBytes() / 20 / setup.dataDirs.length / (setup.nodesInProcess ?? 1)
-  const writeBackOf = (dir: string) => (isPaced && !isTemporary(dir) ? new WriteBack(system, burstBytes) : undefined)
+  const maxBurstBytes = memoryBytes() / 20 / setup.dataDirs.length / (setup.nodesInProcess ?? 1)
+  const writeBackOf = (dir: string) =>
+    isPaced && !isTemporary(dir) ? new WriteBack({ ...options, dir, maxBurstBytes }) : undefined
   return new Volumes(
     dirs.map((dir) => new Volume(dir, { ...options, isKept: isKept(dir), writeBack: writeBackOf(dir) })),
   )

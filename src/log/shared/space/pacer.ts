@@ -178,8 +178,12 @@ export class Pacer {
     this.#holds += change
   }
 
+  get hasHeldLately(): boolean {
+    return this.#holds > 0 || this.#clock.monotonicMs() - this.#changedMs < EPISODE_GAP_MS
+  }
+
   get #currentEpisode(): Episode | undefined {
-    return this.#holds > 0 || this.#clock.monotonicMs() - this.#changedMs < EPISODE_GAP_MS ? this.#episode : undefined
+    return this.hasHeldLately ? this.#episode : undefined
   }
 
   #note(name: string, bytes: number): void {

@@ -95,6 +95,7 @@ export class Volume {
 
   wrote(bytes: number): void {
     this.writes++
+    this.writeBack?.switch.wrote(bytes)
     this.#unwrittenBytes = Math.max(0, this.#unwrittenBytes - bytes)
   }
 

@@ -47,6 +47,7 @@ export class Volumes {
       exists: (file) => disk.exists(file),
       stat: (file) => disk.stat(file),
       space: (file) => disk.space(file),
+      trafficOf: (dir) => disk.trafficOf(dir),
       list: (dir) => disk.list(dir),
       listAsync: (dir) => disk.listAsync(dir),
       setModified: (file, modifiedMs) => disk.setModified(file, modifiedMs),

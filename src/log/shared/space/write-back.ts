@@ -1,9 +1,11 @@
 import { DiskError } from '../../../base/disk.ts'
+import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
 import type { Timer } from '../../../base/time.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { DiskSpeed } from './disk-speed.ts'
 import { Pacer } from './pacer.ts'
+import { PacingSwitch } from './pacing-switch.ts'
 
 const MIB = 1024 * 1024
 
@@ -11,6 +13,8 @@ const MIB = 1024 * 1024
 const SIZES = {
   /** This much of each segment is left to the operating system, so that quiet partitions cause no calls. */
   quiet: 1 / 4,
+  /** A multiple of each system's page size. */
+  page: 1 / 8,
   minWindow: 1,
   /** The speed that is assumed of a disk until it is measured. */
   firstPerMs: 0.03,
@@ -20,6 +24,16 @@ const DEFERRED = { workMs: 2000, delayMs: 5000 }
 /** The disk's queue gets this much work at a time. Every other sync waits behind it, up to three times. */
 const WINDOW_MS = 40
 const MAX_CALLS = 32
+/** The kernel keeps at most about this many bursts in the page cache. */
+const BURSTS_IN_CACHE = 4
+
+export interface WriteBackOptions {
+  readonly dir: string
+  readonly system: Pick<System, 'clock' | 'timers' | 'limits' | 'disk'>
+  readonly logger: Logger
+  /** What the page cache takes for this volume before the kernel intervenes. */
+  readonly maxBurstBytes: number
+}
 
 /** The log of a segment. */
 interface Owner {
@@ -45,6 +59,7 @@ interface Wanted {
 /** Writes the dirty pages of one volume's segments to the disk, in steps that keep its queue short (ADR 2). */
 export class WriteBack {
   readonly pacer: Pacer
+  readonly switch: PacingSwitch
   readonly unitBytes: number
   readonly #system: Pick<System, 'clock' | 'timers'>
   /** In the order of their turns. */
@@ -57,17 +72,16 @@ export class WriteBack {
   /** True from the end of the delay until the backlog is gone. */
   #isDue = false
   #deferredBytes = 0
-  /** Such a sync fills the disk's queue with all that was deferred. */
-  #syncsWholeFiles = false
   readonly #speed: DiskSpeed
 
-  /** @param maxBurstBytes what the page cache takes for this volume before the kernel intervenes */
-  constructor(system: Pick<System, 'clock' | 'timers' | 'limits'>, maxBurstBytes: number) {
+  constructor({ dir, system, logger, maxBurstBytes }: WriteBackOptions) {
     this.#system = system
     this.unitBytes = system.limits?.pacingUnitBytes ?? MIB
     this.#speed = new DiskSpeed(system, SIZES.firstPerMs * this.unitBytes)
     this.#maxBurstBytes = system.limits?.pacingUnitBytes ?? maxBurstBytes
     this.pacer = new Pacer(this, system.clock, this.#maxBurstBytes)
+    const maxDirtyBytes = BURSTS_IN_CACHE * maxBurstBytes
+    this.switch = new PacingSwitch({ dir, system, logger, unitBytes: this.unitBytes, maxDirtyBytes })
   }
 
   /** The bytes that are not on the disk yet, without the quiet part of each segment. */
@@ -84,15 +98,20 @@ export class WriteBack {
   }
 
   #updateDeferral(): void {
-    const workMs = this.#syncsWholeFiles ? WINDOW_MS : DEFERRED.workMs
     this.#deferredBytes = this.#isDue
       ? 0
-      : Math.min(workMs * this.bytesPerMs, this.#maxBurstBytes / 2, this.pacer.limitBytes / 2)
+      : Math.min(DEFERRED.workMs * this.bytesPerMs, this.#maxBurstBytes / 2, this.pacer.limitBytes / 2)
   }
 
   /** Call it after each write to a segment. */
   add(segment: Segment, log: Owner): void {
     if (segment.dirtyBytes <= SIZES.quiet * this.unitBytes && !this.#queued.has(segment)) return
+    this.switch.update(this.pacer.isBehind)
+    if (!this.switch.isOn) {
+      segment.skipWriteBack()
+      if (this.#queued.size > 0) this.#fillWindow()
+      return
+    }
     segment.writeBack = this
     this.#count(segment, log)
     this.#delayTimer ??= this.#system.timers.after(DEFERRED.delayMs, () => {
@@ -128,7 +147,7 @@ export class WriteBack {
     this.#updateDeferral()
     // With two calls in the window, the disk has work while the event loop takes the end of one.
     const stepBytes = Math.ceil(this.#windowBytes / 2)
-    while (this.#runningBytes < 1.5 * stepBytes && this.#speed.calls < MAX_CALLS) {
+    while (this.switch.isOn && this.#runningBytes < 1.5 * stepBytes && this.#speed.calls < MAX_CALLS) {
       const segment = this.#next()
       if (segment === undefined) break
       const { log } = this.#queued.get(segment)!
@@ -136,6 +155,7 @@ export class WriteBack {
       this.#count(segment, log)
       if (this.#queued.has(segment)) this.#write(segment, log, stepBytes)
     }
+    if (!this.switch.isOn) this.#dropBacklog()
     if (this.#speed.calls > 0) return
     this.pacer.wroteBack(0)
     if (this.#queued.size > 0) return
@@ -144,13 +164,25 @@ export class WriteBack {
     this.#isDue = false
   }
 
-  #next(): Segment | undefined {
+  #dropBacklog(): void {
+    for (const segment of this.#queued.keys()) segment.skipWriteBack()
+    this.#queued.clear()
+    this.#queuedBytes = 0
+    this.#settleWanted()
+    this.pacer.wroteBack(0)
+  }
+
+  #settleWanted(): void {
     this.#wanted = this.#wanted.filter(({ segment, end, log, resolve, reject }) => {
       const isReached = !this.#queued.has(segment) || segment.writtenBytes - segment.dirtyBytes >= end
       if (segment.isRemoved || log.isClosed) reject(new DiskError('ENOENT', `${segment.path} was removed or closed`))
       else if (isReached) resolve()
       return !isReached
     })
+  }
+
+  #next(): Segment | undefined {
+    this.#settleWanted()
     // A producer that waits for a short sync must not wait for the roll of another partition.
     if (this.#wanted.length > 1) this.#wanted.push(this.#wanted.shift()!)
     return (
@@ -161,12 +193,15 @@ export class WriteBack {
 
   #write(segment: Segment, log: Owner, maxBytes: number): void {
     const { dirtyBytes } = segment
-    const writing = segment.writeBackStep(maxBytes)
+    const writing = segment.writeBackStep(maxBytes, SIZES.page * this.unitBytes)
+    if (writing === undefined) {
+      this.switch.turnOff('whole files')
+      return
+    }
     const bytes = dirtyBytes - segment.dirtyBytes
     this.#queuedBytes -= this.#queued.get(segment)!.bytes
     this.#queued.delete(segment)
     if (bytes > 0) this.#count(segment, log)
-    this.#syncsWholeFiles ||= bytes > maxBytes
     this.#runningBytes += bytes
     const call = this.#speed.begin()
     const { timers } = this.#system
@@ -176,6 +211,7 @@ export class WriteBack {
         this.#speed.end(call, bytes)
         this.#runningBytes -= bytes
         this.pacer.wroteBack(bytes)
+        this.switch.stepEnded(bytes, this.bytesPerMs, this.pacer.hasHeldLately)
         this.#fillWindow()
       })
     writing.then(() => ended(), ended)

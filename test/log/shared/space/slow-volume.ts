@@ -12,7 +12,11 @@ export class SlowVolume {
   writesRanges = true
   /** Fails the next call. */
   error: DiskError | undefined
+  /** What another program writes to the device in each millisecond. The node gets `bytesPerMs` beside it. */
+  neighbourBytesPerMs = 0
   calls = 0
+  /** The end of the last range that was written back. */
+  lastStepEnd = 0
   writtenBytes = 0
   dirtyBytes = 0
   maxDirtyBytes = 0
@@ -26,6 +30,13 @@ export class SlowVolume {
   constructor(disk: MemoryDisk, time: ManualTime, bytesPerMs: number) {
     this.#time = time
     this.bytesPerMs = bytesPerMs
+    let others = { bytes: 0, atMs: time.monotonicMs() }
+    const traffic = () => {
+      const atMs = time.monotonicMs()
+      others = { bytes: others.bytes + (atMs - others.atMs) * this.neighbourBytesPerMs, atMs }
+      return others.bytes + this.writtenBytes
+    }
+    Object.assign(disk, { trafficOf: () => traffic })
     const { open } = disk
     disk.open = (path, options) => {
       const file = open.call(disk, path, options)
@@ -44,7 +55,10 @@ export class SlowVolume {
       this.dirtyBytes += bytes
       this.maxDirtyBytes = Math.max(this.maxDirtyBytes, this.dirtyBytes)
     }
-    file.writeBack = (_, length) => (this.writesRanges ? this.#write(path, Math.min(length, dirty())) : undefined)
+    file.writeBack = (position, length) => {
+      this.lastStepEnd = position + length
+      return this.writesRanges ? this.#write(path, Math.min(length, dirty())) : undefined
+    }
     file.syncAsync = () => {
       this.maxSyncBytes = Math.max(this.maxSyncBytes, dirty())
       return this.#write(path, dirty())

@@ -19,7 +19,9 @@ function stage() {
   const { time, disk } = world
   const slow = new SlowVolume(disk, time, UNIT / 50)
   const system = { ...world.environment, limits: { pacingUnitBytes: UNIT } }
-  const writeBack = new WriteBack(system, 0)
+  const said: string[] = []
+  const logger = Object.assign(Object.create(silentLogger), { info: (text: string) => said.push(text) })
+  const writeBack = new WriteBack({ dir: '/data', system, logger, maxBurstBytes: 1000 * UNIT })
   const config = { 'odradek.disk.reserve.bytes': 0 }
   const volumes = new Volumes([new Volume('/data', { system, config, logger: silentLogger, isKept: false, writeBack })])
   const environment = createLogEnvironment(system, silentLogger, undefined, undefined, volumes)
@@ -46,7 +48,7 @@ function stage() {
     void run()
     return counts
   }
-  return { time, slow, writeBack, failed, open, write, writer }
+  return { time, disk, slow, writeBack, failed, said, open, write, writer }
 }
 
 t.test('large writers share the disk equally whatever their requests, and a small one is never held', async (t) => {
@@ -59,13 +61,64 @@ t.test('large writers share the disk equally whatever their requests, and a smal
   t.equal(small.holds, 0)
 })
 
-t.test('unsynced bytes stay bounded where only whole files can be synced', async (t) => {
-  const { time, slow, writer } = stage()
+t.test('where only whole files can be synced, nothing is synced or held, and the log says so once', async (t) => {
+  const { time, slow, writer, said } = stage()
   slow.writesRanges = false
-  const [, , small] = [writer(1, 1), writer(1, 1), writer(0, 50)]
+  const large = writer(1, 20)
+  await time.run(2000)
+  t.same([slow.calls, large.holds, said], [0, 0, ['writes are not paced: this system can sync only whole files']])
+})
+
+t.test('nothing is paced on a device whose traffic is unknown', async (t) => {
+  const { time, slow, writer, said, disk } = stage()
+  Object.assign(disk, { trafficOf: () => undefined })
+  const large = writer(1, 20)
+  await time.run(2000)
+  t.same([slow.calls, large.holds, said.length], [0, 0, 1])
+})
+
+t.test('a writer is not held for the queue of a neighbour, but again when it outruns the device', async (t) => {
+  const { time, slow, writer, said } = stage()
+  Object.assign(slow, { bytesPerMs: UNIT / 400, neighbourBytesPerMs: UNIT / 30 })
+  const steady = writer(1 / 2, 50)
   await time.run(5000)
-  t.ok(slow.maxDirtyBytes < 14 * UNIT && slow.writtenBytes > 90 * UNIT)
-  t.equal(small.holds, 0)
+  const { holds, bytes } = steady
+  await time.run(10_000)
+  t.same([steady.holds - holds, Math.round((steady.bytes - bytes) / UNIT / 10), said.length], [0, 10, 1])
+  const backfill = writer(1, 10)
+  await time.run(2000)
+  t.ok(backfill.holds > 0)
+})
+
+t.test('a neighbour with a small part of the device does not end the pacing', async (t) => {
+  const { time, slow, writer, said } = stage()
+  slow.neighbourBytesPerMs = UNIT / 200
+  writer(1, 1)
+  await time.run(10_000)
+  t.same([slow.maxDirtyBytes < 14 * UNIT, said], [true, []])
+})
+
+t.test('a quick disk is left to the operating system, until a later measurement finds it slow', async (t) => {
+  const { time, slow, write, writer, open, said } = stage()
+  slow.bytesPerMs = UNIT
+  const log = open()
+  for (let count = 0; count < 100; count++) {
+    write(log, 2)
+    await time.run(10)
+  }
+  t.same([Math.round(slow.writtenBytes / UNIT / 10), said.length], [13, 1])
+  slow.bytesPerMs = UNIT / 50
+  await time.run(30_000)
+  const backfill = writer(1, 10)
+  await time.run(2000)
+  t.ok(backfill.holds > 0)
+})
+
+t.test('a step leaves out the page that the next append needs', async (t) => {
+  const { time, slow, write, open } = stage()
+  const bytes = write(open(), 3 / 8)
+  await time.run(6000)
+  t.same([slow.lastStepEnd, bytes > slow.lastStepEnd], [(3 / 8) * UNIT, true])
 })
 
 t.test('small writers are held if together they outrun the disk', async (t) => {
