@@ -5,10 +5,6 @@
 # Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
 set -euo pipefail
 cd "$(dirname "$0")"
-source ../lib/jars.sh
-(cd ../platformatic && source ../lib/install.sh)
-(cd ../python && source ../lib/venv.sh)
-(cd ../groups && download_jars target/streams-jars)
-javac -cp '../groups/target/streams-jars/*' -d target/classes Services.java
-(cd ../go && go build -o ../journal/target/services ./services)
+source ../lib/lock.sh
+locked . ./install.sh
 node main.js "$@"

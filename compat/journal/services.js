@@ -8,7 +8,7 @@ import { Kafka, logLevel } from 'kafkajs'
 const platformaticKafka = createRequire(new URL('../platformatic/', import.meta.url))('@platformatic/kafka')
 
 async function kafkajs({ bootstrap, clientId, group, from, to, handle }) {
-  const kafka = new Kafka({ brokers: [bootstrap], clientId, logLevel: logLevel.NOTHING })
+  const kafka = new Kafka({ brokers: bootstrap.split(','), clientId, logLevel: logLevel.NOTHING })
   const [consumer, producer] = [kafka.consumer({ groupId: group }), kafka.producer()]
   if (to) await producer.connect()
   const send = async (key, value) => {
@@ -21,7 +21,7 @@ async function kafkajs({ bootstrap, clientId, group, from, to, handle }) {
 
 async function platformatic({ bootstrap, clientId = 'platformatic', group, from, to, handle }) {
   const { Consumer, Producer } = platformaticKafka
-  const options = { clientId, bootstrapBrokers: [bootstrap] }
+  const options = { clientId, bootstrapBrokers: bootstrap.split(',') }
   const producer = new Producer(options)
   const send = async (key, value) => {
     const { offsets } = await producer.send({

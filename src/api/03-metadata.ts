@@ -8,6 +8,7 @@
  * - Creates a requested topic that is missing, if both `auto.create.topics.enable` and the request allow auto-creation.
  *   The same response names the new topic's leaders. Apache Kafka instead returns UNKNOWN_TOPIC_OR_PARTITION until the
  *   topic exists, and some clients do not retry after that error. `odradek.auto.create.topics.answer` chooses.
+ * - A broker that knows its metadata to be outdated passes on another broker's answer (ADR 36).
  *
  * Version notes:
  * - v0 leaves out the replicas that are down, and then has REPLICA_NOT_AVAILABLE.
@@ -23,9 +24,10 @@ import { AllTopics } from './all-topics.ts'
 import { authorizedOnCluster, authorizedOperations, type Right, rightTo } from './authorize.ts'
 import { createMissingTopics, errorOfMissing } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
+import { isReferred } from './referral.ts'
+import { referredMetadata } from './referred-metadata.ts'
 import type { Services } from './services.ts'
-import { describe, type ResponseTopic } from './topic-metadata.ts'
+import { describe, failed, forbidden, type ResponseTopic } from './topic-metadata.ts'
 import { liveBrokers } from './topics.ts'
 
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
@@ -50,23 +52,26 @@ export const metadata = (services: Services) => {
       const names = named.flatMap(({ name, topicId }) =>
         mayCreate && name !== null && topicId === ZERO_UUID ? name : [],
       )
-      const outcomes = await createMissingTopics(services, names, maySee, context)
+      const referred =
+        isReferred(services, context) && (await referredMetadata(services, all ? null : named, names, context))
+      const outcomes = await createMissingTopics(services, referred ? [] : names, maySee, context)
       // Nothing is awaited from here on, so that the topics and the brokers come from the same version of the metadata.
-      const topics = all
-        ? allTopics.list(services.image(), maySee, context)
-        : named.map(({ name, topicId }) => {
-            if (name === null || topicId !== ZERO_UUID) return describeById(services, topicId, maySee, context)
-            return maySee(name)
-              ? describeByName(services, name, outcomes.get(name), context)
-              : forbidden(name, ZERO_UUID)
-          })
+      const describeNamed = ({ name, topicId }: RequestTopic) => {
+        if (name === null || topicId !== ZERO_UUID) return describeById(services, topicId, maySee, context)
+        return maySee(name) ? describeByName(services, name, outcomes.get(name), context) : forbidden(name, ZERO_UUID)
+      }
+      const { brokers, controllerId, topics } = referred || {
+        brokers: liveBrokers(services.image(), context.connection),
+        controllerId: services.controllerId(),
+        topics: all ? allTopics.list(services.image(), maySee, context) : named.map(describeNamed),
+      }
       return {
         ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
           : {}),
-        brokers: liveBrokers(services.image(), context.connection),
+        brokers,
         clusterId: services.clusterId,
-        controllerId: services.controllerId(),
+        controllerId,
         topics: includeTopicAuthorizedOperations
           ? topics.map((topic) => withOperations(services, topic, context))
           : topics,
@@ -112,12 +117,4 @@ function describeById(services: Services, topicId: string, maySee: Right, contex
 function withOperations(services: Services, topic: ResponseTopic, context: RequestContext): ResponseTopic {
   if (topic.name === null || topic.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return topic
   return { ...topic, topicAuthorizedOperations: authorizedOperations(services, context, 'TOPIC', topic.name) }
-}
-
-/** Returns the entry for a topic that the client may not describe. It does not reveal whether the topic exists. */
-const forbidden = (name: string | null, topicId: string): ResponseTopic =>
-  failed(name, topicId, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-
-function failed(name: string | null, topicId: string, errorCode: ErrorCode): ResponseTopic {
-  return { errorCode, name, topicId, isInternal: name !== null && isInternalTopic(name), partitions: [] }
 }

@@ -10,6 +10,7 @@
  * - Requires DESCRIBE on the group or transactional id, or CLUSTER_ACTION for a share partition (only brokers request
  *   these).
  * - Returns INVALID_REQUEST for an unknown key type and for a malformed share partition key.
+ * - A broker that knows its metadata to be outdated passes on another broker's answer (ADR 36).
  *
  * Version notes:
  * - v1 adds the key type. v4 accepts several keys (KIP-699). v6 adds the key type for share partitions (KIP-932). If
@@ -17,12 +18,14 @@
  */
 
 import { FindCoordinatorRequest, FindCoordinatorResponse } from '../../protocol/api/10-find-coordinator.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, errorName } from '../../protocol/errors.ts'
 import type { Leadership } from '../coordinator/runtime/ports.ts'
 import { demand, rightTo } from './authorize.ts'
 import { createMissingTopic } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import { INTERNAL_TOPICS, KEY_TYPE } from './internal-topics.ts'
+import { addressFor, askOther, isReferred } from './referral.ts'
 import type { Services } from './services.ts'
 import { brokerEndpoint } from './topics.ts'
 
@@ -71,7 +74,18 @@ async function find(services: Services, key: string, keyType: number, context: R
   const topic = INTERNAL_TOPICS.find((each) => each.keyType === keyType)
   const isValid = keyType !== KEY_TYPE.SHARE || (context.apiVersion >= SHARE_GROUPS_SINCE && SHARE_KEY.test(key))
   if (!topic || !isValid) return notFound(ErrorCode.INVALID_REQUEST)
+  if (isReferred(services, context)) return ofOtherBroker(services, key, keyType, context)
   return leaderOf(services, topic.name, services[topic.coordinator], key, context)
+}
+
+async function ofOtherBroker(services: Services, key: string, keyType: number, context: RequestContext) {
+  const request = { keyType, coordinatorKeys: [key] }
+  const { coordinators } = await askOther(services, API_KEY.FIND_COORDINATOR, request, (answer) =>
+    answer.coordinators.map(({ errorCode }) => errorCode),
+  )
+  const [found] = coordinators
+  const address = found?.errorCode === ErrorCode.NONE && addressFor(services, found.nodeId, found, context.connection)
+  return address ? foundAt(found.nodeId, address) : notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
 }
 
 interface Coordinator {
@@ -99,13 +113,11 @@ async function leaderOf(
   // send its next request here at once.
   if (partition.leader === services.nodeId && !coordinator.leadership.isElected(partition.index))
     await services.settled()
-  return {
-    errorCode: ErrorCode.NONE,
-    errorMessage: errorName(ErrorCode.NONE),
-    nodeId: partition.leader,
-    host: endpoint.host,
-    port: endpoint.port,
-  }
+  return foundAt(partition.leader, endpoint)
+}
+
+function foundAt(nodeId: number, { host, port }: { host: string; port: number }): Found {
+  return { errorCode: ErrorCode.NONE, errorMessage: errorName(ErrorCode.NONE), nodeId, host, port }
 }
 
 function notFound(errorCode: ErrorCode) {

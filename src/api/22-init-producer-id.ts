@@ -14,10 +14,12 @@
  * - v6 (KIP-939) is unstable up to Apache Kafka 4.4, and is not served.
  */
 import { InitProducerIdRequest, InitProducerIdResponse } from '../../protocol/api/22-init-producer-id.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { ProducerIdResult } from '../coordinator/transaction/ports.ts'
 import { demand, mayOnAnyTopic, mayOnCluster } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { askOther, isReferred } from './referral.ts'
 import type { Services } from './services.ts'
 import { producerIdentity, withFencing } from './transactions.ts'
 
@@ -35,6 +37,11 @@ export const initProducerId = (services: Services) =>
         throw new ProtocolError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
       if ((request.producerId === -1n) !== (request.producerEpoch === -1))
         throw new ProtocolError(ErrorCode.INVALID_REQUEST)
+      if (isReferred(services, context)) {
+        if (transactionalId !== null) throw new ProtocolError(ErrorCode.NOT_COORDINATOR)
+        const fresh = { transactionalId, transactionTimeoutMs: timeoutMs }
+        return askOther(services, API_KEY.INIT_PRODUCER_ID, fresh, ({ errorCode }) => [errorCode])
+      }
       const { errorCode, producerId, producerEpoch } =
         transactionalId === null
           ? await newProducer(services)

@@ -15,10 +15,12 @@
  * - v1 adds the endpoint type (KIP-919). v2 can include fenced brokers (KIP-1073).
  */
 import { DescribeClusterRequest, DescribeClusterResponse } from '../../protocol/api/60-describe-cluster.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { authorizedOnCluster } from './authorize.ts'
 import { handlerFor, type ListenerKind } from './handler.ts'
+import { askOther, isReferred } from './referral.ts'
 import type { Services } from './services.ts'
 import { endpointFor, hostFor } from './topics.ts'
 
@@ -35,9 +37,14 @@ export const describeCluster = (services: Services, kind: ListenerKind) =>
     requiredClusterAccess: kind === 'broker' ? 'per resource' : 'ALTER',
     listeners: ['broker', 'controller'],
 
-    handle({ endpointType, includeFencedBrokers, includeClusterAuthorizedOperations }, context) {
+    async handle({ endpointType, includeFencedBrokers, includeClusterAuthorizedOperations }, context) {
       if (endpointType !== ENDPOINT_TYPE[kind]) throw new ProtocolError(errorOfType(endpointType, context.apiVersion))
-      const { nodes, controllerId } = kind === 'broker' ? brokersOf(services) : controllersOf(services)
+      const { nodes, controllerId } =
+        kind === 'controller'
+          ? controllersOf(services)
+          : isReferred(services, context)
+            ? await brokersOfOther(services)
+            : brokersOf(services)
       const brokers = nodes
         .filter(({ fenced }) => includeFencedBrokers || !fenced)
         .flatMap(({ id, rack, fenced, endpoints }) => {
@@ -84,6 +91,14 @@ const brokersOf = (services: Services) => ({
   nodes: [...services.image().cluster.brokers.values()],
   controllerId: services.controllerId(),
 })
+
+/** Takes from another broker which brokers are live (ADR 36). */
+async function brokersOfOther(services: Services) {
+  const request = { topics: [], allowAutoTopicCreation: false }
+  const { brokers, controllerId } = await askOther(services, API_KEY.METADATA, request, () => [])
+  const isLive = (id: number) => brokers.some(({ nodeId }) => nodeId === id)
+  return { nodes: brokersOf(services).nodes.map((node) => ({ ...node, fenced: !isLive(node.id) })), controllerId }
+}
 
 function controllersOf({ image, quorum }: Services) {
   const { features, cluster } = image()

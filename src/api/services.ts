@@ -30,6 +30,7 @@ import type { InjectedFaults } from './faults/faults.ts'
 import type { FetchWaits } from './fetch-waits.ts'
 import type { JournalRecorder } from './journal/recorder.ts'
 import type { Observer } from './observer/observer.ts'
+import type { Referral } from './referral.ts'
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts'
 import type { Witness } from './witness/witness.ts'
 
@@ -102,6 +103,8 @@ export interface Services {
   readonly journal?: JournalRecorder | undefined
   /** Knows the library and the connections of each client; undefined on a node that is only a controller. */
   readonly clients?: ConnectedClients | undefined
+  /** Undefined on a node that is only a controller. */
+  readonly referral?: Referral | undefined
   /** Returns what this node knows about damage on its disks. */
   damage(): DamageEvidence
   /** Asks voters for their damage. Ids of other nodes are ignored. */

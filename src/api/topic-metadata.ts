@@ -52,3 +52,11 @@ function describePartition(
     offlineReplicas: offlineReplicas(services.image(), partition),
   }
 }
+
+/** Returns the entry for a topic that the client may not describe. It does not reveal whether the topic exists. */
+export const forbidden = (name: string | null, topicId: string): ResponseTopic =>
+  failed(name, topicId, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+
+export function failed(name: string | null, topicId: string, errorCode: ErrorCode): ResponseTopic {
+  return { errorCode, name, topicId, isInternal: name !== null && isInternalTopic(name), partitions: [] }
+}

@@ -62,6 +62,8 @@ export function lookupProblemText(host: string, problem: string): string {
  * the system, or joins the running look-up of that name.
  */
 export class NameResolver {
+  /** If false, each caller waits for a current look-up. */
+  keepsAddresses = true
   readonly #options: NameResolverOptions
   readonly #names = new RecentMap<string, Name>(REMEMBERED_NAMES)
   readonly #lookups = new Map<string, Lookup>()
@@ -79,7 +81,7 @@ export class NameResolver {
     this.#names.set(host, name)
     const lookup = this.#lookups.get(host) ?? this.#begin(host)
     if (onLookup !== undefined) lookup.listeners.add(onLookup)
-    const last = needsCurrent ? undefined : name.addresses
+    const last = needsCurrent || !this.keepsAddresses ? undefined : name.addresses
     if (last !== undefined && (name.wasSlow || lookup.ticks > 0))
       return Promise.resolve({ addresses: last, problem: SLOW })
     return new Promise((resolve, reject) => {

@@ -95,6 +95,8 @@ export interface HostPort {
 
 export interface Listening {
   readonly bound: HostPort
+  /** Frees the port as `close` does, but keeps the process alive until `close`. */
+  release(): void
   /** Stops accepting connections. Established connections stay open. */
   close(): Promise<void>
 }

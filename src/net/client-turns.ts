@@ -30,6 +30,7 @@ interface Lane {
  */
 export class ClientTurns {
   readonly #system: Pick<System, 'clock' | 'timers'>
+  readonly #isLimited: boolean
   readonly #lanes = new Map<number, Lane>()
   /** When clients' work began in this turn. */
   #startMs: number | undefined
@@ -43,13 +44,14 @@ export class ClientTurns {
   #isDraining = false
   #isClosed = false
 
-  constructor(system: Pick<System, 'clock' | 'timers'>) {
+  constructor(system: Pick<System, 'clock' | 'timers'>, isLimited = true) {
     this.#system = system
+    this.#isLimited = isLimited
   }
 
   /** Returns whether a client's request may start now. Otherwise the caller must `wait`. */
   admits(): boolean {
-    return (this.#lanes.size === 0 || this.#isInTask) && this.#hasTime()
+    return !this.#isLimited || ((this.#lanes.size === 0 || this.#isInTask) && this.#hasTime())
   }
 
   /** Runs `task` in a later turn, or when the tasks before it have left time. */
@@ -68,7 +70,7 @@ export class ClientTurns {
 
   /** Continues a request that has waited for something else: at once, or when it is its turn. */
   resume(apiKey: number, task: () => void): void {
-    if (this.#isClosed || (this.admits() && ++this.#woken <= MAX_WOKEN_A_TURN)) task()
+    if (this.#isClosed || !this.#isLimited || (this.admits() && ++this.#woken <= MAX_WOKEN_A_TURN)) task()
     else this.wait(apiKey, task, 'begun')
   }
 

@@ -87,6 +87,18 @@ export const netConfig = configTable({
     default: -1,
     doc: 'Memory for the requests of all clients; at the limit, large requests wait. Unset: 128 MiB, or a sixteenth of the memory if that is less. Not positive: no limit.',
   }),
+  'odradek.client.turns.enable': boolean({
+    default: true,
+    doc: 'Whether the requests of clients wait while they would keep the node from its timers and from other nodes.',
+  }),
+  'odradek.dns.last.address.enable': boolean({
+    default: true,
+    doc: 'Whether the last address of a host name serves while its look-up is slow or fails. It applies to the whole process.',
+  }),
+  'odradek.refer.clients.enable': boolean({
+    default: true,
+    doc: 'Whether a broker of a cluster sends clients to the other brokers while it starts, has max.connections, or knows that its metadata is outdated.',
+  }),
   'odradek.sendfile.enable': boolean({
     default: true,
     doc: 'Whether fetched records go from the page cache to the socket without a copy. It applies on Linux, to listeners without TLS.',

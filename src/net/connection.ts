@@ -69,6 +69,8 @@ export interface ConnectionOptions {
    * answered. A handler that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
    */
   reusesRequestBuffer(apiKey: number): boolean
+  /** Returns whether a request of this API must stay unread. Call `advance` when that changes. */
+  mustWait?: ((apiKey: number) => boolean) | undefined
   /** Called before the connection is closed because of an invalid or failed request. */
   onProblem(connection: Connection, reason: string, error?: unknown): void
   onClosed(connection: Connection): void
@@ -454,7 +456,9 @@ export class Connection implements ClientConnection {
   /** Reads the next request frame. An invalid frame closes the connection after the earlier responses are sent. */
   #read(): Step {
     if (this.#produceHolds.length > 0 && this.#frames.peekApiKey() === API_KEY.PRODUCE) return 'blocked'
-    const { authenticator, maxRequestBytes } = this.#options
+    const { authenticator, maxRequestBytes, mustWait } = this.#options
+    const apiKey = mustWait && !this.awaitsLogin ? this.#frames.peekApiKey() : undefined
+    if (apiKey !== undefined && mustWait!(apiKey)) return 'blocked'
     try {
       const saslBytes = authenticator?.maxFrameBytes
       if (saslBytes === undefined) this.#frames.limit(maxRequestBytes, 'socket.request.max.bytes')

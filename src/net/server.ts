@@ -96,12 +96,20 @@ export interface NetServerOptions {
   mayBeOfNode?: ConnectionOptions['mayBeOfNode']
   /** Returns whether other nodes connect to this listener. */
   expectsNodes?(listener: string): boolean
+  /** While `areTaken`, a connection above max.connections is a guest: it gets answers to some APIs while it waits. */
+  guests?: { areTaken(): boolean; mayAsk(apiKey: number): boolean }
   pipelined(apiKey: number): boolean
   /**
    * Returns whether a request's buffer can be reused once the request has been answered. By default it is not reused.
    */
   reusesRequestBuffer?(apiKey: number): boolean
   slabs?: SlabPool
+}
+
+interface Port {
+  readonly spec: ListenerSpec
+  readonly address: HostPort
+  readonly listening: Listening
 }
 
 /** Describes a listener whose port has been bound. */
@@ -126,12 +134,14 @@ export class NetServer {
   readonly #unsent: UnsentResponses
   readonly #turns: ClientTurns
   readonly #reserve: ReserveForNodes
-  readonly #refusals = new Set<() => boolean>()
   readonly #connections = new Set<Connection>()
+  /** Those of the connections that wait for a place under max.connections. */
+  readonly #guests = new Set<Connection>()
   readonly #perAddress = new Map<string, number>()
   #config: NetConfig
   #overrides: ReadonlyMap<string, number>
-  #listenings: Listening[] = []
+  #listenings: Port[] = []
+  readonly #closedPorts: Port[] = []
   #listeners: OpenListener[] = []
   /**
    * The accepted connections that are not served yet, because `serve` has not been called or max.connections is
@@ -141,6 +151,7 @@ export class NetServer {
   #throttle: AcceptThrottle | undefined
   readonly #advisedHosts = new Set<string>()
   #serving = false
+  #isClosed = false
   #closing: (() => void) | undefined
   #idleTimer: Timer | undefined
   #warnings = 0
@@ -152,7 +163,7 @@ export class NetServer {
     this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
     const { queuedBytes = options.config['queued.max.request.bytes'], system } = options
     this.#unsent = new UnsentResponses(system.timers)
-    this.#turns = new ClientTurns(system)
+    this.#turns = new ClientTurns(system, options.config['odradek.client.turns.enable'])
     this.#reserve = new ReserveForNodes(system.timers)
     this.#budgets = {
       clients: new RequestBudget(queuedBytes, system.timers),
@@ -172,18 +183,6 @@ export class NetServer {
   /** The memory that the unsent responses to clients hold. */
   get heldBytes(): number {
     return this.#unsent.heldBytes
-  }
-
-  /** While true, new connections are closed at once. */
-  get isRefusing(): boolean {
-    for (const holds of this.#refusals) if (!holds()) this.#refusals.delete(holds)
-    return this.#refusals.size > 0
-  }
-
-  /** Closes all connections, and each new one for as long as the condition holds. */
-  refuseWhile(holds: () => boolean): void {
-    this.#refusals.add(holds)
-    this.destroyConnections()
   }
 
   get connections(): ReadonlySet<Connection> {
@@ -221,11 +220,36 @@ export class NetServer {
     try {
       for (const spec of this.#options.listeners) this.#listeners.push(await this.#openListener(spec))
     } catch (error) {
-      await Promise.all(this.#listenings.map((listening) => listening.close()))
-      this.#listenings = []
+      await this.#closeListenings()
       this.#listeners = []
       throw error
     }
+  }
+
+  /**
+   * Lets the operating system refuse new connections until `reopenPorts`. A port that it has chosen stays open, since
+   * it might give that one to another program.
+   */
+  closePorts(): void {
+    const fixed = this.#listenings.filter(({ spec }) => spec.port !== 0)
+    this.#listenings = this.#listenings.filter((port) => !fixed.includes(port))
+    this.#closedPorts.push(...fixed)
+    for (const { listening } of fixed) listening.release()
+    if (fixed.length > 0) for (const { socket } of this.#waiting.splice(0)) socket.destroy()
+  }
+
+  /** Throws a NetworkError if a port cannot be bound. A later call tries that one again. */
+  async reopenPorts(): Promise<void> {
+    for (let [port] = this.#closedPorts; port !== undefined; [port] = this.#closedPorts) {
+      await this.#bind(port.spec, port.address)
+      await this.#closedPorts.shift()?.listening.close()
+    }
+    if (this.#isClosed) await this.#closeListenings()
+  }
+
+  async #closeListenings(): Promise<void> {
+    const ports = [...this.#listenings.splice(0), ...this.#closedPorts.splice(0)]
+    await Promise.all(ports.map(({ listening }) => listening.close()))
   }
 
   /** Starts to read from connections. */
@@ -242,8 +266,8 @@ export class NetServer {
   async close({ graceMs = 500 }: { graceMs?: number } = {}): Promise<void> {
     this.#serving = false
     this.#idleTimer?.cancel()
-    await Promise.all(this.#listenings.map((listening) => listening.close()))
-    this.#listenings = []
+    this.#isClosed = true
+    await this.#closeListenings()
     this.#throttle?.close()
     for (const { socket } of this.#waiting.splice(0)) socket.destroy()
     if (this.#connections.size === 0) return this.#turns.close()
@@ -300,7 +324,7 @@ export class NetServer {
         return [first, ...(await this.#bindIfPresent(spec, '::1', first.port))]
       } catch (error) {
         if ((error as NetworkError).code !== 'EADDRINUSE' || spec.port !== 0 || tries === MAX_PORT_TRIES) throw error
-        await this.#listenings.pop()!.close()
+        await this.#listenings.pop()!.listening.close()
       }
     }
   }
@@ -333,7 +357,7 @@ export class NetServer {
           onError: (error) => this.#warn(`a connection could not be accepted: ${error.message}`),
         },
       )
-      this.#listenings.push(listening)
+      this.#listenings.push({ spec, address, listening })
       return listening.bound
     } catch (error) {
       throw error instanceof NetworkError ? describeBindError(error, spec, address) : error
@@ -358,18 +382,15 @@ export class NetServer {
 
   #accept(socket: Socket, listener: string): void {
     if (this.#rejectAboveAddressLimit(socket)) return
-    if (this.isRefusing) {
-      socket.destroy()
-    } else if (this.#serving && this.#connections.size < this.#config['max.connections']) {
+    if (this.#hasRoom) {
       this.#adopt(socket, listener)
     } else if (this.#serving && this.#isProtected(listener)) {
       this.#closeLeastActiveClient()
       this.#adopt(socket, listener)
+    } else if (this.#serving && this.#options.guests?.areTaken()) {
+      this.#adoptGuest(socket, listener)
     } else if (this.#waiting.length < this.#config['socket.listen.backlog.size']) {
-      if (this.#serving)
-        this.#warn(
-          `connection from ${formatHostPort(socket.remote)} waits: ${this.#connections.size} are open (max.connections)`,
-        )
+      if (this.#serving) this.#warnOfWait(socket)
       this.#waiting.push({ socket, listener })
     } else {
       const reason = this.#serving
@@ -378,6 +399,23 @@ export class NetServer {
       this.#warn(`connection from ${formatHostPort(socket.remote)} rejected: ${reason}`)
       socket.destroy()
     }
+  }
+
+  get #hasRoom(): boolean {
+    return this.#serving && this.#connections.size - this.#guests.size < this.#config['max.connections']
+  }
+
+  #warnOfWait({ remote }: Socket): void {
+    const open = this.#connections.size - this.#guests.size
+    this.#warn(`connection from ${formatHostPort(remote)} waits: ${open} are open (max.connections)`)
+  }
+
+  /** A client that has got its answers may stay connected for ever. So the newest guest displaces the least active. */
+  #adoptGuest(socket: Socket, listener: string): void {
+    const guests = [...this.#guests].filter(({ isOpen }) => isOpen)
+    if (guests.length >= this.#config['socket.listen.backlog.size']) leastActive(guests)!.destroy()
+    this.#warnOfWait(socket)
+    this.#adopt(socket, listener, { isGuest: true })
   }
 
   #isProtected(listener: string): boolean {
@@ -389,25 +427,30 @@ export class NetServer {
    * Kafka does (KIP-402).
    */
   #closeLeastActiveClient(): void {
-    let oldest: Connection | undefined
-    for (const one of this.#connections) {
-      if (!this.#isProtected(one.listener) && one.lastActiveMs < (oldest?.lastActiveMs ?? Infinity)) oldest = one
-    }
+    const oldest = leastActive(
+      [...this.#connections].filter((one) => !this.#isProtected(one.listener) && !this.#guests.has(one)),
+    )
     if (oldest === undefined) return
     this.#problem(oldest, 'another broker needs a connection (max.connections)', LOGIN_ERROR.OTHER)
     oldest.destroy()
   }
 
   #serveWaiting(): void {
-    while (this.#serving && this.#waiting.length > 0 && this.#connections.size < this.#config['max.connections']) {
+    while (this.#waiting.length > 0 && this.#hasRoom) {
       const { socket, listener } = this.#waiting.shift()!
       if (!this.#rejectAboveAddressLimit(socket)) this.#adopt(socket, listener)
     }
+    while (this.#guests.size > 0 && this.#hasRoom) {
+      const guests = [...this.#guests]
+      const next = guests.find(({ arrivedBytes }) => arrivedBytes > 0) ?? guests[0]!
+      this.#guests.delete(next)
+      next.advance()
+    }
   }
 
-  #adopt(socket: Socket, listener: string): void {
+  #adopt(socket: Socket, listener: string, { isGuest = false } = {}): void {
     const { system, slabs, principal, dispatch, authenticator, pipelined, reusesRequestBuffer } = this.#options
-    const connection = new Connection({
+    const connection: Connection = new Connection({
       listener,
       socket,
       principal,
@@ -425,6 +468,7 @@ export class NetServer {
       authenticator: authenticator?.(listener),
       pipelined,
       reusesRequestBuffer: reusesRequestBuffer ?? (() => false),
+      mustWait: isGuest ? (apiKey) => this.#guests.has(connection) && !this.#options.guests!.mayAsk(apiKey) : undefined,
       onProblem: (connection, reason, error) => {
         if (connection.awaitsLogin) this.#options.onFailedLogin?.(listener)
         this.#problem(connection, reason, connection.awaitsLogin ? LOGIN_ERROR.SASL : LOGIN_ERROR.OTHER, error)
@@ -434,6 +478,7 @@ export class NetServer {
     const { host } = connection.remote
     this.#perAddress.set(host, (this.#perAddress.get(host) ?? 0) + 1)
     this.#connections.add(connection)
+    if (isGuest) this.#guests.add(connection)
     socket.onHandshake?.((outcome) => this.#secured(connection, outcome))
     connection.start()
     if (socket.usesReserve) this.#reserve.add(connection)
@@ -456,6 +501,7 @@ export class NetServer {
 
   #forget(connection: Connection): void {
     this.#connections.delete(connection)
+    this.#guests.delete(connection)
     const { host } = connection.remote
     if (connection.isOfNode) this.#reserve.noteNodeAt(host)
     const left = (this.#perAddress.get(host) ?? 1) - 1
@@ -504,6 +550,12 @@ export class NetServer {
     }
   }
 }
+
+const leastActive = (connections: readonly Connection[]): Connection | undefined =>
+  connections.reduce<Connection | undefined>(
+    (oldest, one) => (one.lastActiveMs < (oldest?.lastActiveMs ?? Infinity) ? one : oldest),
+    undefined,
+  )
 
 const cut = (text: string): string => (text.length <= MAX_CLIENT_TEXT ? text : `${text.slice(0, MAX_CLIENT_TEXT)}...`)
 

@@ -249,6 +249,9 @@ function servicesOf(
     get clients() {
       return parts.broker()?.clients
     },
+    get referral() {
+      return parts.broker()?.referral
+    },
     get replicas() {
       return broker().replicas
     },

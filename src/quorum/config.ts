@@ -59,6 +59,10 @@ export const quorumConfig = configTable({
     default: [],
     doc: 'Static voters, as id@host:port. Leave it empty if the quorum keeps its voters in the metadata log (KIP-853).',
   }),
+  'odradek.quorum.early.election.enable': boolean({
+    default: true,
+    doc: "Whether a voter starts an election as soon as its leader's port refuses connections, before controller.quorum.fetch.timeout.ms.",
+  }),
   'odradek.quorum.start.wait.ms': int({
     default: 10_000,
     min: 0,

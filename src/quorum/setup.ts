@@ -18,6 +18,7 @@ export const raftConfigOf = (config: QuorumConfig): RaftConfig => ({
   fetchSnapshotMaxBytes: config['controller.quorum.fetch.snapshot.max.bytes'],
   autoJoin: config['controller.quorum.auto.join.enable'],
   startWaitMs: config['odradek.quorum.start.wait.ms'],
+  ignoresRefusals: !config['odradek.quorum.early.election.enable'],
 })
 
 const DEFAULT_LISTENER = 'CONTROLLER'

@@ -75,7 +75,7 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
  */
 export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
   const { role } = quorum
-  if (role.name !== 'follower') return
+  if (role.name !== 'follower' || quorum.options.config.ignoresRefusals) return
   const leader = quorum.peer(role.leaderId, role.leaderEndpoints)
   if (leader?.host === host && leader.port === port) role.leaderUnreachable(quorum)
 }

@@ -160,6 +160,8 @@ export interface RaftConfig {
   readonly autoJoin: boolean
   /** How long the first election after this start waits for the voters beyond a majority. */
   readonly startWaitMs?: number
+  /** Whether a follower waits for its fetch timeout also if the leader's port refuses connections (ADR 10). */
+  readonly ignoresRefusals?: boolean
 }
 
 export interface RaftOptions {

@@ -206,8 +206,8 @@ export class MemoryNetwork {
     const port = address.port === 0 ? this.#freePort(host) : address.port
     const key = address.host === '::1' ? `[${host}]:${port}` : `${host}:${port}`
     if (this.#listeners.has(key)) throw new NetworkError('EADDRINUSE', `${key} is in use`)
-    const listening = new MemoryListening({ host: address.host || '::', port }, onSocket, () => {
-      this.#listeners.delete(key)
+    const listening: MemoryListening = new MemoryListening({ host: address.host || '::', port }, onSocket, () => {
+      if (this.#listeners.get(key) === listening) this.#listeners.delete(key)
     })
     this.#listeners.set(key, listening)
     return listening
@@ -315,6 +315,10 @@ class MemoryListening implements Listening {
     this.bound = bound
     this.onSocket = onSocket
     this.#closed = closed
+  }
+
+  release(): void {
+    this.#closed()
   }
 
   async close(): Promise<void> {

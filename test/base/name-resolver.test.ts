@@ -56,6 +56,14 @@ t.test('the last address serves while look-ups are slow or fail, unless a curren
   t.equal(await round('a', '3', 1500, { needsCurrent: true }), '3 current')
 })
 
+t.test('without kept addresses, each caller waits for DNS', async (t) => {
+  const { round, resolver } = setUp()
+  resolver.keepsAddresses = false
+  await round('a', '1')
+  t.equal(await round('a', '2', 1500), '2 current')
+  t.match(await round('a', 'EAI_AGAIN'), /DNS fails/)
+})
+
 t.test('names that hang take turns, and leave a thread to the others', async (t) => {
   const { round, resolve, running, answer } = setUp()
   for (const host of ['a', 'b']) await round(host, 'EAI_AGAIN', 20_000)

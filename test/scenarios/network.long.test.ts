@@ -8,7 +8,7 @@ const SPREAD = { t: { replicas: BROKERS.map((id) => [id, (id % 3) + 1, ((id + 1)
 
 const write = async (c: ScenarioCluster, id: number, options = {}) =>
   (await c.outcome(c.produce(id, ['v'], { timeoutMs: 1000, ...options }))).errorCode
-const isRefusing = (c: ScenarioCluster, id: number) => c.components(id).broker!.server.isRefusing
+const isReferring = (c: ScenarioCluster, id: number) => c.components(id).broker!.referral.isActive
 
 async function timed<T>(c: ScenarioCluster, work: () => Promise<T>): Promise<[T, number]> {
   const startMs = c.world.time.monotonicMs()
@@ -59,7 +59,8 @@ for (const [layout, spec] of Object.entries({ 'a voter': {}, 'no voter': { contr
     const index = id - 1
     c.cut(id, [c.active.id])
     await c.until(() => c.partition('t', index).leader !== id, 'another leader')
-    await c.until(() => isRefusing(c, id), 'the former leader refuses clients', 1500)
+    await c.until(() => isReferring(c, id), 'the former leader sends clients on', 1500)
+    t.equal((await c.describePartition(id, 't', index))!.leaderId, c.partition('t', index).leader)
     await t.rejects(write(c, id, { index, acks: 1 }), { code: 'ECLOSED' })
     c.heal()
     await c.allInSync()
@@ -73,7 +74,7 @@ t.test('a replaced leader learns it although most of its partitions find no othe
   c.cut(1, [101])
   await c.until(() => c.partition().leader === 2, 'another leader')
   await c.run(2500)
-  t.ok(isRefusing(c, 1))
+  t.ok(isReferring(c, 1))
 })
 
 t.test('leaders serve while the whole quorum is down', async (t) => {

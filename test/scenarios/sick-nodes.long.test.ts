@@ -75,6 +75,7 @@ t.test('a broker whose syncs hang takes no record as an outdated leader', async 
   await c.until(() => c.partition('t', index).leader !== sick.id, 'a hand-over', 20_000)
   await c.run(1500)
   await t.rejects(c.outcome(c.produce(sick.id, ['lost'], { index, acks: 1 })), { name: 'PeerError' })
+  t.equal((await c.describePartition(sick.id, 't', index))!.leaderId, c.partition('t', index).leader)
   t.ok(findings(c).includes(`The disk of node ${sick.id} is stuck.`))
   sick.diskDelayMs = 0
   await c.until(() => c.partition('t', index).leader === sick.id, 'it leads again')
@@ -88,6 +89,23 @@ t.test('an active controller with a slow disk lets another voter lead', async (t
   slow.diskDelayMs = 400
   await t.resolves(c.until(() => c.hasController && c.active !== slow, 'another controller', 20_000))
 })
+
+for (const [syncMs, timeoutMs] of [
+  [400, 2000],
+  [900, 5000],
+])
+  t.test(
+    `voters whose syncs take ${syncMs} ms replace a killed controller, with timeouts of ${timeoutMs} ms`,
+    async (t) => {
+      const keys = ['controller.quorum.fetch.timeout.ms', 'controller.quorum.request.timeout.ms']
+      const c = await scenario(t, { config: Object.fromEntries(keys.map((key) => [key, `${timeoutMs}`])) })
+      for (const id of BROKERS) c.node(id).diskDelayMs = syncMs!
+      await c.run(10_000)
+      const killed = await c.waitForController()
+      killed.kill('written')
+      await t.resolves(c.until(() => c.hasController && c.image.cluster.brokers.get(killed.id)!.fenced, 'its fencing'))
+    },
+  )
 
 t.test('an unreachable leader steps back in place of a slow broker', async (t) => {
   const c = await scenario(t, { controllers: 1 })

@@ -16,8 +16,9 @@ import (
 var ctx = context.Background()
 
 type service struct {
-	id, bootstrap, group, clientID, from, to string
-	producer                                 sarama.SyncProducer
+	id, group, clientID, from, to string
+	bootstrap                     []string
+	producer                      sarama.SyncProducer
 }
 
 func (s service) say(event string, partition any, offset int64, key []byte) {
@@ -30,7 +31,7 @@ func (s service) passesOn(partition any, offset int64, key, value []byte) bool {
 }
 
 func withFranz(s service) error {
-	options := []kgo.Opt{kgo.SeedBrokers(s.bootstrap), kgo.ConsumeTopics(s.from), kgo.ConsumerGroup(s.group)}
+	options := []kgo.Opt{kgo.SeedBrokers(s.bootstrap...), kgo.ConsumeTopics(s.from), kgo.ConsumerGroup(s.group)}
 	if s.clientID != "-" {
 		options = append(options, kgo.ClientID(s.clientID))
 	}
@@ -70,9 +71,9 @@ func withSarama(s service) error {
 	if s.clientID != "-" {
 		config.ClientID = s.clientID
 	}
-	group, err := sarama.NewConsumerGroup([]string{s.bootstrap}, s.group, config)
+	group, err := sarama.NewConsumerGroup(s.bootstrap, s.group, config)
 	if err == nil {
-		s.producer, err = sarama.NewSyncProducer([]string{s.bootstrap}, config)
+		s.producer, err = sarama.NewSyncProducer(s.bootstrap, config)
 	}
 	for err == nil {
 		err = group.Consume(ctx, []string{s.from}, s)
@@ -81,9 +82,9 @@ func withSarama(s service) error {
 }
 
 func withKafkaGo(s service) error {
-	config := kafka.ReaderConfig{Brokers: []string{s.bootstrap}, GroupID: s.group, Topic: s.from}
+	config := kafka.ReaderConfig{Brokers: s.bootstrap, GroupID: s.group, Topic: s.from}
 	// Without acks, which is its default, the Writer does not learn the offset.
-	writer := kafka.Writer{Addr: kafka.TCP(s.bootstrap), Topic: s.to, RequiredAcks: kafka.RequireAll, BatchSize: 1}
+	writer := kafka.Writer{Addr: kafka.TCP(s.bootstrap...), Topic: s.to, RequiredAcks: kafka.RequireAll, BatchSize: 1}
 	writer.Completion = func(sent []kafka.Message, err error) {
 		if err == nil {
 			s.say("wrote", sent[0].Partition, sent[0].Offset, sent[0].Key)
@@ -108,7 +109,7 @@ func main() {
 	libraries := map[string]func(service) error{"franz-go": withFranz, "sarama": withSarama, "kafka-go": withKafkaGo}
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		words := strings.Fields(input.Text())
-		s := service{id: words[0], bootstrap: words[2], group: words[3], clientID: words[4], from: words[5], to: words[6]}
+		s := service{id: words[0], bootstrap: strings.Split(words[2], ","), group: words[3], clientID: words[4], from: words[5], to: words[6]}
 		go func() { fmt.Println(s.id, "error", libraries[words[1]](s)) }()
 	}
 }

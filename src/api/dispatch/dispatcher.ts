@@ -19,6 +19,7 @@ import {
 } from '../handler.ts'
 import { createHandlers } from '../handlers.ts'
 import { isOfNode, mayBeOfNode } from '../of-cluster.ts'
+import { withReferral } from '../referral.ts'
 import { ReleaseLimits } from '../release-limits.ts'
 import type { Services } from '../services.ts'
 import { witnessOfController } from '../witness/witness.ts'
@@ -100,6 +101,7 @@ export class Dispatcher {
     }
     respond = inParts(withWaitingRequests(respond), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
+    if (this.kind === 'broker') respond = withReferral(respond, this.#services)
     return throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
   }
 
@@ -108,7 +110,8 @@ export class Dispatcher {
    * quota, to check the request limits, and for test features such as fault injection.
    */
   #needsDecoding({ body }: IncomingRequest, { usage }: RequestContext): boolean {
-    const { requests, faults } = this.#services
+    const { requests, faults, referral } = this.#services
+    if (referral?.isActive) return true
     return usage !== undefined || mayExceedPiece(body) || requests !== undefined || faults?.isEmpty === false
   }
 

@@ -4,6 +4,7 @@ import type { Disk } from '../disk.ts'
 import type { System } from '../ports.ts'
 import { RunningTime } from '../running-time.ts'
 import { createSystemDisk } from './disk.ts'
+import { systemResolver } from './names.ts'
 import { systemNetwork } from './network.ts'
 import { systemRandom } from './random.ts'
 import { isTemporary } from './temporary-directory.ts'
@@ -29,7 +30,11 @@ const deferringDisk = (): Disk =>
  * Returns the clock, timers, random source, network and disk of the real operating system.
  * @param config of the nodes that will run on it
  */
-export function createSystem(config?: { readonly 'odradek.clock.skip.standstill.enable': boolean }): System {
+export function createSystem(config?: {
+  readonly 'odradek.clock.skip.standstill.enable': boolean
+  readonly 'odradek.dns.last.address.enable'?: boolean
+}): System {
+  if (config !== undefined) systemResolver.keepsAddresses = config['odradek.dns.last.address.enable'] ?? true
   const real = { clock: systemClock, timers: systemTimers }
   const running = config?.['odradek.clock.skip.standstill.enable'] && new RunningTime(real)
   return {

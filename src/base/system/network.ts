@@ -24,6 +24,7 @@ let refusedMs = Number.NEGATIVE_INFINITY
  * no connection has been refused for this long.
  */
 const SAME_SHORTAGE_MS = 60_000
+const HOUR_MS = 3_600_000
 
 /** Implements `Network` with the real TCP sockets of the operating system. */
 export class SystemNetwork implements Network {
@@ -153,6 +154,7 @@ const READS_IN_PLACE = process.platform !== 'win32'
 class SystemListening implements Listening {
   readonly bound: HostPort
   readonly #server: net.Server
+  #keepAlive: NodeJS.Timeout | undefined
 
   constructor(server: net.Server) {
     const { address, port } = server.address() as net.AddressInfo
@@ -160,7 +162,13 @@ class SystemListening implements Listening {
     this.#server = server
   }
 
+  release(): void {
+    this.#server.close()
+    this.#keepAlive ??= setInterval(() => {}, HOUR_MS)
+  }
+
   close(): Promise<void> {
+    clearInterval(this.#keepAlive)
     // The close callback of net.Server is not awaited, because it would wait for all connections to end. The port is
     // free as soon as close() returns.
     this.#server.close()

@@ -104,7 +104,7 @@ export class KillableSystem implements System {
       return listening.close()
     }
     this.#cleanups.add(close)
-    return { bound: listening.bound, close }
+    return { bound: listening.bound, release: () => listening.release(), close }
   }
 
   #killableSocket(socket: Socket): Socket {
@@ -172,6 +172,7 @@ export class KillableSystem implements System {
       ),
       syncDir: checked((path) => disk.syncDir(path)),
       space: checked((path) => disk.space(path)),
+      trafficOf: (path) => disk.trafficOf(path),
       syncDirAsync: checked((path) => this.#whileAlive(disk.syncDirAsync(path))),
       lock: checked((path) => {
         const lock = disk.lock(path)

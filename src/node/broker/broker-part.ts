@@ -6,6 +6,7 @@ import { FetchWaits } from '../../api/fetch-waits.ts'
 import { GROUP_METADATA_TOPIC, INTERNAL_TOPICS, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import type { JournalRecorder } from '../../api/journal/recorder.ts'
 import type { Observer } from '../../api/observer/observer.ts'
+import { isBootstrapApi, REFERRALS } from '../../api/referral.ts'
 import type { Services } from '../../api/services.ts'
 import type { Witness } from '../../api/witness/witness.ts'
 import type { Offset } from '../../base/brand.ts'
@@ -46,6 +47,7 @@ import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { brokerLinks } from './broker-links.ts'
 import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
 import { ChangeVisibility } from './change-visibility.ts'
+import { ClientReferral } from './client-referral.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { createDiagnostics } from './diagnostics.ts'
@@ -90,6 +92,7 @@ export class BrokerPart {
   readonly publisher: BrokerMetadataPublisher
   readonly visibility: ChangeVisibility
   readonly server: NetServer
+  readonly referral: ClientReferral
   readonly observer: Observer
   readonly journal: JournalRecorder
   readonly witness: Witness
@@ -193,7 +196,8 @@ export class BrokerPart {
       maxPartitions: () => scale() * MAX_CACHED_PARTITIONS,
     })
     this.server = this.#netServer(measurements)
-    this.health = new HealthReporter(resources, { disks, replicas, server: this.server })
+    this.referral = this.#clientReferral()
+    this.health = new HealthReporter(resources, { disks, replicas, referral: this.referral })
     this.#replacement = this.#replacementWatch()
   }
 
@@ -204,7 +208,7 @@ export class BrokerPart {
     const { loader } = quorum
     // Catch up on the metadata before hosting any partition. Stale metadata could show this broker as the leader of
     // partitions that now have another leader.
-    await Promise.all([server.open().then(() => this.#maybeOpenTiering()), caughtUp])
+    await Promise.all([this.#openPorts().then(() => this.#maybeOpenTiering()), caughtUp])
     await beforeHosting(this.#resources, {
       register: () => lifecycle.register(server.listeners).then(() => lifecycle.epoch),
       host: () => {
@@ -213,6 +217,7 @@ export class BrokerPart {
         return publisher.settled()
       },
     })
+    await server.reopenPorts()
     await lifecycle.unfence()
     await this.awaitReplicasOf(setup.topics)
     await this.createTopics(setup.topics)
@@ -225,6 +230,17 @@ export class BrokerPart {
     this.health.start()
     if (this.tiering !== undefined) this.tiering.start()
     else this.#warnOfTieredTopics()
+  }
+
+  /**
+   * Binds the ports, which shows a conflict early. A broker that may wait long for other nodes closes them again, so
+   * that clients try their next address, as with Apache Kafka.
+   */
+  async #openPorts(): Promise<void> {
+    const { live, quorum } = this.#resources
+    await this.server.open()
+    const isOwnQuorum = isController(live.values) && quorum.voters.length === 1
+    if (live.values['odradek.refer.clients.enable'] && !isOwnQuorum && this.isOpenToClients) this.server.closePorts()
   }
 
   async #maybeOpenTiering(): Promise<void> {
@@ -394,6 +410,7 @@ export class BrokerPart {
     this.observer.close()
     this.health.close()
     this.#replacement.close()
+    this.referral.close()
     this.groups.shutdown()
     this.transactions.shutdown()
     this.shares.shutdown()
@@ -459,14 +476,27 @@ export class BrokerPart {
     })
   }
 
+  #clientReferral(): ClientReferral {
+    const { system, live, logger, listeners } = this.#resources
+    return new ClientReferral({
+      nodeId: this.nodeId,
+      isEnabled: live.values['odradek.refer.clients.enable'],
+      listener: listeners.interBroker,
+      timers: system.timers,
+      logger: logger.child({}, 'odradek.broker'),
+      client: this.#brokerClient(REFERRALS),
+      server: this.server,
+      image: () => this.replicas.image,
+    })
+  }
+
   #replacementWatch(): ReplacementWatch {
-    const { system, logger, quorum } = this.#resources
+    const { system, quorum } = this.#resources
     const watch = new ReplacementWatch({
       nodeId: this.nodeId,
       timers: system.timers,
-      logger: logger.child({}, 'odradek.broker'),
       client: this.#brokerClient('leaders'),
-      server: this.server,
+      referral: this.referral,
       image: () => this.replicas.image,
     })
     quorum.contact.onChange(({ id }) => watch.contactChanged(id >= 0))
@@ -595,6 +625,10 @@ export class BrokerPart {
       mayBeOfNode: (apiKey, connection) =>
         connection.listener === listeners.interBroker && api.mayBeOfNode(apiKey, connection),
       expectsNodes: (listener) => listener === listeners.interBroker && this.replicas.image.cluster.brokers.size > 1,
+      guests: {
+        areTaken: () => live.values['odradek.refer.clients.enable'] && this.replicas.image.cluster.brokers.size > 1,
+        mayAsk: isBootstrapApi,
+      },
       pipelined: api.pipelined,
       reusesRequestBuffer: api.reusesRequestBuffer,
       slabs: logs.environment.slabs,

@@ -1,10 +1,9 @@
 import type { MetadataResponse } from '../../../protocol/api/03-metadata.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import type { Logger } from '../../base/logger.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { NetServer } from '../../net/server.ts'
 import type { BrokerClient } from './broker-client.ts'
+import type { ClientReferral } from './client-referral.ts'
 
 const ASK_EVERY_MS = 1000
 const ANSWER_MS = 2000
@@ -14,9 +13,8 @@ const ASKED_TOPICS = 16
 export interface ReplacementWatchOptions {
   readonly nodeId: number
   readonly timers: Timers
-  readonly logger: Logger
   readonly client: Pick<BrokerClient, 'send' | 'close'>
-  readonly server: Pick<NetServer, 'isRefusing' | 'refuseWhile'>
+  readonly referral: Pick<ClientReferral, 'isActive' | 'referWhile'>
   image(): MetadataImage
 }
 
@@ -30,7 +28,7 @@ interface Leadership {
 
 /**
  * Asks the other brokers who leads this broker's partitions, while no controller answers it (ADR 36). A broker that has
- * been fenced and replaced would go on naming itself as the leader. Without a connection, clients ask another broker.
+ * been fenced and replaced would go on naming itself as the leader.
  */
 export class ReplacementWatch {
   readonly #options: ReplacementWatchOptions
@@ -57,10 +55,10 @@ export class ReplacementWatch {
   }
 
   #askLater(): void {
-    const { timers, image, nodeId, server } = this.#options
+    const { timers, image, nodeId, referral } = this.#options
     this.#timer = timers.after(ASK_EVERY_MS, () => {
       this.#askLater()
-      if (server.isRefusing) return
+      if (referral.isActive) return
       if (this.#unasked.length === 0) this.#unasked = replaceableTopics(image(), nodeId)
       const topics = this.#unasked.splice(0, ASKED_TOPICS)
       if (topics.length === 0) return
@@ -70,7 +68,7 @@ export class ReplacementWatch {
   }
 
   async #ask(brokerId: number, topics: { name: string }[]): Promise<void> {
-    const { client, server, logger } = this.#options
+    const { client, referral } = this.#options
     this.#asking.add(brokerId)
     // A broker that does not answer proves nothing.
     const response = await client
@@ -78,11 +76,9 @@ export class ReplacementWatch {
       .catch(() => undefined)
     this.#asking.delete(brokerId)
     const proof = response && this.#proofIn(response)
-    if (proof === undefined || this.#isClosed || server.isRefusing) return
-    logger.warn(
-      `broker ${brokerId} reports that this broker is fenced and replaced: refusing connections until it has caught up with the metadata; check the network to the controllers`,
-    )
-    server.refuseWhile(() => this.#isUnknown(proof))
+    if (proof === undefined || this.#isClosed || referral.isActive) return
+    const cause = `broker ${brokerId} reports that it is fenced and replaced; check the network to the controllers`
+    referral.referWhile(() => this.#isUnknown(proof), cause, brokerId)
   }
 
   #proofIn({ brokers, topics }: MetadataResponse): Leadership | undefined {

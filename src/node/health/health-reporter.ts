@@ -2,9 +2,9 @@ import type { BrokerHealth, SteppedBack } from '../../../protocol/api/63-broker-
 import { stepBackCause } from '../../../protocol/observations.ts'
 import type { Logger } from '../../base/logger.ts'
 import { PeriodicTasks } from '../../base/periodic-tasks.ts'
-import type { NetServer } from '../../net/server.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { brokerAddress } from '../broker/broker-client.ts'
+import type { ClientReferral } from '../broker/client-referral.ts'
 import type { NodeResources } from '../node-resources.ts'
 import type { DiskWatch } from './disk-watch.ts'
 
@@ -16,7 +16,7 @@ const MAX_INT32 = 2 ** 31 - 1
 interface Parts {
   readonly disks: DiskWatch
   readonly replicas: ReplicaManager
-  readonly server: NetServer
+  readonly referral: ClientReferral
 }
 
 /** A broker's side of stepping back: what its heartbeats report, and what it does with the answer (ADR 27). */
@@ -94,19 +94,17 @@ export class HealthReporter {
     }
     if (steppedBack.metadataOffset <= this.#handOverOffset) return
     this.#handOverOffset = steppedBack.metadataOffset
-    this.#tasks.after(METADATA_MS, () => this.#refuseClientsIfOutdated())
+    this.#tasks.after(METADATA_MS, () => this.#referClientsIfOutdated())
   }
 
   /**
    * A voter whose syncs hang stops following the metadata log. It would name itself as the leader for ever, and take
-   * records that no follower copies. Without a connection, clients ask another broker.
+   * records that no follower copies.
    */
-  #refuseClientsIfOutdated(): void {
-    const { server, replicas } = this.#parts
+  #referClientsIfOutdated(): void {
+    const { referral, replicas } = this.#parts
     const isOutdated = () => replicas.image.offset < this.#handOverOffset
-    if (!isOutdated()) return
-    if (!server.isRefusing) this.#logger.warn('refusing connections until this broker has caught up with the metadata')
-    server.refuseWhile(isOutdated)
+    if (isOutdated()) referral.referWhile(isOutdated, 'it is demoted, and does not follow the metadata log')
   }
 
   /** No follower fetches from a broker that leads nothing, so only a connection shows that it is reachable again. */

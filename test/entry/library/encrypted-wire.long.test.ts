@@ -43,7 +43,7 @@ const behindRelays = (network: Network, seen: Buffer[][]): Network => ({
   listen: async (address, onSocket, options) => {
     const inner = await network.listen({ ...address, port: 0 }, onSocket, options)
     const { server, bound } = await relay(address, inner.bound, seen)
-    return { bound, close: () => inner.close().then(() => void server.close()) }
+    return { bound, release: () => void server.close(), close: () => inner.close().then(() => void server.close()) }
   },
 })
 

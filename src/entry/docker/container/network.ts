@@ -55,7 +55,10 @@ export function withExtraPorts(system: System, ports: readonly number[], logger:
         logger.warn(`the broker does not listen on port ${port}`, { reason: (error as Error).message })
       }
     }
-    return { bound: first.bound, close: async () => void (await Promise.all(all.map((one) => one.close()))) }
+    const release = () => {
+      for (const one of all) one.release()
+    }
+    return { bound: first.bound, release, close: async () => void (await Promise.all(all.map((one) => one.close()))) }
   }
   return { ...system, network: { listen, connect: (address, options) => network.connect(address, options) } }
 }

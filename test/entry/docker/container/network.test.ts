@@ -11,7 +11,7 @@ t.test(
     const listen: Network['listen'] = async (bound) => {
       if (open.has(bound.port)) throw new Error('in use')
       open.add(bound.port)
-      return { bound, close: async () => void open.delete(bound.port) }
+      return { bound, release: () => {}, close: async () => void open.delete(bound.port) }
     }
     const system = { ...createSystem(), network: { listen } as Network }
     const { network } = withExtraPorts(system, [29092, 9094], createLogger({ level: 'error', format: 'text' }))
