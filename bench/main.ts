@@ -7,6 +7,7 @@ import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
 import { disks } from './disks/disks.ts'
 import { dump } from './dump.ts'
+import { fixture } from './fixture.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
 import { idle } from './idle.ts'
@@ -22,7 +23,7 @@ import { trace } from './trace.ts'
 import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|registry|transactions|tls-crowd|console|trace|chaos|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|registry|transactions|tls-crowd|console|trace|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start, the idle memory, startCluster and a small test, also under Jest, with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -97,6 +98,7 @@ export interface Settings {
 const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
 const VERBS = {
   ...OWN,
+  fixture,
   scrub,
   idle,
   dump,

@@ -26,7 +26,14 @@ function loadWithCache() {
 /** The paths are written out, so that the user's bundler finds them. Jest would refuse a `require` that comes late. */
 function loadWithRequire() {
   const bundles = { broker: require('../dist/program/broker.cjs'), features: require('../dist/program/features.cjs') }
-  return linker((name) => bundles[name])('broker')
+  const link = linker((name) => bundles[name])
+  return withFixtures(link('broker'), link)
+}
+
+/** Gives the files in dist/runners the fixtures of this copy of the library. They are the first module of their bundle. */
+function withFixtures(library, link) {
+  const value = (name, runner) => link('features').fixturesFor(name, library, runner)
+  return Object.defineProperty(library, Symbol.for('odradek.fixtures'), { value })
 }
 
 /** Returns the library. Each stop stores the caches that are still missing, since test runners may kill their workers. */
@@ -45,7 +52,7 @@ function storingAfterUse({ link, compiled, storeCaches }) {
     return Object.assign(started, { stop: stopAndStore, [Symbol.asyncDispose]: stopAndStore })
   }
   const starts = Object.fromEntries(STARTS.map((name) => [name, storing(library[name])]))
-  return { ...library, ...starts }
+  return withFixtures({ ...library, ...starts }, link)
 }
 
 module.exports = { loadLibrary }

@@ -74,6 +74,12 @@ func (b *Broker) Findings(t testing.TB, ignore ...string) []Finding {
 	return call[[]Finding](t, b, "GET /findings", fields{"ignore": strings.Join(ignore, ",")})
 }
 
+// Report returns a screen of text for a failed test: its likely cause, and what the broker has seen.
+func (b *Broker) Report(t testing.TB) string {
+	t.Helper()
+	return call[struct{ Text string }](t, b, "GET /report", nil).Text
+}
+
 // Requests returns the last requests. An empty client id or API selects all clients or all APIs.
 func (b *Broker) Requests(t testing.TB, clientID, api string) []Entry {
 	t.Helper()

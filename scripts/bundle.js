@@ -11,6 +11,7 @@ import { lazyBuiltins } from './lazy-builtins.js'
 import { LAZY_PACKAGES, lazyPackages, loadersOf } from './lazy-packages.js'
 import { licensesOf } from './licenses.js'
 import { copyLockBinaries } from './lock-binaries.js'
+import { writeRunnerEntries } from './runner-entries.js'
 import { splitProgram } from './split-program.js'
 
 const shared = {
@@ -52,6 +53,7 @@ async function bundleAll() {
   copyLockBinaries('dist/program/packages')
   writeFileSync('dist/program/THIRD-PARTY-LICENSES.txt', licensesOf(results.map(({ metafile }) => metafile)))
   storeCompileCache()
+  writeRunnerEntries()
   writeLibraryEntries()
 }
 

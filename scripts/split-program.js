@@ -7,6 +7,8 @@ import { build } from 'esbuild'
 
 const LIBRARY = 'dist/src/index.js'
 const MAIN = 'dist/src/entry/cli/main.js'
+/** The fixtures for test runners, which only the files of scripts/runner-entries.js load. */
+const RUNNERS = 'dist/src/entry/runners/runners.js'
 /** The source loads this module with `import()`, but every broker process needs it. */
 const PROCESS = 'dist/src/entry/process/process.js'
 /** Its exports replace the global timers and clocks in all code that can run inside a test, which may fake them. */
@@ -14,7 +16,11 @@ const REAL_TIME = 'dist/src/base/system/real-time.js'
 
 /** Returns the imports of each module, without those of packages. */
 async function importGraph() {
-  const { inputs } = await describe([LIBRARY, MAIN, REAL_TIME], { bundle: true, splitting: true, packages: 'external' })
+  const { inputs } = await describe([LIBRARY, MAIN, REAL_TIME, RUNNERS], {
+    bundle: true,
+    splitting: true,
+    packages: 'external',
+  })
   return new Map(Object.entries(inputs).map(([path, { imports }]) => [path, imports.filter((each) => !each.external)]))
 }
 
@@ -37,7 +43,7 @@ function placement(graph) {
     return paths
   }
   const atStart = reachable([LIBRARY, REAL_TIME, MAIN, PROCESS], ({ kind }) => kind !== 'dynamic-import')
-  const inLibrary = reachable([LIBRARY, REAL_TIME], () => true)
+  const inLibrary = reachable([LIBRARY, REAL_TIME, RUNNERS], () => true)
   return (path) => {
     if (inLibrary.has(path)) return atStart.has(path) ? 'broker' : 'features'
     return atStart.has(path) ? 'main' : 'commands'
@@ -95,8 +101,8 @@ export async function splitProgram(prelude) {
   const crossing = [...graph].flatMap(([importer, imports]) =>
     imports.map(({ path }) => path).filter((path) => bundleOf(path) !== bundleOf(importer)),
   )
-  // The files in bin rely on the order of the first three.
-  const shared = [...new Set([LIBRARY, MAIN, REAL_TIME, ...crossing])]
+  // The files in bin rely on the order of the first four.
+  const shared = [...new Set([LIBRARY, MAIN, REAL_TIME, RUNNERS, ...crossing])]
   for (const path of shared) ensureCopyable(path)
   const exported = await exportsOf(shared)
   const bundles = [...new Set(shared.map(bundleOf))]

@@ -2,6 +2,7 @@
 export type { Fault, FaultOptions, Faults, HitOptions } from './api/faults/fault.ts'
 export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
+export { connect } from './entry/library/connect.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './entry/library/errors.ts'
 export type {
   ClientCertificates,
@@ -13,6 +14,13 @@ export type {
   TopicOptions,
   Topics,
 } from './entry/library/option-types.ts'
+export type {
+  ConnectOptions,
+  NodeState,
+  RemoteControls,
+  RemoteFault,
+  RemoteFaults,
+} from './entry/library/remote-types.ts'
 export { type BrokerOptions, type RunningBroker, startBroker } from './entry/library/start-broker.ts'
 export { type ClusterOptions, type RunningCluster, startCluster } from './entry/library/start-cluster.ts'
 export { VERSION } from './node/version.ts'

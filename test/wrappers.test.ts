@@ -66,6 +66,15 @@ t.test(
       const missing = fields.filter((name) => !source.includes(spell(name)))
       t.same(missing, [], `the package for ${language} names each field`)
     }
+
+    // connect() takes the fields and results of a route from the table of routes.
+    const ofConnect =
+      readFileSync('src/entry/library/connect.ts', 'utf8') + sourceIn('src/tools/instruments/remote', '.ts')
+    const exact = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.keys(methods).map((one) => `${one.toUpperCase()} ${path}`),
+    )
+    const called = new Set([...ofConnect.matchAll(/'([A-Z]+ \/[^']*)'/g)].map(([, route]) => route))
+    t.same([...called].sort(), exact.sort(), 'connect calls each route, and no other')
   },
 )
 

@@ -35,6 +35,11 @@ spring_tests() {
   rm -rf spring/target && maven_test spring && ls spring/target/surefire-reports/{shop,swapped}.{Embedded,OwnStart}Test.txt
 }
 
+# Surefire runs a class with this name only if it is asked to.
+reports_a_failure() {
+  ! maven_test plain -Dtest=Failing && grep 'orders-0 offset 0 .*a lamp' plain/target/surefire-reports/TEST-Failing.xml
+}
+
 # start JAVA-OPTION...: starts a cluster in a JVM that has neither JUnit nor Spring.
 start() { TMPDIR=$data java "${short_lived_jvm[@]}" -cp "plain/target/test-classes:$junit_jar:$platform_jar" "$@"; }
 
@@ -69,6 +74,7 @@ export XDG_CACHE_HOME=$project/cache
 recipe junit.md plain/src/test/java/OrdersTest.java && recipe junit.md spring/src/test/java/shop/BillingTest.java || exit 1
 
 check 'plain tests: faults, controls, and a cluster with a kill' maven_test plain
+check 'the report of a failed test shows what the broker saw' reports_a_failure
 swap_annotation || exit 1
 for boot in "${boots[@]}"; do check "Spring tests, and classes with @EmbeddedKafka and with @Odradek ($boot)" spring_tests; done
 check 'a killed JVM leaves no process and no directory' ends_with_the_jvm

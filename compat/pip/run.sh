@@ -26,6 +26,13 @@ shows_idle_warning() {
     "$venv/pytest" -q -W error test_idle.py | grep '^waitForIdle has checked no group'
 }
 
+reports_a_failure() {
+  printf 'def test_it(odradek_broker):\n    odradek_broker.produce("orders", ["<a lamp>"])\n    odradek_broker.wait_for_group("billing", timeout=0)\n' >test_fails.py
+  "$venv/pytest" -q -W error --junitxml=fails.xml test_fails.py >fails.txt
+  grep 'orders-0 offset 0 .*<a lamp>' fails.txt && grep 'orders-0 offset 0 .*&lt;a lamp' fails.xml &&
+    grep '^test_fails.py:3: WaitTimeout' fails.txt
+}
+
 # Python and pytest write bytecode here, as they do for users.
 uninstalls_whole() {
   local packages
@@ -44,6 +51,7 @@ check_python() {
   cp "$here/test_wheel.py" .
   check 'pytest: controls, codecs and failed starts' tidily "$venv/pytest" -q -W error test_wheel.py
   check 'pytest shows the warning of a test that passes' shows_idle_warning
+  check 'a failed test shows its own line and what the broker saw, also in the JUnit file' reports_a_failure
   check 'the broker ends when Python is killed' ends_with_python
 
   mkdir old && printf '#!/bin/sh\necho v18.20.4\n' >old/node && chmod +x old/node

@@ -131,6 +131,7 @@ def test_groups_and_activity_are_shown(odradek_broker):
     consumer.close()
     with pytest.raises(odradek.WaitTimeout, match="service a/b c is gone"):
         odradek_broker.wait_for_idle(timeout=0.01)
+    assert "service a/b c is gone" in odradek_broker.report()
     odradek_broker.expect_stop("a/b c")
     odradek_broker.wait_for_idle(groups=[])
     producer.flush()

@@ -1,7 +1,8 @@
 // Runs the checks in the current folder, a project that has the package and the runners. Prints TAP.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
+import { FIXTURE_CHECKS } from './fixture-checks.mjs'
 
 const page = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8').split(
   '\n## From other languages',
@@ -17,7 +18,7 @@ const commands = [...page.matchAll(/```sh\nnpx odradek (.*)\n```/g)].map(([, lin
   resolve('node_modules/odradek/bin/odradek.js'),
   ...line.split(' '),
 ])
-const [RUN_ON_9092, RUN_SHARED] = commands
+const [RUN_ON_9092, RUN_PLAYWRIGHT, RUN_SHARED] = commands
 const OWN_NETWORK = ['unshare', '--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-']
 
 const VITEST = [resolve('node_modules/vitest/vitest.mjs'), 'run']
@@ -26,32 +27,31 @@ const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolv
 
 /**
  * Each check has a name, the recipes that it needs, the arguments of node, and perhaps a command to run node with.
- * Without recipes it runs the files of `suite`.
+ * A name that begins with `suite/` is a file of that folder. Without names it runs all files of `suite`.
  */
 const CHECKS = [
-  ['Vitest: a running application', ['billing.test.ts'], [...VITEST, 'billing']],
-  ['Vitest: a broker for a file', ['orders.test.ts'], [...VITEST, 'orders']],
+  ['Vitest: a running application', ['billing.test.ts', 'billing.cjs'], [...VITEST, 'billing']],
   ['Vitest: NestJS', ['nest.test.ts'], [...VITEST, 'nest']],
-  ['Vitest: a shared broker', ['vitest.config.ts', 'global-setup.ts', 'shared.test.ts'], [...VITEST, 'shared']],
+  [
+    'Vitest: a shared broker',
+    ['global-setup.mjs', 'suite/shared.config.mjs', 'suite/connect.test.mjs'],
+    [...VITEST, '--config=shared.config.mjs'],
+  ],
   ['Vitest: a retry under fake timers', ['retry.test.ts'], [...VITEST, 'retry']],
   ['Vitest: a retry by kafkajs under fake timers', [], [...VITEST, '--testTimeout=30000', 'kafkajs-retry']],
   ['Vitest: fake timers', [], [...VITEST, 'vitest.test']],
   ['Vitest: fake timers, in a thread', [], [...VITEST, '--pool=threads', 'vitest.test']],
   ...Object.entries(JESTS).flatMap(([release, jest]) => [
-    [`Jest ${release}: a broker for a file`, ['moved.test.js'], [jest, 'moved']],
-    [
-      `Jest ${release}: a shared broker`,
-      ['jest.config.js', 'global-setup.js', 'global-teardown.js', 'reset.js', 'shared.test.js'],
-      [jest, 'shared'],
-    ],
+    [`Jest ${release}: a running application`, ['billing.test.js', 'billing.cjs'], [jest, 'billing']],
     [`Jest ${release}: fake timers`, [], [jest, 'jest.test']],
     [`Jest ${release}: a broker that outlives its test file`, [], [jest, 'late-stop']],
   ]),
-  ['Mocha: a shared broker', ['hooks.js', 'orders.spec.js'], [...MOCHA, '--require', './hooks.js', 'orders.spec.js']],
+  ['Mocha: a broker in hooks', ['orders.spec.js'], [...MOCHA, 'orders.spec.js']],
   ['Mocha: fake timers', [], [...MOCHA, 'mocha.spec.js']],
   ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
   ['node:test: a shared broker', ['shared.test.mjs'], RUN_SHARED],
-  ['node:test: a cluster', ['cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
+  ['node:test: a cluster', ['suite/cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
+  ['Playwright: a web server', ['playwright.config.js', 'shop.spec.js', 'suite/shop.js'], RUN_PLAYWRIGHT, OWN_NETWORK],
   ['node:test: fake timers', [], ['--test', 'node.test.mjs']],
   ['odradek run: a suite that expects localhost:9092', [], RUN_ON_9092, OWN_NETWORK],
 ]
@@ -96,10 +96,21 @@ for (const [index, [name, files, args, wrapper]] of CHECKS.entries()) {
     '{ "compilerOptions": { "experimentalDecorators": true, "target": "es2022" } }',
   )
   if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
-  for (const file of files) writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
+  for (const file of files) {
+    if (file.startsWith('suite/')) cpSync(new URL(file, import.meta.url), join(cwd, basename(file)))
+    else writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
+  }
   for (let round = 0; round < ROUNDS; round++) run(name, args, cwd, wrapper)
 }
 for (const [name, args] of EXAMPLE_CHECKS) if (isWanted(name)) run(name, args, resolve('example'))
+for (const [name, check] of FIXTURE_CHECKS.filter(([one]) => isWanted(one))) {
+  try {
+    check()
+    report(name, true)
+  } catch (error) {
+    report(name, false, error.message)
+  }
+}
 report('every recipe with a file name is run', unused.size === 0, [...unused].join(', '))
 
 const failed = results.filter((isOk) => !isOk).length

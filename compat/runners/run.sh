@@ -1,7 +1,8 @@
 #!/bin/bash
-# Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha and node:test: the recipes of
-# docs/testing.md, a broker with every option under fake timers, and examples/orders.
+# Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha, node:test and Playwright: the
+# recipes of docs/testing.md, the fixtures, a broker with every option under fake timers, and examples/orders.
 # Arguments choose the checks by a part of their name. ROUNDS=20 runs each recipe 20 times.
+# RELEASE=717165b takes the recipes, the example and the checks of that commit, and runs them on this build.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 project=$(mktemp -d)
@@ -20,7 +21,12 @@ npm install ./odradek-*.tgz
 (cd "$here/../registry" && source ../lib/install.sh)
 ln -s "$here/../registry" jest-29
 # The example is copied out of the package and installed as its README says.
-cp -r node_modules/odradek/examples/orders example
+example=node_modules/odradek/examples/orders
+if [ -n "${RELEASE:-}" ]; then
+  mkdir release && git -C "$here/../.." archive "$RELEASE" compat/runners docs/testing.md examples/orders | tar -xC release
+  here=$project/release/compat/runners example=release/examples/orders
+fi
+cp -r "$example" example
 (cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)
 # Node starts sooner without these certificates, and the checks download nothing.
 env -u NODE_EXTRA_CA_CERTS node "$here/checks.mjs" "$@"

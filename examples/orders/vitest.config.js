@@ -1,2 +1,2 @@
-// The waits of Odradek give up after 10 seconds, with a message that names the cause. Vitest must wait longer than that.
-export default { test: { testTimeout: 15_000, hookTimeout: 30_000 } }
+// Some tests wait for several retries of kafkajs, which can take more than Vitest's 5 seconds on a busy machine.
+export default { test: { testTimeout: 15_000 } }

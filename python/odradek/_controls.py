@@ -234,6 +234,10 @@ class Controls:
         """Returns what goes wrong, with the evidence and what to change."""
         return self._http.get("findings", ignore=_names(ignore))
 
+    def report(self) -> str:
+        """Returns a screen of text for a failed test: its likely cause, and what the broker has seen."""
+        return self._http.get("report")["text"]
+
     def move_leader(self, topic: str, partition: int, node_id: int) -> None:
         self._http.post("topics", topic, "leader", partition=partition, node_id=node_id)
 

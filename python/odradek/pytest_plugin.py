@@ -8,6 +8,8 @@ from typing import Any
 
 import pytest
 
+from ._controls import Controls
+from ._errors import ControlError
 from ._process import idle_warnings
 from ._running import Broker, Cluster, start_broker, start_cluster
 
@@ -20,6 +22,22 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         terminalreporter.section("odradek warnings", yellow=True)
     for warning in dict.fromkeys(idle_warnings.copy()):
         terminalreporter.line(warning)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item: Any) -> Iterator[None]:
+    """Adds to the failure of a test the report of each broker that a fixture has given it."""
+    result = (yield).get_result()
+    if result.when != "call" or not result.failed:
+        return
+    given = getattr(item, "funcargs", {}).values()
+    for broker in {id(one): one for one in given if isinstance(one, Controls)}.values():
+        with suppress(ControlError):
+            # Unlike a section of the result, one of the traceback also goes into the JUnit file.
+            if hasattr(result.longrepr, "addsection"):
+                result.longrepr.addsection("odradek", broker.report())
+            else:
+                result.sections.append(("odradek", broker.report()))
 
 
 def pytest_unconfigure() -> None:

@@ -21,6 +21,8 @@ export const DUMP_CLIENT_ID = 'odradek-dump'
 /** The load of a dump asks brokers in other processes with this id. */
 export const LOAD_CLIENT_ID = 'odradek-load'
 export const REGISTRY_CLIENT_ID = '__odradek_schema_registry'
+/** What the journal calls a writer inside the broker's process, such as `produce()` of a test. */
+export const OWN_CLIENT_ID = 'odradek'
 /** Of the other commands, such as `odradek produce`. They count as the application. */
 export const CLI_CLIENT_ID = 'odradek-cli'
 

@@ -142,6 +142,7 @@ func TestGroupCatchesUp(t *testing.T) {
 	failsWith(t, "not UTF-8", func(t testing.TB) {
 		broker.Produce(t, "orders", odradektest.Record{Value: []byte{255}, ValueSubject: "orders-value"})
 	})
+	equal(t, strings.Contains(broker.Report(t), "service billing/eu is gone"), true)
 	broker.ExpectStop(t, "billing/eu")
 	broker.WaitForIdle(t)
 	broker.ResetWithNodes(t)

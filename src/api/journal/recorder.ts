@@ -2,6 +2,7 @@ import type { Entry, JournalPage } from '../../../protocol/journal.ts'
 import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap } from '../../base/bounded.ts'
+import { OWN_CLIENT_ID } from '../../clients/identity.ts'
 import { Link } from '../../clients/link.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import { RUN } from '../../journal/merge.ts'
@@ -19,7 +20,7 @@ import { RecordNotes } from './records.ts'
 
 const MAX_REFUSALS = 1000
 /** Writes from the broker's own process, as of a test's `produce`. */
-const OWN_LINK = new Link(IN_PROCESS, 0, 'odradek')
+const OWN_LINK = new Link(IN_PROCESS, 0, OWN_CLIENT_ID)
 
 export interface RecorderOptions extends NotebookOptions, Membership {
   readonly nodeId: number

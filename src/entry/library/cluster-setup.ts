@@ -55,6 +55,7 @@ export interface ClusterSetup extends ClusterLayout {
    * warnings go to this logger.
    */
   readonly controlsLogger?: Logger | undefined
+  readonly waitTimeoutMs?: number | undefined
 }
 
 export const rolesOf = ({ controllers }: ClusterLayout, id: number): NodeRole[] =>

@@ -120,6 +120,7 @@ export class Cluster {
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
       this.#instruments = new Instruments(system, {
         logger: this.#warnings,
+        waitTimeoutMs: setup.waitTimeoutMs,
         initialData: () => this.#initialData,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),

@@ -85,6 +85,8 @@ export interface CommonOptions {
    * configuration or test (for example, an injected fault that never fired).
    */
   logLevel?: LogLevel
+  /** The time limit in milliseconds of each wait without `timeoutMs`, such as `waitForIdle`. Default 10,000. */
+  waitTimeoutMs?: number
 }
 
 export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
@@ -104,6 +106,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'sasl',
   'tls',
   'logLevel',
+  'waitTimeoutMs',
 ]
 
 /** The properties and methods that are common to the results of `startBroker` and `startCluster`. */
@@ -131,4 +134,22 @@ export interface Running extends TestControls, AsyncDisposable {
    * Closes every socket, timer and file, and removes the data directory if it is temporary. A second call does nothing.
    */
   stop(): Promise<void>
+}
+
+/** The members of `Running` that an option sets. */
+interface MemberOfOption {
+  controls: 'controlsUrl'
+  schemaRegistry: 'schemaRegistryUrl'
+  console: 'consoleUrl'
+  tls: 'tls'
+}
+
+/** Options with these names, of which those that set a member are certainly turned on. */
+export type Giving<Name extends string> = {
+  [One in Name]: One extends keyof MemberOfOption ? NonNullable<Exclude<CommonOptions[One], false>> : unknown
+}
+
+/** Takes `undefined` from the members that these options set. */
+export type Given<Name extends string> = {
+  readonly [One in Name & keyof MemberOfOption as MemberOfOption[One]]: NonNullable<Running[MemberOfOption[One]]>
 }

@@ -25,6 +25,9 @@ export async function commonSetup(options: CommonOptions) {
   refuseFakedTicks()
   const { config = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
+  const { waitTimeoutMs = 1 } = options
+  if (!(typeof waitTimeoutMs === 'number' && waitTimeoutMs > 0))
+    throw new ConfigError(`waitTimeoutMs must be a number of milliseconds above 0; got ${waitTimeoutMs}`)
   const registry = await registryOf(options.schemaRegistry, config)
   const flags = {
     ...configTexts('config', config),

@@ -7,7 +7,7 @@ import { setUp } from '../../node/config/options.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
-import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
+import { COMMON_OPTIONS, type CommonOptions, type Given, type Giving, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 import { withLoopbackAddress } from './loopback-address.ts'
 
@@ -29,6 +29,12 @@ export interface RunningBroker extends Running {
  * Starts a broker in this process and resolves when it serves clients.
  * @throws ConfigError, NetworkError (such as a port in use) or DiskError (such as a locked data directory)
  */
+export function startBroker<Name extends keyof BrokerOptions = never>(
+  options: BrokerOptions & Giving<Name>,
+): Promise<RunningBroker & Given<Name>>
+// With this signature, which both functions have, a test can call `(isCluster ? startCluster : startBroker)(options)`.
+export function startBroker(options?: CommonOptions): Promise<RunningBroker>
+export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
   const { flags, schemas, backup, logLevel } = await commonSetup(options)
@@ -58,7 +64,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const instrumented = instrumentedNode(
     createSystem(setup.config.values),
     { ...withLoopbackAddress(setup), backup },
-    { logger, warnings, onFatal },
+    { logger, warnings, waitTimeoutMs: options.waitTimeoutMs, onFatal },
   )
   const { node: broker, controls } = instrumented
   const removeData = async () => {

@@ -8,7 +8,7 @@ import type { ChaosControls } from '../../tools/chaos/controls.ts'
 import type { RunningNode } from '../../tools/instruments/controls.ts'
 import { memberOf } from '../../tools/instruments/members.ts'
 import { Cluster, TEST_TIMES } from './cluster.ts'
-import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
+import { COMMON_OPTIONS, type CommonOptions, type Given, type Giving, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 
 export interface ClusterOptions extends CommonOptions {
@@ -35,6 +35,12 @@ export interface RunningCluster extends Running, ChaosControls {
  * Starts a cluster in this process and resolves when all nodes serve clients. A broker is fenced after three seconds
  * without a heartbeat unless `config` sets `broker.session.timeout.ms`.
  */
+export function startCluster<Name extends keyof ClusterOptions = never>(
+  options: ClusterOptions & Giving<Name>,
+): Promise<RunningCluster & Given<Name>>
+// With this signature, which both functions have, a test can call `(isCluster ? startCluster : startBroker)(options)`.
+export function startCluster(options?: CommonOptions): Promise<RunningCluster>
+export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
   const { flags: given, schemas, backup, logLevel } = await commonSetup(options)
@@ -57,6 +63,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     schemas,
     backup,
     controlsLogger: warningLogger,
+    waitTimeoutMs: options.waitTimeoutMs,
     advertisesAddress: true,
     ...(racks === undefined ? {} : { racks }),
   }

@@ -11,6 +11,7 @@ import type {
   StoredMessage,
   WaitOptions,
 } from '../local-cluster/types.ts'
+import type { StandardSchema, TypedMessage, TypedRecord, TypedTopic } from './topic-types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
 // with the package, and so are the types that they import. So the file must not import the broker's implementation.
@@ -23,7 +24,11 @@ export type {
   ProducedRecord,
   RequestFilter,
   SeenRequest,
+  StandardSchema,
   StoredMessage,
+  TypedMessage,
+  TypedRecord,
+  TypedTopic,
   WaitOptions,
 }
 
@@ -248,17 +253,34 @@ export interface TestControls {
    * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
+  /** Returns a topic whose values are written and read as objects. Nothing checks them against `Value`. */
+  topic<Value = unknown>(name: string): TypedTopic<Value>
+  /** With a Standard Schema, such as one of Zod's, each value that is written or read must fit it. */
+  topic<Input, Output>(name: string, schema: StandardSchema<Input, Output>): TypedTopic<Input, Output>
+  /**
+   * Returns a screen of text for a failed test: its likely cause, and what was written, received and committed since the
+   * last `clear` or `reset`. The wording may change.
+   */
+  report(): Promise<string>
   /**
    * Returns all committed records of a topic. The records of different partitions are merged by timestamp, and the
    * records of each partition keep their order.
    */
   messages(topic: string): Promise<StoredMessage[]>
+  messages(topic: string, options: DecodeOptions): Promise<DecodedMessage[]>
+  /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
   messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
   /**
    * Waits for records in a topic. If `goal` is a number, resolves with all of the topic's records once there are at
    * least that many. If `goal` is a predicate, resolves with the matching records once there are `options.count` of
    * them. By default, the promise rejects after 10 seconds.
    */
+  waitForMessages(
+    topic: string,
+    goal: number | ((message: DecodedMessage) => unknown),
+    options: MessageWaitOptions & DecodeOptions,
+  ): Promise<DecodedMessage[]>
+  /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
   waitForMessages<Value = unknown>(
     topic: string,
     goal: number | ((message: DecodedMessage<Value>) => unknown),

@@ -1,7 +1,5 @@
-import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import type { Fault } from '../../api/faults/fault.ts'
 import { parseWithRecords } from '../../base/json/record-file.ts'
-import { toRecordJson } from '../../base/json/record-json.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../http/body.ts'
 import { type Endpoint, endpointsOf } from '../../http/endpoint.ts'
@@ -23,13 +21,15 @@ import type {
 } from './controls.ts'
 import { ref } from './http-schemas.ts'
 import { memberOf } from './members.ts'
-import type { MessagePages } from './message-waits.ts'
+import type { Decoding, MessagePages } from './message-waits.ts'
+import { exactJsonOf, recordJsonOf } from './remote/exact-records.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {
   readonly controls: TestControls
+  readonly waitTimeoutMs?: number | undefined
   /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
-  readonly messagePages?: (topic: string, options: MessageWaitOptions & { decode: boolean }) => Promise<MessagePages>
+  readonly messagePages?: (topic: string, options: MessageWaitOptions & { decode: Decoding }) => Promise<MessagePages>
   /**
    * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
    * process.
@@ -87,16 +87,19 @@ const MESSAGES_FIELDS = {
   timeoutMs: TIMEOUT,
   format: optional(
     'string',
-    'text (the default); records for all headers, and bytes as base64; decoded for JSON by the schema registry.',
+    'text (the default); records for all headers, and bytes as base64; decoded for JSON by the schema registry. connect() uses decoded-records and typed-records.',
   ),
 }
 
-const MESSAGE_FORMATS: Readonly<Record<string, (message: StoredMessage) => unknown>> = {
-  text: (message) => message,
-  records: ({ topic, partition, offset, timestamp, bytes }) =>
-    toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord),
-  decoded: (message) =>
-    JSON.parse(JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? String(value) : value))),
+const plainJsonOf = (message: StoredMessage): unknown =>
+  JSON.parse(JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+
+const MESSAGE_FORMATS: Readonly<Record<string, readonly [Decoding, (message: StoredMessage) => unknown]>> = {
+  text: [false, (message) => message],
+  records: [false, recordJsonOf],
+  decoded: ['schemas', plainJsonOf],
+  'decoded-records': ['schemas', exactJsonOf],
+  'typed-records': ['typed', exactJsonOf],
 }
 
 async function readMessages(
@@ -106,12 +109,12 @@ async function readMessages(
 ): Promise<PagedList> {
   if (!Object.hasOwn(MESSAGE_FORMATS, format))
     throw new TypeError(`format must be text, records or decoded, got ${format}`)
-  const decode = format === 'decoded'
+  const [decode, jsonOf] = MESSAGE_FORMATS[format]!
   const pages = await messagePages!(path.topic, { ...wait, decode })
   // A record that cannot be decoded must be found before the status is sent.
   if (decode) for await (const _ of pages()) await ownLoopTurn()
   return new PagedList(async function* () {
-    for await (const page of pages()) yield page.map(MESSAGE_FORMATS[format]!)
+    for await (const page of pages()) yield page.map(jsonOf)
   })
 }
 
@@ -194,7 +197,11 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     doc: 'Returns a fault when it has affected at least `hits` requests.',
     fields: { hits: optional('integer', 'Number of requests to wait for; default 0.'), timeoutMs: TIMEOUT },
     returns: ref('Fault'),
-    run: async ({ controls: { faults } }, { hits = 0, timeoutMs = DEFAULT_TIMEOUT_MS }, path) => {
+    run: async (
+      { controls: { faults }, waitTimeoutMs = DEFAULT_TIMEOUT_MS },
+      { hits = 0, timeoutMs = waitTimeoutMs },
+      path,
+    ) => {
       const fault = faults.find(Number(path.id))
       await fault.hit(hits, { timeoutMs })
       return shown(fault)
@@ -423,6 +430,14 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     returns: list(ref('Finding')),
     run: ({ controls }, { ignore }) =>
       controls.findings({ ignore: ignore ? (ignore.split(',') as FindingKind[]) : [] }),
+  }),
+  command({
+    command: 'report',
+    method: 'GET',
+    path: '/report',
+    doc: 'Returns a screen of text for a failed test: its likely cause, and what was written, received and committed.',
+    returns: ref('Report'),
+    run: async ({ controls }) => ({ text: await controls.report() }),
   }),
   command({
     command: 'clients',

@@ -46,6 +46,7 @@ export const SCHEMAS = {
   Nothing: object({}),
   Error: object({ error: text }),
   Fault: object({ id: integer, description: text, hits: integer }),
+  Report: object({ text }),
   Clock: object({ now: TIME }),
   Message: object({
     ...PLACE,
@@ -57,7 +58,13 @@ export const SCHEMAS = {
   DecodedMessage: object({ ...PLACE, timestamp: TIME, key: {}, value: {}, headers: { type: 'object' } }),
   Record: object(
     { ...PLACE, timestamp: integer, key: NULLABLE_TEXT, value: NULLABLE_TEXT, headers: HEADERS },
-    ENCODINGS,
+    {
+      ...ENCODINGS,
+      decoded: doc(
+        text,
+        'In the formats of connect(): key and value as a JSON list, with {"$bigint":"DIGITS"} for a large integer.',
+      ),
+    },
   ),
   NewRecord: object(
     { value: { description: 'Text, null for a tombstone, or any other value, which is written as JSON.' } },
@@ -71,6 +78,10 @@ export const SCHEMAS = {
       valueSubject: SUBJECT,
       keyMessage: MESSAGE,
       valueMessage: MESSAGE,
+      typed: doc(
+        boolean,
+        'Writes the value as JSON, also a string, and encodes by the subjects of the topic if it has any.',
+      ),
     },
   ),
   ProducedRecord: object({ partition: integer, offset: integer }),

@@ -12,6 +12,7 @@ export interface InstrumentedNodeOptions {
    * `waitForMessages` call that was left pending. Defaults to `logger`.
    */
   readonly warnings?: Logger
+  readonly waitTimeoutMs?: number | undefined
   onFatal(error: Error): void
 }
 
@@ -26,10 +27,11 @@ export interface InstrumentedNode {
 export function instrumentedNode(
   system: System,
   setup: SetupWithBackup,
-  { logger, warnings = logger, onFatal }: InstrumentedNodeOptions,
+  { logger, warnings = logger, waitTimeoutMs, onFatal }: InstrumentedNodeOptions,
 ): InstrumentedNode {
   const instruments = new Instruments(system, {
     logger: warnings,
+    waitTimeoutMs,
     initialData: () => setup,
     nodes: () => (node.components ? [node.components] : []),
   })

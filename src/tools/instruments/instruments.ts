@@ -3,12 +3,15 @@ import { Positions } from '../../api/activity/positions.ts'
 import { InjectedFaults } from '../../api/faults/faults.ts'
 import { EarlyAcks } from '../../api/observer/early-acks.ts'
 import { AdjustableTime, ClockShift, REAL_TIME } from '../../base/adjustable-time.ts'
+import { pushBounded } from '../../base/bounded.ts'
+import { isObject } from '../../base/json/value.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { System } from '../../base/ports.ts'
 import { endOfTurn } from '../../base/time.ts'
 import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
+import type { PublicFinding as Finding } from '../findings/finding.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
 import { moveLeader, replaceTopics } from '../local-cluster/cluster-admin.ts'
 import { ClusterView, type FaultyNodes } from '../local-cluster/cluster-view.ts'
@@ -20,6 +23,7 @@ import {
   lateBroker,
   lateForReplacement,
 } from '../local-cluster/readiness.ts'
+import { hasTypedRecords, withSubjects } from '../local-cluster/topic-values.ts'
 import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
 import { ActivityLog } from './activity.ts'
 import type { GroupSources } from './application/group-progress.ts'
@@ -29,20 +33,31 @@ import { goneLines, goneServices } from './application/services.ts'
 import { withCallSite, withCallSites } from './call-site.ts'
 import type { HttpChaos } from './chaos-routes.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
-import type { ClearOptions, ResetOptions, RunningNode, TestControls } from './controls.ts'
+import type {
+  ClearOptions,
+  FindingsOptions,
+  RecordToProduce,
+  ResetOptions,
+  RunningNode,
+  TestControls,
+  WaitOptions,
+} from './controls.ts'
 import { expectStop, waitForGroup, waitForNoLag } from './group-waits.ts'
 import type { Controlled } from './http-routes.ts'
 import { waitForIdle } from './idle-wait.ts'
-import { type MessageSources, messagePages, messagesOf, waitForMessages } from './message-waits.ts'
+import { type MessageSources, messagePages, messagesOf, typedReads, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { waitForPartition } from './partition-waits.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
+import { type TestRun, testRuns } from './test-run.ts'
+import { typedTopic } from './typed-topic.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
 /** A follower that takes longer is worth a finding. */
 const FINDINGS_WAIT_MS = 3000
+const MAX_WARNINGS = 20
 
 export interface InstrumentsOptions {
   /**
@@ -50,6 +65,8 @@ export interface InstrumentsOptions {
    * `waitForMessages` call that is still waiting after several seconds.
    */
   readonly logger: Logger
+  /** The time limit of a test's waits that have none of their own. */
+  readonly waitTimeoutMs?: number | undefined
   /**
    * Returns the data that the cluster was started with: topics, schemas, and the files written by `odradek dump`. A
    * test's call to `reset()` restores this data.
@@ -92,13 +109,23 @@ export class Instruments {
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
   readonly #changes = new OrderedTasks<'all'>()
+  /** What has begun the current test, and its warnings. */
+  #test = { since: 'its start', warnings: [] as string[] }
+  readonly #logger: Pick<Logger, 'warn'> = {
+    warn: (message, fields) => {
+      pushBounded(this.#test.warnings, [message, ...Object.values(fields ?? {})].join(': '), MAX_WARNINGS)
+      this.#options.logger.warn(message, fields)
+    },
+  }
 
   constructor(system: System, options: InstrumentsOptions) {
-    const { logger, nodes } = options
+    const { nodes } = options
+    const logger = this.#logger
     this.#system = system
     this.#options = options
     const waits = new Waits(system.timers, (text, history = []) => {
-      for (const line of [`a test is still waiting: ${text}`, ...history]) logger.warn(line)
+      logger.warn(`a test is still waiting: ${text}`)
+      for (const line of history) options.logger.warn(line)
     })
     this.#view = new ClusterView(nodes, waits, options.faultyNodes)
     this.#positions = new Positions(system.clock)
@@ -125,7 +152,17 @@ export class Instruments {
       ...(await this.#activity.historyOf(subject)),
     ]
     this.observed = { view: this.#view, system, requests, journals, recording: undefined }
-    this.controls = withCallSites(this.#createControls())
+    const controls = this.#createControls()
+    const topic = ((name, schema) => {
+      const reads = typedReads(this.#sources, name)
+      return typedTopic(name, schema, {
+        produce: (records) => controls.produce(name, records as RecordToProduce[]),
+        messages: reads.messages,
+        waitForMessages: (goal, given, convert) => reads.waitForMessages(goal, this.#timed(given), convert),
+      })
+    }) as TestControls['topic']
+    this.controls = { ...withCallSites(controls), topic }
+    testRuns.set(this.#faults, this.#createTestRun())
   }
 
   /**
@@ -140,7 +177,8 @@ export class Instruments {
     if (this.#positions.forgetFetches()) for (const { broker } of this.#view.nodes()) broker?.witness.retell()
     const context: Controlled = {
       controls: this.controls,
-      messagePages: (...args) => messagePages(this.#sources, ...args),
+      waitTimeoutMs: this.#options.waitTimeoutMs,
+      messagePages: (topic, options) => messagePages(this.#sources, topic, this.#timed(options)),
       members: this.#options.members,
       chaos: this.#options.chaos?.controls,
     }
@@ -190,7 +228,38 @@ export class Instruments {
     for (const { replicas } of this.#view.stalledBrokers) replicas.fetchers!.release()
   }
 
-  #createControls(): TestControls {
+  /** Options that are no object are left for the wait to refuse. */
+  #timed<Options extends WaitOptions>(options: Options = {} as Options): Options {
+    const { waitTimeoutMs } = this.#options
+    if (waitTimeoutMs === undefined || !isObject(options as unknown)) return options
+    return { ...options, timeoutMs: options.timeoutMs ?? waitTimeoutMs }
+  }
+
+  #createTestRun(): TestRun {
+    const { waits, faultyNodes } = this.#view
+    return {
+      limitWaits: (leftMs) => {
+        waits.leftMs = leftMs
+      },
+      reportPending: () => waits.reportPending(),
+      mend: async () => {
+        await this.#endDisruptions()
+        if (faultyNodes?.describe()) await faultyNodes.repair()
+      },
+      healthOf: async (...args) =>
+        (await import('./application/service-health.ts')).healthOf(this.#sources, this.#system, ...args),
+      within: (timeoutMs, work, text) => waits.for(work, () => text, { timeoutMs }),
+      warn: this.#logger.warn,
+      monotonicMs: () => this.#system.clock.monotonicMs(),
+    }
+  }
+
+  async #findings(options?: FindingsOptions): Promise<Finding[]> {
+    const { findingsOf } = await import('./findings.ts')
+    return findingsOf(this.#view, this.#system, this.#options.members !== undefined, options)
+  }
+
+  #createControls(): Omit<TestControls, 'topic'> {
     const view = this.#view
     const { clock } = this.#system
     const snapshots = new Snapshots(view, this.#shift)
@@ -198,37 +267,40 @@ export class Instruments {
     const sources = this.#sources
     return {
       faults: this.#faults,
-      clock: testClock(view, this.#options.logger, {
+      clock: testClock(view, this.#logger, {
         wallMs: () => this.#wallMs,
         advance: (...args) => this.#advance(...args),
       }),
       activity: this.#activity.activity,
       findings: async (options) => {
         if (!this.hasNodeFaults) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view, isUnthrottled))
-        return (await import('./findings.ts')).findingsOf(
-          view,
-          this.#system,
-          this.#options.members !== undefined,
-          options,
-        )
+        return this.#findings(options)
       },
-      produce: async (name, records) => {
+      report: async () =>
+        (await import('./report/report.ts')).reportOf({
+          ...sources,
+          ...this.#test,
+          listedTopics: this.#options.initialData().topics.map(({ name }) => name),
+          findings: () => this.#findings(),
+        }),
+      produce: async (name, given) => {
         warnings.expectWrites()
+        const records = hasTypedRecords(given) ? await withSubjects(view, name, given) : given
         const written = await produce(view, name, records, clock.wallMs(), this.#wallMs)
         warnings.testWrote(name)
         this.#known.testWrote(name)
         return written
       },
-      messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
+      messages: ((topic: string, options?: object) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
-        waitForMessages(sources, topic, goal, options)) as TestControls['waitForMessages'],
-      waitForGroup: (...args) => waitForGroup(sources, this.#positions, ...args),
+        waitForMessages(sources, topic, goal, this.#timed(options))) as TestControls['waitForMessages'],
+      waitForGroup: (groupId, options) => waitForGroup(sources, this.#positions, groupId, this.#timed(options)),
       expectStop: (groupId) => expectStop(sources, groupId),
-      waitForIdle: (options = {}) => waitForIdle({ ...sources, clock, warnings }, options),
-      waitForNoLag: (...args) => waitForNoLag(sources, ...args),
-      waitForPartition: (...args) => waitForPartition(view, ...args),
+      waitForIdle: (options) => waitForIdle({ ...sources, clock, warnings }, this.#timed(options)),
+      waitForNoLag: (groupId, options) => waitForNoLag(sources, groupId, this.#timed(options)),
+      waitForPartition: (topic, index, options) => waitForPartition(view, topic, index, this.#timed(options)),
       moveLeader: (...args) => moveLeader(view, ...args),
-      clear: (options = {}) => this.#inTurn(() => this.#clear(isTestContext(options) ? {} : options)),
+      clear: (options = {}) => this.#inTurn(() => this.#clear(this.#timed(isTestContext(options) ? {} : options))),
       // Other keys are not refused, since `beforeEach(broker.reset)` passes the context of the test runner.
       reset: (options: ResetOptions = {}) => this.#inTurn(() => this.#reset(options?.nodes === true)),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
@@ -236,7 +308,7 @@ export class Instruments {
         this.#inTurn(async () => {
           await this.#endDisruptions()
           snapshots.ensureExists(name)
-          await this.#replaceData(() => snapshots.restore(name))
+          await this.#replaceData('restore()', () => snapshots.restore(name))
         }),
     }
   }
@@ -260,10 +332,11 @@ export class Instruments {
     await this.#cleared.clear(topics, options)
     this.#activity.beginAfter('clear')
     this.#known.cleared(topics.map(({ name }) => name))
-    this.#beginTest()
+    this.#beginTest('clear()')
   }
 
-  #beginTest(): void {
+  #beginTest(control: string): void {
+    this.#test = { since: `the last ${control}`, warnings: [] }
     this.#idleWarnings.beginTest()
     this.#comingWrites.beginTest()
   }
@@ -272,7 +345,7 @@ export class Instruments {
     const { topics, schemas = [], backup } = this.#options.initialData()
     await this.#endDisruptions()
     if (withNodes) await this.#view.faultyNodes?.repair()
-    await this.#replaceData(async () => {
+    await this.#replaceData('reset()', async () => {
       this.#shift.steps = REAL_TIME
       await replaceTopics(this.#view, topics)
       await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
@@ -282,7 +355,7 @@ export class Instruments {
   }
 
   /** Runs `replace` when the cluster has settled, and while the requests of clients wait. */
-  async #replaceData(replace: () => Promise<void>): Promise<void> {
+  async #replaceData(control: string, replace: () => Promise<void>): Promise<void> {
     const view = this.#view
     const { pause } = this.#faults
     const faulty = view.faultyNodes?.describe()
@@ -297,7 +370,7 @@ export class Instruments {
         const { aheadMs } = this.#shift
         await replace().finally(() => {
           this.#known.reset()
-          this.#beginTest()
+          this.#beginTest(control)
           this.#idleWarnings.expectWrites()
           if (this.#shift.aheadMs < aheadMs) this.#activity.clockSetBack()
         })

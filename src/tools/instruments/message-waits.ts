@@ -2,12 +2,14 @@ import type { ComingWrites } from '../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type ClusterView, withRefusal } from '../local-cluster/cluster-view.ts'
-import { codecOf, decodedMessages } from '../local-cluster/framed-records.ts'
+import { decodedMessages, lookupOf } from '../local-cluster/framed-records.ts'
+import { parsedMessages } from '../local-cluster/topic-values.ts'
 import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { KnownGroups } from './application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from './application/misdirected.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from './controls.ts'
 import { committedPages, countCommitted } from './messages.ts'
+import type { Convert, TopicSource } from './typed-topic.ts'
 
 /**
  * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too
@@ -32,7 +34,35 @@ export async function messagesOf(
   // `options` is a number if a test calls `topics.map(broker.messages)`, because `map` passes the array index as the
   // second argument. Skip the validation in that case, so that such a call works.
   if (typeof options !== 'number') checkOptionNames(options, ['decode'])
-  return read(view, await currentPartitions(view, topic), options)
+  return read(await currentPartitions(view, topic), decoderOf(view, topic, options.decode && 'schemas'))
+}
+
+/** `schemas` decodes what has a schema id. `typed` gives the values of `topic()`. */
+export type Decoding = 'schemas' | 'typed' | false | undefined
+
+function decoderOf(view: ClusterView, topic: string, decoding: Decoding): Convert {
+  if (!decoding) return async (messages) => messages
+  if (decoding === 'schemas' && lookupOf(view) === undefined)
+    throw new RangeError(
+      'decoding needs a schema registry: start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()',
+    )
+  return (messages) =>
+    (decoding === 'typed'
+      ? parsedMessages(view, topic, messages)
+      : decodedMessages(view, messages)) as ReturnType<Convert>
+}
+
+/** The reads of `topic()`. */
+export function typedReads(sources: MessageSources, topic: string): Omit<TopicSource, 'produce'> {
+  const { view } = sources
+  const parsing =
+    (convert: Convert): Convert =>
+    (messages) =>
+      decoderOf(view, topic, 'typed')(messages).then(convert)
+  return {
+    messages: async (convert) => read(await currentPartitions(view, topic), parsing(convert)),
+    waitForMessages: (goal, options, convert) => waitForMessages(sources, topic, goal, options, parsing(convert)),
+  }
 }
 
 async function currentPartitions(view: ClusterView, topic: string): Promise<Partition[]> {
@@ -55,16 +85,15 @@ export type MessagePages = () => AsyncIterable<readonly StoredMessage[]>
 export async function messagePages(
   sources: MessageSources,
   topic: string,
-  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: boolean },
+  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: Decoding },
 ): Promise<MessagePages> {
   const { view } = sources
-  if (decode) await codecOf(view, 'decoding')
+  const convert = decoderOf(view, topic, decode)
   const partitions = await (count === undefined
     ? currentPartitions(view, topic)
     : waitForCount(sources, topic, count, wait))
   return async function* () {
-    for await (const page of committedPages(partitions))
-      yield decode ? ((await decodedMessages(view, page)) as StoredMessage[]) : page
+    for await (const page of committedPages(partitions)) yield await convert(page)
   }
 }
 
@@ -81,14 +110,19 @@ function waitForCount(sources: MessageSources, topic: string, count: number, opt
   return view.waits.until(look, () => [state(), reader.cause(sources, found)], options, { topic })
 }
 
-/**
- * Reads the committed records of the partitions. If `decode` is set, the keys and values are decoded using the schema
- * registry.
- */
-async function read(view: ClusterView, partitions: readonly Partition[], { decode }: Partial<DecodeOptions>) {
+async function read(partitions: readonly Partition[], convert: Convert): Promise<StoredMessage[]> {
   const messages: StoredMessage[] = []
   for await (const page of committedPages(partitions)) messages.push(...page)
-  return decode ? ((await decodedMessages(view, messages)) as StoredMessage[]) : messages
+  return convert(messages)
+}
+
+/** Checks the arguments of `waitForMessages`, and returns the number of records to wait for. */
+export function countOf(goal: number | MessageTest, options: MessageWaitOptions, more: readonly string[]): number {
+  const isTest = typeof goal === 'function'
+  checkOptionNames(options, ['timeoutMs', ...(isTest ? ['count'] : []), ...more])
+  const count = isTest ? (options.count ?? 1) : goal
+  if (Number.isInteger(count)) return count
+  throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
 }
 
 /**
@@ -100,14 +134,13 @@ export async function waitForMessages(
   topic: string,
   goal: number | MessageTest,
   options: MessageWaitOptions & Partial<DecodeOptions> = {},
+  typed?: Convert,
 ): Promise<StoredMessage[]> {
   const { view } = sources
   const isTest = typeof goal === 'function'
-  checkOptionNames(options, isTest ? ['timeoutMs', 'count', 'decode'] : ['timeoutMs', 'decode'])
-  const count = isTest ? (options.count ?? 1) : goal
-  if (!Number.isInteger(count))
-    throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
-  const reader = new TopicReader(view, topic, (partitions) => read(view, partitions, options))
+  const count = countOf(goal, options, typed ? [] : ['decode'])
+  const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
+  const reader = new TopicReader(view, topic, (partitions) => read(partitions, convert))
   let all: StoredMessage[] = []
   let found: StoredMessage[] = []
   const look = async () => {
@@ -121,7 +154,7 @@ export async function waitForMessages(
   return view.waits.until(look, () => [state(), reader.cause(sources, all.length)], options, { topic })
 }
 
-function passes(test: MessageTest, message: StoredMessage): boolean {
+export function passes(test: MessageTest, message: StoredMessage): boolean {
   const result: unknown = test(message)
   // An async predicate is refused: its promise is truthy, so every record would match.
   if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === 'function')

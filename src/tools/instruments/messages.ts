@@ -118,7 +118,10 @@ export async function* committedBatches(
 
 const textOf = (bytes: Buffer | null): string | null => bytes?.toString() ?? null
 
-function messageOf({ topic, index }: Partition, { offset, timestamp, key, value, headers }: DecodedRecord) {
+export function messageOf(
+  { topic, index }: Pick<Partition, 'topic' | 'index'>,
+  { offset, timestamp, key, value, headers }: DecodedRecord,
+): StoredMessage {
   const message: Message = {
     offset,
     timestamp: new Date(timestamp),

@@ -20,7 +20,7 @@ interface SettableTime {
   advance(ms: number, keepSessions: boolean): Promise<void>
 }
 
-export function testClock(view: ClusterView, warnings: Logger, time: SettableTime): TestClock {
+export function testClock(view: ClusterView, warnings: Pick<Logger, 'warn'>, time: SettableTime): TestClock {
   return {
     get now() {
       return new Date(time.wallMs())

@@ -7,12 +7,19 @@ import type { DecodedMessage, StoredMessage } from './types.ts'
 
 const codecs = new WeakMap<SchemaLookup, RecordCodec>()
 
+export const lookupOf = (view: ClusterView): SchemaLookup | undefined =>
+  view.nodes().find(({ registry }) => registry !== undefined)?.registry?.lookup
+
+/** Returns a copy of a record with a decoded key and value, and the same bytes. */
+export const withValue = (message: DecodedMessage, key: unknown, value: unknown): DecodedMessage =>
+  Object.defineProperty({ ...message, key, value }, 'bytes', { value: message.bytes })
+
 /**
  * Returns the codec that encodes and decodes records by their schemas. Throws a RangeError if no schema registry is
  * running.
  */
-export async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
-  const lookup = view.nodes().find(({ registry }) => registry !== undefined)?.registry?.lookup
+async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
+  const lookup = lookupOf(view)
   if (lookup === undefined)
     throw new RangeError(`${user} needs a schema registry: start with schemaRegistry: true, or with --schema-registry`)
   if (!codecs.has(lookup)) codecs.set(lookup, new (await import('../../registry/records/codec.ts')).RecordCodec(lookup))
@@ -51,7 +58,7 @@ export async function decodedMessages(
     const key = (await codec.decodeKey(bytes.key, bytes.headers)) ?? { value: message.key }
     const failed = asRangeError(`the value at offset ${offset} of ${topic}-${partition} cannot be decoded: `)
     const { value } = (await codec.decode(bytes.value, bytes.headers, 'value').catch(failed)) ?? message
-    decoded.push(Object.defineProperty({ ...message, key: key.value, value }, 'bytes', { value: bytes }))
+    decoded.push(withValue(message, key.value, value))
   }
   return decoded
 }

@@ -60,7 +60,7 @@ export function* inSteps(records: Iterable<PlacedRecord>): Generator<PlacedRecor
 
 function checkedRecord(record: unknown, place: string): PlacedRecord {
   try {
-    return { ...fromRecordJson(asJson(record)), place }
+    return { ...fromRecordJson(recordAsJson(record)), place }
   } catch (error) {
     throw error instanceof RecordJsonError ? new TypeError(`${place}: ${error.message}`) : error
   }
@@ -70,7 +70,7 @@ function checkedRecord(record: unknown, place: string): PlacedRecord {
  * Converts a record to its JSON form: an object without byte arrays or dates. A plain string or byte array is taken as
  * the record's value, so `'a'` becomes `{ value: 'a' }`.
  */
-function asJson(record: unknown): unknown {
+export function recordAsJson(record: unknown): unknown {
   if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record)
   if (!isObject(record)) return record
   refuseOpaque(record, 'record')

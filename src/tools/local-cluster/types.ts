@@ -1,7 +1,7 @@
 // These types are published with the package, so this file must not import the broker's implementation.
 
 export interface WaitOptions {
-  /** How long to wait, in milliseconds. The default is 10,000. */
+  /** How long to wait, in milliseconds. The default is the option `waitTimeoutMs`, or 10,000. */
   readonly timeoutMs?: number
 }
 

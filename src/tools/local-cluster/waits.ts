@@ -31,6 +31,8 @@ export const DEFAULT_TIMEOUT_MS = 10_000
  */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
+/** What a wait gets even at the very end of its test. */
+const LEAST_LEFT_MS = 100
 /** A wait that has looked this often, as for a client's commit interval, goes on at a slower pace. */
 const SLOW = { afterLooks: 50, lookAgainMs: 20 }
 
@@ -63,6 +65,8 @@ interface PendingWait {
 export class Waits {
   /** Returns the lines that end the message of a wait that is slow or has timed out. */
   historyOf: (subject: Subject) => Promise<string[]> = async () => []
+  /** Returns the time that the running test has left for its waits, if that is known. */
+  leftMs: () => number | undefined = () => undefined
   readonly #timers: Timers
   readonly #report: Tell
   readonly #untilMs: number
@@ -160,7 +164,10 @@ export class Waits {
     defaultMs = Infinity,
     subjectOf?: SubjectOf,
   ): Promise<T> {
-    const { timeoutMs = defaultMs } = options
+    const { timeoutMs: ownMs = defaultMs } = options
+    const leftMs = Math.max(Math.round(this.leftMs() ?? Infinity), LEAST_LEFT_MS)
+    const timeoutMs = Math.min(ownMs, leftMs)
+    const limit = ` after ${timeoutMs} ms${leftMs < ownMs ? ', near the time limit of the test' : ''}`
     const describe = (when: string) => {
       const [state, cause] = [progress()].flat()
       return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
@@ -185,9 +192,10 @@ export class Waits {
         abort: () => end(reject)(new Error(describe(' at the stop of the broker'))),
       }
       const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
-      const timeOut = () => end((when: string) => tell(when, fail))(` after ${timeoutMs} ms`)
+      const timeOut = () => end((when: string) => tell(when, fail))(limit)
       const timers = [this.#timers.after(timeoutMs, timeOut)]
-      if (options.timeoutMs === undefined) timers.push(this.#timers.after(REPORT_AFTER_MS, () => tell('', report)))
+      if (options.timeoutMs === undefined && leftMs === Infinity)
+        timers.push(this.#timers.after(REPORT_AFTER_MS, () => tell('', report)))
       const end =
         <Outcome>(settle: (outcome: Outcome) => void) =>
         (outcome: Outcome) => {
@@ -198,7 +206,7 @@ export class Waits {
       this.#pending.add(wait)
       result.then(end(resolve), end(reject))
       if (!(timeoutMs >= 0))
-        end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${timeoutMs}`))
+        end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${ownMs}`))
     })
   }
 

@@ -4,9 +4,13 @@ import { type ClusterEvent, groupIdsOf } from '../../../journal/events.ts'
 import { accountOf } from '../events.ts'
 import type { Journals } from '../journals.ts'
 
+export interface Delivery extends Offsets {
+  readonly times: number
+}
+
 export interface Deliveries {
   /** By partition, the offsets that were sent to a reader that may be of the group. */
-  readonly received: Offsets[][]
+  readonly received: Delivery[][]
   /** By partition, where the group last began. */
   readonly starts: number[]
   /** False if a delivery may be missing. */
@@ -16,7 +20,7 @@ export interface Deliveries {
 export function deliveriesOf(journals: Journals, groupId: string, topic: string): Deliveries {
   const events = accountOf(journals.read())
   const since = (isMark: (event: ClusterEvent) => boolean) => events.slice(events.findLastIndex(isMark) + 1)
-  const received: Offsets[][] = []
+  const received: Delivery[][] = []
   const starts: number[] = []
   const commits: number[] = []
   for (const event of since((one) => one.kind === 'topic-deleted' && one.topic === topic)) {
@@ -25,7 +29,11 @@ export function deliveriesOf(journals: Journals, groupId: string, topic: string)
     received[partition] ??= []
     if (event.kind === 'began') starts[partition] = event.offset
     if (event.kind === 'received' || event.kind === 'repeated')
-      received[partition].push({ start: event.start, end: event.end })
+      received[partition].push({
+        start: event.start,
+        end: event.end,
+        times: event.kind === 'repeated' ? event.count : 1,
+      })
     if (event.kind !== 'committed') continue
     // A rewind makes no finished record unfinished. The admin client of kafkajs joins the group for it.
     if (event.offset < (commits[partition] ?? -Infinity)) received[partition] = []
@@ -43,3 +51,11 @@ export const lastDeliveryOf = (journals: Journals, groupId: string): ClusterEven
   accountOf(journals.read()).findLast(
     (event): event is ClusterEvent<'received'> => event.kind === 'received' && event.groupIds.includes(groupId),
   )
+
+/** Whether the last that has happened to the members of a group is a removal by the coordinator. */
+export function wasExpelled(journals: Journals, groupId: string): boolean {
+  const last = accountOf(journals.read()).findLast(
+    (event) => (event.kind === 'departed' || event.kind === 'assigned') && event.groupId === groupId,
+  )
+  return last?.kind === 'departed' && last.how === 'expelled'
+}

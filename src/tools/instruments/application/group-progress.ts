@@ -8,7 +8,7 @@ import type { CommittedOffset } from '../controls.ts'
 import type { Journals } from '../journals.ts'
 import { isShareGroup, shareOffsets } from '../share-groups.ts'
 import { commitAdvice } from './commit-advice.ts'
-import type { Deliveries } from './deliveries.ts'
+import type { Deliveries, Delivery } from './deliveries.ts'
 import type { Input, KnownGroups } from './known-groups.ts'
 import { describeRecord, firstUnread, type Unread, unreadFrom } from './unread.ts'
 
@@ -133,6 +133,21 @@ export class GroupProgress {
     return undefined
   }
 
+  /** Counts how often the first uncommitted record of each topic was delivered, and says if one was too often. */
+  async repeats(): Promise<{ readonly repeats: number; readonly isUnusual: boolean }> {
+    const { deliveriesOf } = await import('./deliveries.ts')
+    const counts: number[] = []
+    for (const topic of this.topics) {
+      const unread = await this.unread(topic)
+      if (typeof unread !== 'object') continue
+      const { partition, offset } = unread
+      const reads = deliveriesOf(this.#sources.journals, this.#groupId, topic).received[partition] ?? []
+      counts.push(timesDelivered(reads, offset))
+    }
+    const repeats = counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0)
+    return { repeats, isUnusual: counts.some((count) => count > USUAL_DELIVERIES) }
+  }
+
   /** In a topic that the group has left without a commit, the records from before its start do not count. */
   unread(topic: string): Promise<Unread | string | undefined> {
     const { view, known } = this.#sources
@@ -217,7 +232,7 @@ export class GroupProgress {
     const first = isReceived ? record : `offset ${reads[0]!.start}`
     if (this.#group?.type === 'share') return `${first} is received, not yet acknowledged`
     const state = `${first} is received, not yet committed`
-    if (reads.filter((read) => read.start <= offset).length > USUAL_DELIVERIES)
+    if (timesDelivered(reads, offset) > USUAL_DELIVERIES)
       return `${state}, and fetched again and again, as when the handler fails: see the log of the service`
     return `${state}: the handler still runs or has failed, or the client commits later. ${advice}`
   }
@@ -236,6 +251,9 @@ export class GroupProgress {
     return this.offsets.find((one) => one.topic === topic && one.partition === partition)?.offset ?? -1
   }
 }
+
+const timesDelivered = (reads: readonly Delivery[], offset: number): number =>
+  reads.reduce((sum, { start, end, times }) => sum + (start <= offset && offset < end ? times : 0), 0)
 
 /** Where the journals have a gap, the group may have received everything since its start. */
 const possiblyReceived = ({ received, starts, isWhole }: Deliveries, partition: number): readonly Offsets[] => [

@@ -34,7 +34,7 @@ interface Rest {
 export class IdleWarnings implements Facts {
   readonly #known: KnownGroups
   readonly #clock: Clock
-  readonly #logger: Logger
+  readonly #logger: Pick<Logger, 'warn'>
   /** The topics that `produce` has written. */
   readonly #ofTest = new BoundedMap<string, true>(MAX_TRACKED)
   /** The topics that were written since the last wait, each with whether `produce` did so. */
@@ -43,7 +43,7 @@ export class IdleWarnings implements Facts {
   readonly #toldLate = new BoundedMap<string, true>(MAX_TRACKED)
   #rest: Rest | undefined
 
-  constructor(known: KnownGroups, clock: Clock, logger: Logger) {
+  constructor(known: KnownGroups, clock: Clock, logger: Pick<Logger, 'warn'>) {
     this.#known = known
     this.#clock = clock
     this.#logger = logger

@@ -119,6 +119,10 @@ export class KnownGroups implements Facts {
     return links.every((link) => typeof link === 'number') ? Math.max(0, ...links) : undefined
   }
 
+  hasOpenLink(groupId: string): boolean {
+    return [...(this.find(groupId)?.links.values() ?? [])].some((link) => typeof link !== 'number')
+  }
+
   /** Whether a group has only members whose clients are gone, and the test expects that or has gone on since. */
   isLeftBehind(groupId: string, group: GroupInfo | undefined): boolean {
     const since = this.goneSince(groupId, group)

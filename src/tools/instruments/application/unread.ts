@@ -4,6 +4,7 @@ import { readRecords } from '../../../../protocol/records/record.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { committedBatches } from '../messages.ts'
+import { safeLine } from '../report/lines.ts'
 
 /** The number of bytes to read in order to find the first batch after an offset. */
 const PEEK_BYTES = 4096
@@ -60,4 +61,4 @@ export function describeRecord({ topic, partition, offset: from, batch }: Unread
 const describeKey = (key: Buffer | null): string =>
   key === null
     ? 'no key'
-    : `key ${JSON.stringify(key.toString('utf8', 0, MAX_KEY_BYTES))}${key.length > MAX_KEY_BYTES ? '…' : ''}`
+    : `key ${safeLine(JSON.stringify(key.toString('utf8', 0, MAX_KEY_BYTES)), Infinity)}${key.length > MAX_KEY_BYTES ? '…' : ''}`

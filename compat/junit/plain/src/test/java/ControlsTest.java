@@ -97,6 +97,7 @@ class ControlsTest {
             broker.waitForService("billing/eu $1", 1);
         }
         failsWith("service billing/eu $1 is gone", () -> broker.withTimeout(Duration.ofMillis(1)).waitForIdle());
+        assertTrue(broker.report().contains("service billing/eu $1 is gone"));
         broker.expectStop("billing/eu $1");
         broker.waitForIdle();
     }

@@ -184,6 +184,11 @@ public final class Broker implements AutoCloseable {
                         found.get("evidence").list(line -> (String) line.value()), found.text("advice")));
     }
 
+    /** Returns a screen of text for a failed test: its likely cause, and what the broker has seen. */
+    public String report() {
+        return http.route("GET /report").send().text("text");
+    }
+
     /** Switches a fault on until it is removed, or until the next test begins. */
     public InjectedFault inject(Fault fault) {
         return new InjectedFault(http.route("POST /faults").with(fault.fields).send());

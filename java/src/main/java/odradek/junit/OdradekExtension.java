@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.opentest4j.TestAbortedException;
 
 /** Starts the broker of a class, prepares it for each test, and passes it as a parameter. */
 final class OdradekExtension
@@ -42,7 +43,25 @@ final class OdradekExtension
     @Override
     public void afterEach(ExtensionContext context) {
         var runningTest = context.getStore(NAMESPACE).remove(Semaphore.class, Semaphore.class);
-        if (runningTest != null) runningTest.release();
+        if (runningTest == null) return;
+        try {
+            context.getExecutionException().ifPresent(failure -> attachReport(failure, fixtureOf(context).broker));
+        } finally {
+            runningTest.release();
+        }
+    }
+
+    /** A suppressed exception is part of the stack trace in every report, and leaves the failure's type and message alone. */
+    private static void attachReport(Throwable failure, Broker broker) {
+        if (broker.isClosed || failure instanceof TestAbortedException) return;
+        OdradekException report;
+        try {
+            report = new OdradekException(broker.report());
+        } catch (OdradekException unreachable) {
+            report = unreachable;
+        }
+        report.setStackTrace(new StackTraceElement[0]);
+        failure.addSuppressed(report);
     }
 
     @Override

@@ -1,0 +1,68 @@
+// Writes the modules `odradek/vitest` and the like to dist/runners. Each hands its runner to src/entry/runners. Their
+// types are written here, since they refer to packages that only the user's project has.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+
+/** `testOf` gives the type of the runner's `test`, for the types of its context and of the broker under its name. */
+const RUNNERS = {
+  vitest: {
+    module: 'vitest',
+    isEsmOnly: true,
+    testOf: (context) => `Runner.TestAPI<${context}>`,
+  },
+  jest: {
+    module: '@jest/globals',
+    hasOwnTypes: true,
+    testOf: (context, running) => `Fixtures.JestTest<${context}> & ${running}`,
+  },
+  'node-test': {
+    module: 'node:test',
+    testOf: (context, running) => `Fixtures.NodeTest<Runner.TestContext & ${context}, Runner.TestOptions> & ${running}`,
+  },
+  playwright: {
+    module: '@playwright/test',
+    testOf: (context) =>
+      `Runner.TestType<Runner.PlaywrightTestArgs & Runner.PlaywrightTestOptions & ${context}, ` +
+      'Runner.PlaywrightWorkerArgs & Runner.PlaywrightWorkerOptions>',
+  },
+}
+
+/** The first signature knows the URLs of the options that are given. */
+function signaturesOf(kind, testOf) {
+  const name = kind.toLowerCase()
+  const signature = (parameters, options, running) =>
+    `/** Returns the runner's \`test\`, whose tests share a ${name} and its services. */
+export declare function with${kind}<${parameters}GroupId extends string = never>(
+  ${options} & Fixtures.FixtureOptions<${running}, GroupId>,
+): ${testOf(`Fixtures.${kind}Context<${running}, GroupId>`, `{ readonly ${name}: ${running} }`)};
+`
+  const [options, running] = [`Odradek.${kind}Options`, `Odradek.Running${kind}`]
+  const names = `Name extends keyof ${options} | keyof Fixtures.FixtureOptions<never> = never, `
+  return (
+    signature(names, `options: ${options} & Giving<Name>`, `${running} & Given<Name>`) +
+    signature('', `options?: ${options}`, running)
+  )
+}
+
+const typesOf = ({ module, hasOwnTypes, testOf }, extension) =>
+  `${hasOwnTypes ? '' : `import type * as Runner from '${module}';\n`}import type * as Odradek from '../types/index.${extension}';
+import type { Given, Giving } from '../types/entry/library/common.${extension}';
+import type * as Fixtures from '../types/entry/runners/fixture-types.${extension}';
+${signaturesOf('Broker', testOf)}${signaturesOf('Cluster', testOf)}`
+
+export function writeRunnerEntries() {
+  rmSync('dist/runners', { recursive: true, force: true })
+  mkdirSync('dist/runners')
+  for (const [name, runner] of Object.entries(RUNNERS)) {
+    const write = (extension, text) => writeFileSync(`dist/runners/${name}.${extension}`, text)
+    const fixtures = `const { withBroker, withCluster } = library[Symbol.for('odradek.fixtures')]('${name}', runner)\n`
+    write('d.ts', typesOf(runner, 'js'))
+    // An import of a CommonJS file does not give its `module.exports` in every runner.
+    const load = "const library = createRequire(import.meta.url)('../index.cjs')"
+    const imports = `import { createRequire } from 'node:module'\nimport * as runner from '${runner.module}'\n`
+    write('mjs', runner.isEsmOnly ? `${imports}${load}\nexport ${fixtures}` : `export * from './${name}.cjs'\n`)
+    if (runner.isEsmOnly) continue
+    write('d.cts', typesOf(runner, 'cjs'))
+    const requires = `const library = require('../index.cjs')\nconst runner = require('${runner.module}')\n`
+    write('cjs', `${requires}${fixtures}module.exports = { withBroker, withCluster }\n`)
+  }
+}

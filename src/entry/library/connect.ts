@@ -1,0 +1,130 @@
+import { isObject } from '../../base/json/value.ts'
+import { withCallSite, withCallSites } from '../../tools/instruments/call-site.ts'
+import { isTestContext } from '../../tools/instruments/clear.ts'
+import type { MessageTest, MessageWaitOptions } from '../../tools/instruments/controls.ts'
+import type { ControlsAddress } from '../../tools/instruments/remote/call-route.ts'
+import { typedTopic } from '../../tools/instruments/typed-topic.ts'
+import { checkOptionNames } from '../../tools/local-cluster/waits.ts'
+import { ConfigError } from './errors.ts'
+import { checkOptions } from './library-options.ts'
+import type { ConnectOptions, RemoteControls, RemoteFault } from './remote-types.ts'
+
+// biome-ignore lint/suspicious/noExplicitAny: RemoteControls gives each call its types
+type Call = (...args: any[]) => Promise<any>
+type Routes = (route: string) => Call
+
+/**
+ * Returns the controls of a broker or cluster in another process. It sends nothing until the first call.
+ * @param url the address of its controls; by default the variable ODRADEK_CONTROLS, which `odradek run` sets
+ */
+export function connect(
+  url: string | undefined = process.env.ODRADEK_CONTROLS,
+  options: ConnectOptions = {},
+): RemoteControls {
+  checkOptions('connect', options, ['token'])
+  if (typeof url !== 'string' || url === '')
+    throw new ConfigError(
+      'connect needs the URL of the controls, or the variable ODRADEK_CONTROLS: use odradek run --controls 0, or pass controlsUrl',
+    )
+  const address = { at: url, token: options.token }
+  const route: Routes = (name) =>
+    withCallSite(async (...args: unknown[]) =>
+      (await import('../../tools/instruments/remote/call-route.ts')).callRoute(address, name, args),
+    )
+  return {
+    ...recordControls(address),
+    faults: faultControls(route),
+    clock: {
+      now: async () => (await route('GET /clock')()).now,
+      advance: async (duration, given) => void (await route('POST /clock')(durationText(duration), given)),
+    },
+    activity: {
+      events: route('GET /events'),
+      requests: route('GET /requests'),
+      clients: route('GET /clients'),
+      groupEvents: route('GET /groups/{group}/events'),
+      producers: route('GET /producers'),
+      transactions: route('GET /transactions'),
+    },
+    findings: route('GET /findings'),
+    report: async () => (await route('GET /report')()).text,
+    waitForGroup: route('GET /groups/{group}'),
+    expectStop: route('POST /groups/{group}/expect-stop'),
+    waitForNoLag: route('GET /groups/{group}/lag'),
+    waitForIdle: route('GET /idle'),
+    waitForPartition: route('GET /topics/{topic}/partitions/{partition}'),
+    moveLeader: route('POST /topics/{topic}/leader'),
+    clear: (given) => route('POST /clear')(isTestContext(given) ? {} : given),
+    reset: (given?: { readonly nodes?: boolean | undefined }) => route('POST /reset')({ nodes: given?.nodes === true }),
+    snapshot: (name = 'default') => route('POST /snapshots/{name}')(name),
+    restore: (name = 'default') => route('POST /snapshots/{name}/restore')(name),
+    chaos: (given = {}) =>
+      route('POST /chaos')({
+        ...given,
+        duration: durationText(given.duration),
+        patience: durationText(given.patience),
+      }),
+    verdict: route('GET /verdict'),
+    processed: route('POST /processed'),
+    nodes: route('GET /nodes'),
+    node: (id) => ({
+      kill: () => route('POST /nodes/{id}/kill')(id),
+      stop: () => route('POST /nodes/{id}/stop')(id),
+      start: () => route('POST /nodes/{id}/start')(id),
+      isolate: () => route('POST /nodes/{id}/isolate')(id),
+      heal: () => route('POST /nodes/{id}/heal')(id),
+      stall: () => route('POST /nodes/{id}/stall')(id),
+      release: () => route('POST /nodes/{id}/release')(id),
+    }),
+  }
+}
+
+const durationText = (duration: string | number | undefined): string | undefined =>
+  typeof duration === 'number' ? `${duration}ms` : duration
+
+function faultControls(route: Routes): RemoteControls['faults'] {
+  const faultOf = ({ id, description }: RemoteFault): RemoteFault => ({
+    id,
+    description,
+    hits: async () => (await route('GET /faults/{id}')(id)).hits,
+    hit: async (times: unknown = 1, options = {}) =>
+      void (await route('GET /faults/{id}')(
+        id,
+        isObject(times) ? { ...(times as object), hits: 1 } : { ...(options as object), hits: times },
+      )),
+    remove: async () => void (await route('DELETE /faults/{id}')(id)),
+  })
+  const add = async (api: string, fields: object): Promise<RemoteFault> =>
+    faultOf(await route('POST /faults')(api, fields))
+  return {
+    error: (api, error, options) => add(api, { ...options, error }),
+    delay: (api, delayMs, options) => add(api, { ...options, delayMs }),
+    disconnect: (api, options) => add(api, { ...options, disconnect: true }),
+    list: async () => (await route('GET /faults')()).map(faultOf),
+    clear: async () => void (await route('DELETE /faults')()),
+  }
+}
+
+function recordControls(
+  address: ControlsAddress,
+): Pick<RemoteControls, 'produce' | 'messages' | 'waitForMessages' | 'topic'> {
+  const remote = () => import('../../tools/instruments/remote/remote-records.ts')
+  const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-records' : 'records')
+  const produce: Call = async (topic, records) => (await remote()).produce(address, topic, records)
+  const messages: Call = async (topic, options = {}) => {
+    if (typeof options !== 'number') checkOptionNames(options, ['decode'])
+    return (await remote()).messages({ address, topic, format: formatOf(options) })
+  }
+  const waitForMessages: Call = async (topic, goal: number | MessageTest, options: MessageWaitOptions = {}) =>
+    (await remote()).waitForMessages({ address, topic, format: formatOf(options as object) }, goal, options)
+  const topic = ((name, schema) => {
+    const of = { address, topic: name, format: 'typed-records' } as const
+    return typedTopic(name, schema, {
+      produce: (records) => produce(name, records),
+      messages: async (convert) => (await remote()).messages({ ...of, convert }),
+      waitForMessages: async (goal, options, convert) =>
+        (await remote()).waitForMessages({ ...of, convert }, goal, options),
+    })
+  }) as RemoteControls['topic']
+  return { ...withCallSites({ produce, messages, waitForMessages }), topic }
+}

@@ -1,0 +1,61 @@
+// These types are published with the package, so this file must not import the broker's implementation.
+import type { CheckedName } from '../../api/faults/checked-name.ts'
+import type { FaultOptions, HitOptions } from '../../api/faults/fault.ts'
+import type { ApiName, ErrorName } from '../../api/faults/names.ts'
+import type { ChaosControls } from '../../tools/chaos/controls.ts'
+import type { Activity, RunningNode, TestClock, TestControls } from '../../tools/instruments/controls.ts'
+
+type Promised<Method> = Method extends (...args: infer Args) => infer Result
+  ? (...args: Args) => Promise<Awaited<Result>>
+  : never
+
+export interface ConnectOptions {
+  /** The value of the broker's `odradek.controls.token`. */
+  readonly token?: string | undefined
+}
+
+export interface RemoteFault {
+  readonly id: number
+  readonly description: string
+  /** Resolves with the number of requests affected so far. */
+  hits(): Promise<number>
+  /** Resolves when `times` requests, by default 1, have been affected. By default it rejects after 10 seconds. */
+  hit(times?: number, options?: HitOptions): Promise<void>
+  hit(options: HitOptions): Promise<void>
+  remove(): Promise<void>
+}
+
+export interface RemoteFaults {
+  error<Api extends string, Name extends string>(
+    api: CheckedName<Api, ApiName>,
+    error: CheckedName<Name, ErrorName>,
+    options?: FaultOptions,
+  ): Promise<RemoteFault>
+  delay<Api extends string>(
+    api: CheckedName<Api, ApiName>,
+    delayMs: number,
+    options?: FaultOptions,
+  ): Promise<RemoteFault>
+  disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Promise<RemoteFault>
+  list(): Promise<RemoteFault[]>
+  clear(): Promise<void>
+}
+
+type NodeAction = 'kill' | 'stop' | 'start' | 'isolate' | 'heal' | 'stall' | 'release'
+
+export interface NodeState extends Pick<RunningNode, 'id' | 'roles' | 'port' | 'isRunning' | 'isStalled'> {
+  /** Null for a node that is only a controller. */
+  readonly bootstrapServers: string | null
+}
+
+/** The controls of a broker or cluster in another process. Whatever asks that process returns a promise. */
+export interface RemoteControls extends Omit<TestControls, 'faults' | 'clock' | 'activity'>, ChaosControls {
+  readonly faults: RemoteFaults
+  readonly clock: Pick<TestClock, 'advance'> & { now(): Promise<Date> }
+  readonly activity: Pick<Activity, 'events'> & {
+    readonly [Name in 'requests' | 'clients' | 'producers' | 'transactions']: Promised<Activity[Name]>
+  } & { groupEvents(groupId: string): ReturnType<Promised<Activity['groupEvents']>> }
+  /** Lists the nodes of a cluster. */
+  nodes(): Promise<NodeState[]>
+  node(id: number): Record<NodeAction, () => Promise<NodeState>>
+}

@@ -1,0 +1,29 @@
+// The entry of the modules `odradek/vitest` and the like, which scripts/runner-entries.js writes.
+import { Fixture, type Options, type Starter } from './fixture.ts'
+import { jestTest } from './jest.ts'
+import { nodeTest } from './node-test.ts'
+import { playwrightTest } from './playwright.ts'
+import { vitestTest } from './vitest.ts'
+
+const ADAPTERS = { vitest: vitestTest, jest: jestTest, 'node-test': nodeTest, playwright: playwrightTest }
+
+type With = (options?: Options) => unknown
+
+/**
+ * @param library the package's exports, whose functions also store the compile cache
+ * @param runner the module of the runner, from the user's project
+ */
+export function fixturesFor(
+  name: keyof typeof ADAPTERS,
+  library: Record<'startBroker' | 'startCluster', Starter['start']>,
+  runner: never,
+): Record<'withBroker' | 'withCluster', With> {
+  const using =
+    (starter: Starter): With =>
+    (options) =>
+      ADAPTERS[name](new Fixture(starter, options), runner)
+  return {
+    withBroker: using({ name: 'broker', start: library.startBroker }),
+    withCluster: using({ name: 'cluster', start: library.startCluster }),
+  }
+}

@@ -1,0 +1,64 @@
+// Writes and reads the records of a broker in another process.
+import type { RecordJson } from '../../../base/json/record-json.ts'
+import { isObject } from '../../../base/json/value.ts'
+import { systemClock, systemTimers } from '../../../base/system/time.ts'
+import { pause } from '../../../base/time.ts'
+import { listOfRecords, recordAsJson, recordsToWrite } from '../../local-cluster/given-records.ts'
+import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from '../controls.ts'
+import { countOf, passes } from '../message-waits.ts'
+import type { Convert } from '../typed-topic.ts'
+import { type ControlsAddress, callRoute } from './call-route.ts'
+import { messageFromJson } from './exact-records.ts'
+
+const POLL_MS = 50
+
+export interface RemoteTopic {
+  readonly address: ControlsAddress
+  readonly topic: string
+  readonly format: 'records' | 'decoded-records' | 'typed-records'
+  readonly convert?: Convert
+}
+
+export function produce(address: ControlsAddress, topic: string, given: unknown): Promise<ProducedRecord[]> {
+  const records = listOfRecords(given, 'produce')
+  // What JSON would drop must be refused before it is sent.
+  const untyped = (record: unknown): unknown => {
+    if (!isObject(record) || !('typed' in record)) return record
+    const { typed: _, ...fields } = record
+    return fields
+  }
+  recordsToWrite(records.map(untyped), 'produce')
+  return callRoute(address, 'POST /topics/{topic}/messages', [topic, records.map(recordAsJson)]) as Promise<
+    ProducedRecord[]
+  >
+}
+
+export async function messages(of: RemoteTopic, wait: MessageWaitOptions = {}): Promise<StoredMessage[]> {
+  const { address, topic, format, convert } = of
+  const records = await callRoute(address, 'GET /topics/{topic}/messages', [topic, { ...wait, format }])
+  const found = (records as RecordJson[]).map(messageFromJson)
+  return convert?.(found) ?? found
+}
+
+export async function waitForMessages(
+  of: RemoteTopic,
+  goal: number | MessageTest,
+  options: MessageWaitOptions,
+): Promise<StoredMessage[]> {
+  const count = countOf(goal, options, of.convert ? [] : ['decode'])
+  const { timeoutMs } = options
+  const untilMs = systemClock.monotonicMs() + (timeoutMs ?? DEFAULT_TIMEOUT_MS)
+  // If too few records come, the broker can say why.
+  let all = await messages(of, { count, ...(timeoutMs !== undefined && { timeoutMs }) })
+  if (typeof goal !== 'function') return all
+  for (; ; all = await messages(of)) {
+    const found = all.filter((message) => passes(goal, message))
+    if (found.length >= count) return found
+    if (systemClock.monotonicMs() >= untilMs)
+      throw new WaitTimeout(
+        `topic ${of.topic} has ${found.length} of ${count} records that pass the test (${all.length} in all)`,
+      )
+    await pause(systemTimers, POLL_MS)
+  }
+}

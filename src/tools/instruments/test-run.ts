@@ -1,0 +1,20 @@
+import type { ServiceHealth } from './application/service-health.ts'
+import type { TestControls } from './controls.ts'
+
+/** What the fixtures for test runners need beyond the public controls. */
+export interface TestRun {
+  /** Makes all waits fail within the milliseconds that `leftMs` returns, unless it returns undefined. */
+  limitWaits(leftMs: () => number | undefined): void
+  /** Warns of each wait that is pending, so that the report has it. */
+  reportPending(): void
+  /** Ends the faults and the chaos run, and heals and starts all nodes. */
+  mend(): Promise<void>
+  healthOf(groupIds: readonly string[], hasTestFailed: boolean): Promise<ServiceHealth[]>
+  /** Rejects with `text` if `work` takes longer than this. */
+  within<T>(limitMs: number, work: Promise<T>, text: string): Promise<T>
+  warn(text: string): void
+  monotonicMs(): number
+}
+
+/** By `faults`, which stays the same object when the controls are copied into a running broker. */
+export const testRuns = new WeakMap<TestControls['faults'], TestRun>()
