@@ -8,7 +8,7 @@ RUN node scripts/first-use.js
 COPY bin bin
 COPY protocol protocol
 COPY src src
-# The second command stores bytecode that spares each health check the parsing of all commands.
+# The second command stores bytecode that spares each tool the parsing of all commands.
 RUN node scripts/build.js --no-types && node bin/odradek.js --version
 
 FROM node:24-bookworm-slim
@@ -32,7 +32,6 @@ VOLUME /var/lib/odradek
 # 8081 is the port of --schema-registry, and 9080 that of --console.
 EXPOSE 9092 8081 9080
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 \
-  CMD if [ -n "$HEALTHCHECK_BOOTSTRAP" ]; then odradek healthcheck -b "$HEALTHCHECK_BOOTSTRAP"; else odradek healthcheck --container; fi
+HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 CMD ["/opt/odradek/docker/healthcheck"]
 ENTRYPOINT ["/opt/odradek/docker/entrypoint"]
 CMD ["start"]

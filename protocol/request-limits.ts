@@ -52,11 +52,6 @@ export const BROKER_LIMITS = {
    */
   elements: 2_000_000,
   /**
-   * The limit on the total size of the responses that a broker is still building. Only large responses that are built
-   * in several steps count, such as a DescribeGroups response for many groups.
-   */
-  responseBytes: 256 * MIB,
-  /**
    * Once this many bytes of batches have been validated in one iteration of the event loop, further batches wait for a
    * later iteration.
    */

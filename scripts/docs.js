@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { API_TABLE } from '../dist/protocol/api/index.js'
 import { Dispatcher } from '../dist/src/api/dispatch/dispatcher.js'
+import { BUDGETS, budgetsOf, limitOf, maxReplicasOf } from '../dist/src/base/budgets/table.js'
 import { topicConfig } from '../dist/src/log/topic-config.js'
 import { acceptedKeys } from '../dist/src/node/config/accepted-keys.js'
 import { brokerConfig } from '../dist/src/node/config/config.js'
@@ -90,6 +91,37 @@ ${keyTable(topicConfig, false)}
 ${keyTable(topicConfig, true)}
 `
 
+const MIB = 1024 * 1024
+const PLACES = { outside: 'outside the heap', heap: 'heap', both: 'both', 'page cache': 'page cache' }
+
+function memoryBudgets() {
+  const sizes = [128, 256, 512, 1024, 2048, 4096]
+  const homeOf = (mib, isTiered = false) => {
+    const heapBytes = Math.max(256, mib / 2) * MIB
+    const layout = { nodes: 1, brokers: 1, replicas: 0, isTiered, schemasBytes: () => 0 }
+    return { ...layout, bytes: mib * MIB, v8Bytes: () => heapBytes, expectedV8Bytes: heapBytes }
+  }
+  const number = (value) => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 })
+  const rows = budgetsOf({ isTiered: true }).map((name) => {
+    const { what, place, per, isTiered } = BUDGETS[name]
+    const limits = sizes.map((mib) => number(limitOf(name, homeOf(mib, isTiered)) / MIB))
+    return [`\`${name}\``, what, PLACES[place], per, ...limits]
+  })
+  const counts = sizes.map((mib) => number(maxReplicasOf(homeOf(mib))))
+  return `# Memory budgets
+
+${GENERATED}
+
+The limits in MiB, for one node with 128 MiB to 4 GiB. [Memory](memory.md) explains how they follow from the memory, and
+[Limits](limits.md) what happens at each. \`replicas\` and \`schemas\` take only what they hold, and the other rows have the limits
+of a node that holds none. The three rows of tiered storage exist only with it, and then lower the others.
+
+${table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows)}
+
+${table(['Memory in MiB', ...sizes.map(number)], [['Most replicas of a broker', ...counts]])}
+`
+}
+
 /** Returns `0-3, 7` for the versions 0, 1, 2, 3 and 7. */
 function inRanges(versions) {
   const starts = versions.filter((version) => !versions.includes(version - 1))
@@ -172,6 +204,7 @@ function fail(message) {
 
 const pages = {
   'docs/configuration-reference.md': configurationReference(),
+  'docs/memory-budgets.md': memoryBudgets(),
   'docs/served-apis.md': servedApis(),
   [SENT_VERSIONS]: sentVersions(),
 }

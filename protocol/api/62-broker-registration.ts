@@ -20,6 +20,8 @@ export const BrokerRegistrationRequest = message(
     isMigratingZkBroker: boolean.since(1).default(false),
     logDirs: array(uuid).since(2).ignorable(),
     previousBrokerEpoch: int64.since(3).default(-1n).ignorable(),
+    // Odradek's own field, which Apache Kafka skips: the replicas that the broker has memory for, or -1.
+    maxReplicas: int32.default(-1).tag(10_000, 0),
   },
 )
 export type BrokerRegistrationRequest = typeof BrokerRegistrationRequest.T

@@ -22,6 +22,8 @@ export const RegisterBrokerRecord = message(
     inControlledShutdown: boolean.since(1).default(false),
     logDirs: array(uuid).tag(0, 3),
     cordonedLogDirs: array(uuid).nullable().default(null).tag(1, 4),
+    // Odradek's own field, which Apache Kafka skips: the replicas that the broker has memory for, or -1.
+    maxReplicas: int32.default(-1).tag(10_000, 0),
   },
 )
 export type RegisterBrokerRecord = typeof RegisterBrokerRecord.T

@@ -2,6 +2,7 @@ import type { ApiKey } from '../../protocol/api/index.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { DamageQuestion, Observations } from '../../protocol/observation-requests.ts'
 import type { DamageEvidence } from '../../protocol/observations.ts'
+import type { NodeMemory } from '../base/budgets/node-memory.ts'
 import type { ConfigOf } from '../base/config.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
@@ -85,6 +86,8 @@ export interface Services {
     ShareConfig &
     ConfigOf<typeof transactionConfig>
   readonly configs: EffectiveConfig
+  /** Without it, the budgets of the process apply. */
+  readonly memory?: NodeMemory
   /**
    * Checks the keystores and truststores in a proposed set of dynamic configs. Returns an error message, or undefined
    * if the configs can be applied.

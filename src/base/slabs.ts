@@ -20,7 +20,7 @@ export const MIN_SLAB_BYTES = 8 * 1024
  * replica.fetch.response.max.bytes has its default value. Larger buffers are too rare to be worth keeping.
  */
 export const MAX_SLAB_BYTES = 12 * 1024 * 1024
-/** The maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
+/** By default, the maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
 const MAX_FREE_BYTES = 16 * 1024 * 1024
 /**
  * A buffer can be reserved as soon as a request's size is known, before the request's body arrives. At most this many
@@ -103,7 +103,7 @@ interface SizeClass {
 }
 
 export interface SlabPoolOptions {
-  maxFreeBytes?: number
+  maxFreeBytes?: () => number
   maxAheadBytes?: number
   /** If true, a pooled buffer is overwritten when it is released, so that tests notice if it is used afterwards. */
   poison?: boolean
@@ -111,7 +111,7 @@ export interface SlabPoolOptions {
 
 /** A pool of reusable buffers ("slabs") for one node, grouped by size. */
 export class SlabPool {
-  readonly #maxFreeBytes: number
+  readonly #maxFreeBytes: () => number
   readonly #maxAheadBytes: number
   readonly #poison: boolean
   /** The free buffers of the pool, by size. Within each size, the least recently used buffer comes first. */
@@ -120,7 +120,7 @@ export class SlabPool {
   #aheadBytes = 0
 
   constructor({
-    maxFreeBytes = MAX_FREE_BYTES,
+    maxFreeBytes = () => MAX_FREE_BYTES,
     maxAheadBytes = MAX_AHEAD_BYTES,
     poison = false,
   }: SlabPoolOptions = {}) {
@@ -179,7 +179,8 @@ export class SlabPool {
     this.#freeBytes += size
     this.#sizeClasses.delete(size)
     this.#sizeClasses.set(size, sizeClass)
-    while (this.#freeBytes > this.#maxFreeBytes) this.#dropLeastUsed()
+    const maxFreeBytes = this.#maxFreeBytes()
+    while (this.#freeBytes > maxFreeBytes) this.#dropLeastUsed()
   }
 
   #dropLeastUsed(): void {

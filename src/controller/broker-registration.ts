@@ -74,6 +74,7 @@ function registration(request: BrokerRegistrationRequest, again: BrokerImage | u
     inControlledShutdown: again?.inControlledShutdown ?? false,
     logDirs: request.logDirs,
     cordonedLogDirs: again?.cordonedLogDirs ?? [],
+    ...(request.maxReplicas >= 0 && { maxReplicas: request.maxReplicas }),
   }
 }
 

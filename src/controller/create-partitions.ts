@@ -8,7 +8,7 @@ import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import { invalidAssignment, newPartition, problemOfAssignment } from './new-partitions.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
 import { Refusal } from './refusal.ts'
-import { placeReplicas } from './replica-placement.ts'
+import { ReplicaRoom } from './replica-room.ts'
 
 type Response = typeof CreatePartitionsResponse.Input
 type Wanted = CreatePartitionsRequest['topics'][number]
@@ -20,12 +20,13 @@ export function createPartitions(
   context: DecisionContext,
 ): Decision<Response> {
   const records: MetadataRecord[] = []
+  const room = new ReplicaRoom(image)
   const results = [...groupBy(request.topics, ({ name }) => name).values()].map((same) => {
     const topic = same[0]!
     const added =
       same.length > 1
         ? new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this topic more than once')
-        : addedPartitions(image, topic, context)
+        : addedPartitions(image, topic, context, room)
     if (added instanceof Refusal) return { name: topic.name, errorCode: added.code, errorMessage: added.message }
     const { id } = image.topics.byName.get(topic.name)!
     records.push(...added.map((partition) => partitionRecord(id, partition, image.features.metadataVersion)))
@@ -41,7 +42,12 @@ function refuseAll({ topics }: CreatePartitionsRequest): Decision<Response> {
   return { records: [], response: { throttleTimeMs: 0, results } }
 }
 
-function addedPartitions(image: MetadataImage, wanted: Wanted, context: DecisionContext): PartitionImage[] | Refusal {
+function addedPartitions(
+  image: MetadataImage,
+  wanted: Wanted,
+  context: DecisionContext,
+  room: ReplicaRoom,
+): PartitionImage[] | Refusal {
   const topic = image.topics.byName.get(wanted.name)
   if (!topic) return new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'the topic does not exist')
   const { size } = topic.partitions
@@ -65,9 +71,9 @@ function addedPartitions(image: MetadataImage, wanted: Wanted, context: Decision
       ErrorCode.POLICY_VIOLATION,
       `the request adds ${added} partitions; at most ${MAX_RECORDS} are allowed`,
     )
-  const replicas = replicasOf(image, topic, wanted, added, context)
+  const replicas = replicasOf(image, topic, wanted, added, context, room)
   if (replicas instanceof Refusal) return replicas
-  return replicas.map((ids, i) => newPartition(image, size + i, ids))
+  return room.take(topic.name, replicas.flat()) ?? replicas.map((ids, i) => newPartition(image, size + i, ids))
 }
 
 function replicasOf(
@@ -76,10 +82,11 @@ function replicasOf(
   { assignments }: Wanted,
   added: number,
   { random }: DecisionContext,
+  room: ReplicaRoom,
 ): number[][] | Refusal {
   const factor = topic.partitions.get(0)!.replicas.length
   if (assignments === null) {
-    const placed = placeReplicas(image.cluster, added, factor, random)
+    const placed = room.place(topic.name, added, factor, random)
     if (!('reason' in placed)) return placed
     return new Refusal(ErrorCode.INVALID_REPLICATION_FACTOR, placed.reason)
   }

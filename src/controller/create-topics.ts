@@ -17,6 +17,7 @@ import { collidingTopic, METADATA_TOPIC, problemOfTopicName, topicInOtherCase } 
 import { automaticPartitions, manualPartitions } from './new-partitions.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
 import { Refusal } from './refusal.ts'
+import { ReplicaRoom } from './replica-room.ts'
 import { configRecords } from './topic-configs.ts'
 
 type Response = typeof CreateTopicsResponse.Input
@@ -38,10 +39,11 @@ export function createTopics(
   if (partitions > MAX_RECORDS) return refuseAll(request, `the request creates ${partitions} partitions`)
   const records: MetadataRecord[] = []
   const created = new Map<string, string>()
+  const room = new ReplicaRoom(image)
   const results = uniqueTopics(request).map(({ topic, twice }): Result => {
     const checked = twice
       ? new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this topic more than once')
-      : (caseCollision(created, topic.name, context) ?? createTopic(image, topic, context))
+      : (caseCollision(created, topic.name, context) ?? createTopic(image, topic, context, room))
     if (checked instanceof Refusal) {
       return { name: topic.name, errorCode: checked.code, errorMessage: checked.message, configs: [] }
     }
@@ -90,7 +92,12 @@ function caseCollision(
   return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
 }
 
-function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionContext): Decision<Result> | Refusal {
+function createTopic(
+  image: MetadataImage,
+  topic: NewTopic,
+  context: DecisionContext,
+  room: ReplicaRoom,
+): Decision<Result> | Refusal {
   const overrides = checkedOverrides(topic)
   const problem = problemOfName(image, topic.name, context)
   if (problem) return problem
@@ -103,8 +110,13 @@ function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionCon
       : undefined
   if (wrong !== undefined) return new Refusal(ErrorCode.INVALID_CONFIG, wrong)
   const partitions =
-    topic.assignments.length > 0 ? manualPartitions(image, topic) : automaticPartitions(image, topic, context)
+    topic.assignments.length > 0 ? manualPartitions(image, topic) : automaticPartitions(image, topic, context, room)
   if (partitions instanceof Refusal) return partitions
+  const full = room.take(
+    topic.name,
+    partitions.flatMap(({ replicas }) => replicas),
+  )
+  if (full) return full
   const { topicId, leaderEpoch } = identity ?? { topicId: randomUuid(context.random), leaderEpoch: 0 }
   const level = image.features.metadataVersion
   return {

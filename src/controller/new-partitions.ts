@@ -3,12 +3,14 @@ import { directoryForNewReplica } from '../metadata/directory-id.ts'
 import { isActive, LEADER_RECOVERY, type MetadataImage, type PartitionImage } from '../metadata/image.ts'
 import type { DecisionContext } from './ports.ts'
 import { Refusal } from './refusal.ts'
-import { placeReplicas, problemOfReplicas } from './replica-placement.ts'
+import { problemOfReplicas } from './replica-placement.ts'
+import type { ReplicaRoom } from './replica-room.ts'
 
 /**
  * The fields of a CreateTopics request that determine how many replicas a topic gets and where the replicas are placed.
  */
 interface WantedTopic {
+  readonly name: string
   readonly numPartitions: number
   readonly replicationFactor: number
   readonly assignments: readonly { readonly partitionIndex: number; readonly brokerIds: readonly number[] }[]
@@ -20,8 +22,9 @@ interface WantedTopic {
  */
 export function automaticPartitions(
   image: MetadataImage,
-  { numPartitions, replicationFactor }: WantedTopic,
+  { name, numPartitions, replicationFactor }: WantedTopic,
   { config, random }: DecisionContext,
+  room: ReplicaRoom,
 ): PartitionImage[] | Refusal {
   if (replicationFactor === 0 || replicationFactor < -1) {
     return invalidFactor('the replication factor must be at least 1, or -1 for the default')
@@ -34,7 +37,7 @@ export function automaticPartitions(
   }
   const count = numPartitions === -1 ? config['num.partitions'] : numPartitions
   const factor = replicationFactor === -1 ? config['default.replication.factor'] : replicationFactor
-  const placements = placeReplicas(image.cluster, count, factor, random)
+  const placements = room.place(name, count, factor, random)
   // This message has the same wording as in Apache Kafka, because other programs match on the text.
   if ('reason' in placements)
     return invalidFactor(`Unable to replicate the partition ${factor} time(s): ${placements.reason}`)

@@ -14,6 +14,7 @@ import { type ChangeRequest, changePartition } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 import { Refusal } from './refusal.ts'
 import { problemOfReplicas } from './replica-placement.ts'
+import { ReplicaRoom } from './replica-room.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
 type Response = typeof AlterPartitionReassignmentsResponse.Input
@@ -27,6 +28,7 @@ export function alterPartitionReassignments(
 ): Decision<Response> {
   const records: MetadataRecord[] = []
   const named = new Set<PartitionImage>()
+  const room = new ReplicaRoom(image)
   const decide = (
     topic: TopicImage | undefined,
     index: number,
@@ -45,6 +47,8 @@ export function alterPartitionReassignments(
         ? cancelReassignment(partition, isUncleanElectionEnabled(image, topic.name, config))
         : startReassignment(image, partition, target, request.allowReplicationFactorChange)
     if (change instanceof Refusal) return change
+    const full = room.take(topic.name, target?.filter((id) => !partition.replicas.includes(id)) ?? [])
+    if (full) return full
     const record = changePartition({
       ...topicChange(image, topic, config),
       partition,

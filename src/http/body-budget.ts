@@ -1,4 +1,4 @@
-import { fitToHeap } from '../base/system/heap.ts'
+import { meterInProcess, processMemory } from '../base/system/memory.ts'
 import { HttpError } from './routes.ts'
 
 const MIB = 1024 * 1024
@@ -22,7 +22,17 @@ export const MAX_BODY_VALUES = LIMITS.values.most
 
 type Measure = keyof typeof LIMITS
 
-const used: Record<Measure, number> = { bytes: 0, values: 0 }
+/** A parsed JSON value takes about this much. */
+const VALUE_BYTES = 64
+const used = {
+  bytes: 0,
+  values: 0,
+  get heldBytes(): number {
+    return used.bytes + VALUE_BYTES * used.values
+  },
+}
+meterInProcess('httpBodies', used)
+const fitToBudget = (limit: number): number => Math.floor(limit * processMemory().scaleOf('httpBodies'))
 /** In a small heap the limits shrink, except for one body at a time. So the heap does not decide which bodies are valid. */
 let oversized: BodyLease | undefined
 
@@ -32,9 +42,9 @@ let oversized: BodyLease | undefined
  */
 export class BodyLease {
   readonly #held: Record<Measure, number> = { bytes: 0, values: 0 }
-  readonly #fit: typeof fitToHeap
+  readonly #fit: typeof fitToBudget
 
-  constructor(fit = fitToHeap) {
+  constructor(fit = fitToBudget) {
     this.#fit = fit
   }
 

@@ -74,6 +74,10 @@ export class Journal {
     this.#sinceMs = clock.wallMs()
   }
 
+  get heldBytes(): number {
+    return Object.values(this.#shelves).reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
   /**
    * Takes `fact` over as an entry.
    * @param holds tells whether the fact is still true. It must keep no large object in memory

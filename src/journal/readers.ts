@@ -1,6 +1,6 @@
 import type { OfClient, OfPartition } from '../../protocol/journal.ts'
 import { BoundedMap } from '../base/bounded.ts'
-import { fitToHeap } from '../base/system/heap.ts'
+import { fitCache } from '../base/system/memory.ts'
 import { clientKey, isDefaultClientId } from '../clients/identity.ts'
 import {
   adopt,
@@ -35,7 +35,7 @@ const memberKey = ({ groupId, memberId }: Seen<'assigned' | 'departed' | 'commit
   JSON.stringify([groupId, memberId])
 
 /** Returns a map for what is known of partitions, members or connections. It may be in the heap of a broker. */
-export const trackedMap = <Value>() => new BoundedMap<string, Value>(fitToHeap(MAX_TRACKED))
+export const trackedMap = <Value>() => new BoundedMap<string, Value>(fitCache(MAX_TRACKED))
 
 /** Finds the group of a Fetch, which names none. It follows members and connections, and claims.ts has the rules. */
 export class Readers {

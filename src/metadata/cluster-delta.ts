@@ -36,6 +36,7 @@ export class ClusterDelta {
       inControlledShutdown: record.inControlledShutdown,
       logDirs: record.logDirs,
       cordonedLogDirs: record.cordonedLogDirs ?? [],
+      ...(record.maxReplicas >= 0 && { maxReplicas: record.maxReplicas }),
     })
   }
 

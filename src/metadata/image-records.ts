@@ -59,6 +59,7 @@ export function brokerRecord(broker: BrokerImage, level: number): MetadataRecord
     logDirs: level >= METADATA_VERSION.DIRECTORIES ? broker.logDirs : [],
     cordonedLogDirs:
       level >= METADATA_VERSION.CORDONED_DIRS && broker.cordonedLogDirs.length > 0 ? broker.cordonedLogDirs : null,
+    maxReplicas: broker.maxReplicas ?? -1,
   })
 }
 

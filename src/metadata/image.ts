@@ -60,6 +60,8 @@ export interface BrokerImage {
   readonly logDirs: readonly string[]
   /** Log directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly string[]
+  /** The replicas that the broker has memory for. Apache Kafka and earlier releases have no limit. */
+  readonly maxReplicas?: number
 }
 
 export interface ControllerImage {

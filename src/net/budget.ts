@@ -27,7 +27,7 @@ export interface BudgetWaiter {
  * request is admitted if any memory is left, so the total can exceed the limit.
  */
 export class RequestBudget {
-  readonly #limitBytes: number
+  readonly #limit: () => number
   /** The connections that wait with a complete request. */
   readonly #waitingWhole = new Set<BudgetWaiter>()
   /** The connections that wait to read the rest of a request. */
@@ -49,9 +49,18 @@ export class RequestBudget {
   #progressTimer: Timer | undefined
 
   /** Creates a budget of `limitBytes`. A limit of 0 or less means that the memory is unlimited. */
-  constructor(limitBytes: number, timers: Timers) {
+  constructor(limitBytes: () => number, timers: Timers) {
     this.#timers = timers
-    this.#limitBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY
+    this.#limit = limitBytes
+  }
+
+  get #limitBytes(): number {
+    const bytes = this.#limit()
+    return bytes > 0 ? bytes : Number.POSITIVE_INFINITY
+  }
+
+  get heldBytes(): number {
+    return this.#wholeBytes + this.#arrivingBytes
   }
 
   /**

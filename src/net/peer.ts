@@ -347,7 +347,7 @@ export class Peer {
       timer = system.timers.after(limitMs, () => {
         expired = true
         const where = formatHostPort(this.address)
-        reject(new PeerError('ETIMEDOUT', `${where} did not answer ${api.name} within ${limitMs} ms`))
+        reject(new PeerError('ETIMEDOUT', `${where} did not answer ${api.name} within ${Math.round(limitMs)} ms`))
       })
       const send = () => {
         if (expired) return

@@ -1,6 +1,7 @@
 import { LOGIN_ERROR, type LoginError, type LoginRefusal } from '../../protocol/observations.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { assert } from '../base/assert.ts'
+import type { NodeMemory } from '../base/budgets/node-memory.ts'
 import type { Logger } from '../base/logger.ts'
 import { isLoopback } from '../base/loopback.ts'
 import {
@@ -14,6 +15,7 @@ import {
 import type { System } from '../base/ports.ts'
 import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
+import { processMemory } from '../base/system/memory.ts'
 import type { Timer } from '../base/time.ts'
 import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, type RequestBudgets } from './budget.ts'
@@ -51,7 +53,7 @@ const MAX_CLIENT_TEXT = 300
  */
 const IDLE_CHECKS = 64
 /** The budget for large requests of other nodes, as a part of the budget for clients. */
-const SHARE_FOR_NODES = 1 / 4
+export const SHARE_FOR_NODES: number = 1 / 4
 
 export interface ListenerTls {
   readonly server: TlsServer
@@ -91,8 +93,8 @@ export interface NetServerOptions {
   authenticator?(listener: string): Authenticator | undefined
   /** Returns the TLS settings of a listener; undefined for a listener without TLS. */
   tls?(listener: string): ListenerTls | undefined
-  /** The memory for requests, in place of queued.max.request.bytes. */
-  queuedBytes?: number
+  /** The node's budgets, and the one for this server's requests. Without them, queued.max.request.bytes applies. */
+  memory?: { readonly budgets: NodeMemory; readonly requests: 'requests' | 'controllerRequests' }
   mayBeOfNode?: ConnectionOptions['mayBeOfNode']
   /** Returns whether other nodes connect to this listener. */
   expectsNodes?(listener: string): boolean
@@ -161,14 +163,19 @@ export class NetServer {
     this.#options = options
     this.#config = options.config
     this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
-    const { queuedBytes = options.config['queued.max.request.bytes'], system } = options
-    this.#unsent = new UnsentResponses(system.timers)
+    const { memory, system } = options
+    const budgets = memory?.budgets ?? processMemory()
+    const queuedBytes = () =>
+      memory ? budgets.limitOf(memory.requests) / (1 + SHARE_FOR_NODES) : options.config['queued.max.request.bytes']
+    this.#unsent = new UnsentResponses(system.timers, () => budgets.limitOf('unsentResponses'))
     this.#turns = new ClientTurns(system, options.config['odradek.client.turns.enable'])
     this.#reserve = new ReserveForNodes(system.timers)
     this.#budgets = {
       clients: new RequestBudget(queuedBytes, system.timers),
-      nodes: new RequestBudget(queuedBytes * SHARE_FOR_NODES, system.timers),
+      nodes: new RequestBudget(() => queuedBytes() * SHARE_FOR_NODES, system.timers),
     }
+    memory?.budgets.meter(memory.requests, () => this.#budgets.clients.heldBytes + this.#budgets.nodes.heldBytes)
+    memory?.budgets.meter('unsentResponses', () => this.heldBytes)
   }
 
   get listeners(): readonly OpenListener[] {

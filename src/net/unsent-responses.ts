@@ -1,4 +1,4 @@
-import { MAX_RESPONSE_MEMORY, RESPONSE_LEVELS } from '../base/budgets/response-memory.ts'
+import { RESPONSE_LEVELS } from '../base/budgets/table.ts'
 import type { Timer, Timers } from '../base/time.ts'
 
 /** A client has stalled if it takes none of its bytes for this long. */
@@ -19,12 +19,16 @@ export class UnsentResponses {
   /** The memory of each client that has any, in the order in which they came to have it. */
   readonly #held = new Map<Receiver, number>()
   readonly #timers: Timers
-  readonly #evictionBytes: number
+  readonly #limitBytes: () => number
   #check: Timer | undefined
 
-  constructor(timers: Timers, limitBytes = MAX_RESPONSE_MEMORY) {
+  constructor(timers: Timers, limitBytes: () => number) {
     this.#timers = timers
-    this.#evictionBytes = limitBytes * RESPONSE_LEVELS.eviction
+    this.#limitBytes = limitBytes
+  }
+
+  get #evictionBytes(): number {
+    return this.#limitBytes() * RESPONSE_LEVELS.eviction
   }
 
   /** The memory that the responses to clients hold. */

@@ -90,8 +90,10 @@ export function createComponents(resources: NodeResources): NodeComponents {
     ...system,
     config: live.values,
     image: () => loader.image,
-    heapBytes: resources.heapBytes,
+    // This is the node's part of `caches`, which all nodes of a process share.
+    scale: () => resources.memory.scaleOf('sessions'),
   })
+  resources.memory.meter('caches', () => telemetry.heldBytes)
   const parts = {
     scrubber,
     disks,
@@ -162,7 +164,7 @@ interface Parts {
  * `replicas` fails an assertion.
  */
 function servicesOf(
-  { system, setup, live, logger, logs, quorum, tls, connectors, registry }: NodeResources,
+  { system, setup, live, logger, logs, quorum, tls, connectors, registry, memory }: NodeResources,
   parts: Parts,
 ): Services {
   const { values, effective } = live
@@ -181,6 +183,7 @@ function servicesOf(
     clusterId: logs.clusterId!,
     config: values,
     configs: effective,
+    memory,
     problemOfTls: (dynamic) => tls?.problemOf(dynamic),
     clock: system.clock,
     timers: system.timers,

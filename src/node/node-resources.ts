@@ -1,3 +1,4 @@
+import type { NodeMemory } from '../base/budgets/node-memory.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { LogManager } from '../log/dirs/log-manager.ts'
@@ -37,7 +38,6 @@ export interface NodeResources {
    * broker can call the controller in-process.
    */
   readonly controllerListeners: readonly OpenListener[]
-  /** Returns the part of the heap from which this node's memory budgets follow. */
-  heapBytes(): number
+  readonly memory: NodeMemory
   onFatal(cause: unknown): void
 }

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { API_KEY } from '../../protocol/api/index.ts'
+import type { NodeMemory } from '../base/budgets/node-memory.ts'
 import { type DiskError, isDiskFull, REPLACED } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import type { HostPort } from '../base/network.ts'
@@ -27,8 +28,8 @@ import { warnUnlessSuper } from './config/super-nodes.ts'
 import { tlsUses } from './config/tls-uses.ts'
 import { namesOtherControllers, topologyOf } from './config/topology.ts'
 import { type NodeConnectors, nodeConnectors } from './connectors.ts'
-import { heapBytesOf, maxSchemasBytesOf, queuedBytesOf } from './heap-share.ts'
 import type { OpenAdmin } from './hooks.ts'
+import { maxSchemasBytesOf, memoryOfNode } from './memory.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { Measurements } from './metrics/measurements.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
@@ -64,6 +65,7 @@ const STILL_WAITING_MS = 5000
  */
 export class Node {
   readonly nodeId: number
+  readonly memory: NodeMemory
   readonly #system: System
   readonly #setup: NodeSetup
   readonly #logger: Logger
@@ -100,7 +102,6 @@ export class Node {
   #serves = false
   #admin: OpenAdmin | undefined
   #registry: NodeRegistry | undefined
-  readonly #heapBytes = () => heapBytesOf(this.#setup, this.#registry?.heldBytes())
 
   /**
    * Creates the node without starting it.
@@ -118,6 +119,9 @@ export class Node {
     this.#onFatal = onFatal
     const { values } = setup.config
     this.nodeId = values['node.id']
+    const schemasBytes = () => this.#registry?.heldBytes() ?? 0
+    this.memory = memoryOfNode(setup, schemasBytes)
+    this.memory.meter('schemas', schemasBytes)
     this.#live = new LiveConfig(setup.hooks ? withTestDefaults(setup.config) : setup.config, logger)
     this.#roles = { broker: isBroker(values), controller: isController(values) }
   }
@@ -213,7 +217,7 @@ export class Node {
     ensureDirSupported(this.#system.disk, metadataDir)
     refuseUnusableDirs(this.#system, this.#setup)
     await this.#beforeLogsLoad(this.#listeners)
-    const volumes = volumesOf(this.#system, this.#setup, this.#logger)
+    const volumes = volumesOf(this.#system, this.#setup, this.memory, this.#logger)
     if (!this.#setup.dataDirs.includes(metadataDir)) {
       const disk = volumes.guard(this.#system.disk)
       this.#separateDir = new SeparateMetadataDir({ ...this.#system, disk }, metadataDir, this.#logger)
@@ -262,7 +266,7 @@ export class Node {
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: (request) => this.#controllerDispatch!(request),
-      queuedBytes: queuedBytesOf(this.#setup),
+      memory: { budgets: this.memory, requests: 'controllerRequests' },
       mayBeOfNode: (apiKey, connection) => this.#components?.controller?.mayBeOfNode(apiKey, connection) ?? false,
       expectsNodes: () => true,
       onRequest: noteVersion,
@@ -326,7 +330,7 @@ export class Node {
       saslServer: this.#saslServer,
       tls: this.#tls,
       registry: this.#registry,
-      heapBytes: this.#heapBytes,
+      memory: this.memory,
       connectors: this.#connectors!,
       logs,
       quorum: this.#quorum,
@@ -462,7 +466,7 @@ export class Node {
       listener: this.#listeners!.interBroker,
       connector: this.#connectors!.toBrokers,
       components: () => this.#components,
-      maxBytes: maxSchemasBytesOf(this.#setup),
+      maxBytes: maxSchemasBytesOf(this.#setup, this.memory),
       serves: () => this.#servesClients,
     })
   }
@@ -483,14 +487,13 @@ export class Node {
   }
 
   async #openLogs(volumes: Volumes): Promise<LogManager> {
-    const { dataDirs, clusterId, freshClusterId, hooks, maxTailBytes } = this.#setup
+    const { dataDirs, clusterId, freshClusterId, hooks } = this.#setup
     const time = hooks && { clock: hooks.time, timers: hooks.time }
     const logs = await LogManager.start({
       system: { ...this.#system, ...time },
       dirs: dataDirs,
       volumes,
-      maxTailBytes,
-      heapBytes: this.#heapBytes,
+      memory: this.memory,
       config: this.#live.values,
       logger: this.#logger.child({}, 'odradek.log'),
       identity: {

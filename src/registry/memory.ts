@@ -1,4 +1,5 @@
 // This file estimates the heap memory of values, so that the registry can limit how much data it holds.
+import { meterInProcess } from '../base/system/memory.ts'
 
 /**
  * An upper estimate of the heap bytes that one JSON value takes, apart from its contents. It is the size of an empty
@@ -37,6 +38,11 @@ export class SizedCache<Key, Value> {
 
   constructor(maxSize: number) {
     this.#maxSize = maxSize
+    meterInProcess('caches', this)
+  }
+
+  get heldBytes(): number {
+    return this.#size
   }
 
   get(key: Key): Value | undefined {

@@ -179,7 +179,11 @@ export class ReplicaManager {
       coordinators: options.transactionCoordinators,
       find: (name) => this.find(name),
     })
-    this.fetchMemory = new FetchMemory(options.unsentBytes ?? (() => 0), undefined, options.heldBytes)
+    this.fetchMemory = new FetchMemory(
+      options.unsentBytes ?? (() => 0),
+      () => options.logs.environment.memory.limitOf('unsentResponses'),
+      options.heldBytes,
+    )
     this.writer = new LogWriter({
       timers,
       onWritten: (partition, highWatermarkMoved) => this.#written(partition, highWatermarkMoved),

@@ -65,7 +65,7 @@ export interface TieringPorts {
   readonly random: Random
   readonly logger: Logger
   /** Its clock gives the age of records, and a test may set it forward. */
-  readonly environment: Pick<LogEnvironment, 'clock' | 'disk' | 'slabs' | 'largeSearches'>
+  readonly environment: Pick<LogEnvironment, 'clock' | 'disk' | 'slabs' | 'largeSearches' | 'memory'>
   readonly store: SegmentStore
   readonly cluster: Cluster
   readonly replicas: Pick<ReplicaManager, 'partitions' | 'partition' | 'changed' | 'append'>

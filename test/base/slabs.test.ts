@@ -78,7 +78,7 @@ t.test('very small and very large buffers are not pooled, and releasing unpooled
 })
 
 t.test('the pool limits its unused memory, and drops buffers of the least recently used size first', async (t) => {
-  const pool = new SlabPool({ maxFreeBytes: 200 * KIB })
+  const pool = new SlabPool({ maxFreeBytes: () => 200 * KIB })
   const old = pool.take(64 * KIB)
   const busy = [pool.take(80 * KIB), pool.take(80 * KIB)]
   for (const slab of [old, ...busy]) release(slab)

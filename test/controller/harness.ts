@@ -59,10 +59,11 @@ export interface TestBroker {
   rack?: string | null
   fenced?: boolean
   inControlledShutdown?: boolean
+  maxReplicas?: number
 }
 
 export function brokerRecords(brokers: readonly TestBroker[]): MetadataRecord[] {
-  return brokers.map(({ id, rack = null, fenced = false, inControlledShutdown = false }) =>
+  return brokers.map(({ id, rack = null, fenced = false, inControlledShutdown = false, maxReplicas = -1 }) =>
     record('RegisterBrokerRecord', 4, {
       brokerId: id,
       incarnationId: incarnationOf(id),
@@ -73,6 +74,7 @@ export function brokerRecords(brokers: readonly TestBroker[]): MetadataRecord[] 
       fenced,
       inControlledShutdown,
       logDirs: [directoryOf(id)],
+      maxReplicas,
     }),
   )
 }
@@ -157,6 +159,7 @@ export const registrationOf = (id: number, life = 0, previousBrokerEpoch = -1n) 
   isMigratingZkBroker: false,
   logDirs: [directoryOf(id)],
   previousBrokerEpoch,
+  maxReplicas: -1,
 })
 
 export const heartbeatOf = (

@@ -11,7 +11,7 @@ function setUp() {
     advance: () => events.push(`advance ${name}`),
     evict: () => events.push(`evict ${name}`),
   })
-  return { time, events, budget: new RequestBudget(100, time), a: waiter('a'), b: waiter('b'), c: waiter('c') }
+  return { time, events, budget: new RequestBudget(() => 100, time), a: waiter('a'), b: waiter('b'), c: waiter('c') }
 }
 
 t.test('the oldest partly received request is resumed, even if a newer one has waited longer', async (t) => {

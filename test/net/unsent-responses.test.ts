@@ -35,7 +35,7 @@ t.test(
 
 t.test('clients that read nothing are disconnected, the oldest first, and only while memory is short', async (t) => {
   const time = new ManualTime()
-  const unsent = new UnsentResponses(time, 100)
+  const unsent = new UnsentResponses(time, () => 100)
   const abandoned: number[] = []
   const clients = Array.from({ length: 10 }, (_, i) => ({ sendProgress: 0, abandon: () => abandoned.push(i) }))
   for (const client of clients.slice(0, 7)) unsent.hold(client, 10)

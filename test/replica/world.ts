@@ -2,6 +2,7 @@ import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecordInput } 
 import { BatchView, batches } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { NodeMemory } from '../../src/base/budgets/node-memory.ts'
 import { buffersOf, type Chunk } from '../../src/base/chunks.ts'
 import { type ConfigOf, defaultsOf, mergeTables } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
@@ -72,7 +73,7 @@ export async function loadLogs(options: WorldOptions) {
     dirs: options.dirs ?? ['/data'],
     config: values,
     logger: silentLogger,
-    heapBytes: () => options.heapBytes ?? Number.POSITIVE_INFINITY,
+    memory: new NodeMemory({ bytes: 2 ** 40, v8Bytes: () => options.heapBytes ?? Number.POSITIVE_INFINITY }),
     ...(options.keepsDirectories ? { identity: { nodeId: BROKER_ID } } : {}),
   })
   return { options, time, disk, values, logs }

@@ -99,7 +99,7 @@ export class Dispatcher {
       if (this.#forwarding === undefined) return handleUnforwarded(handler, request, context, this.#run)
       return this.#forwarding.handle(handler, request, incoming, context)
     }
-    respond = inParts(withWaitingRequests(respond), this.#services)
+    respond = inParts(withWaitingRequests(respond, this.#services.memory), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
     if (this.kind === 'broker') respond = withReferral(respond, this.#services)
     return throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))

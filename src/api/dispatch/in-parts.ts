@@ -1,7 +1,8 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import { BROKER_LIMITS, REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
+import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { EncodedArray } from '../../../protocol/schema/encoded-array.ts'
 import { Slices } from '../../base/slices.ts'
+import { processMemory } from '../../base/system/memory.ts'
 import { asWorkOf } from '../../quota/request-usage.ts'
 import { distinct } from '../distinct.ts'
 import { CloseConnection, type Handler } from '../handler.ts'
@@ -69,6 +70,7 @@ interface Building {
  */
 export function inParts(respond: Respond, services: Services): Respond {
   const building: Building = { bytes: 0 }
+  services.memory?.meter('unfinishedResponses', () => building.bytes)
   return (decoded) => {
     const { handler, request, incoming } = decoded
     const asked = dividedArray(handler, request)
@@ -154,8 +156,10 @@ class DividedResponse {
     this.#building.bytes += bytes.length
     if (this.#bytes > REQUEST_LIMITS.responseBytes)
       this.#refuse(ErrorCode.INVALID_REQUEST, `its response exceeds ${REQUEST_LIMITS.responseBytes} bytes`)
-    if (this.#building.bytes > BROKER_LIMITS.responseBytes)
-      this.#refuse(ErrorCode.REQUEST_TIMED_OUT, `the responses being built exceed ${BROKER_LIMITS.responseBytes} bytes`)
+    const limitBytes = (this.#services.memory ?? processMemory()).limitOf('unfinishedResponses')
+    // One response alone may exceed the budget, or else its client would retry for ever.
+    if (this.#building.bytes > Math.max(limitBytes, this.#bytes))
+      this.#refuse(ErrorCode.REQUEST_TIMED_OUT, `the responses being built exceed ${limitBytes} bytes`)
     this.#answers.count += count
     if (bytes.length >= MIN_REUSED_BYTES) {
       this.#join()

@@ -1,10 +1,9 @@
-import { fitToMemory } from '../../base/system/memory.ts'
+import type { NodeMemory } from '../../base/budgets/node-memory.ts'
+import { processMemory } from '../../base/system/memory.ts'
 import type { DecodedRequest, Respond } from './respond.ts'
 
 /** Each connection may hold a request of this size anyway. */
 const SMALL_BYTES = 64 * 1024
-/** The size of all larger fetches that wait together. */
-export const MAX_WAITING_BYTES = fitToMemory(16 * 1024 * 1024)
 /** A larger fetch waits no longer than this, since it keeps its place even if its client has gone. */
 const MAX_WAIT_MS = 30_000
 
@@ -13,11 +12,13 @@ const MAX_WAIT_MS = 30_000
  * What remains of a JoinGroup or a SyncGroup counts as the memory of its group. A large fetch is answered at once if
  * too many others wait.
  */
-export function withWaitingRequests(respond: Respond): Respond {
+export function withWaitingRequests(respond: Respond, memory: NodeMemory | undefined): Respond {
   let waitingBytes = 0
+  memory?.meter('waitingFetches', () => waitingBytes)
   const respondToLarge = async (decoded: DecodedRequest, fetch: { maxWaitMs: number }) => {
     const { bytes } = decoded.incoming
-    fetch.maxWaitMs = Math.min(fetch.maxWaitMs, waitingBytes + bytes > MAX_WAITING_BYTES ? 0 : MAX_WAIT_MS)
+    const isFull = waitingBytes + bytes > (memory ?? processMemory()).limitOf('waitingFetches')
+    fetch.maxWaitMs = Math.min(fetch.maxWaitMs, isFull ? 0 : MAX_WAIT_MS)
     // A fetch that does not wait keeps its share of the request memory while it reads.
     if (fetch.maxWaitMs <= 0) return respond(decoded)
     decoded.context.incoming?.release()

@@ -44,6 +44,10 @@ export class JournalRecorder implements Facts {
     this.listeners = [this.#records, this.groups, this]
   }
 
+  get heldBytes(): number {
+    return this.#notebook.journal.heldBytes
+  }
+
   /** Returns the listener for the appends of one Produce request, if writes are noted. */
   appendsOf(link: Link | undefined, transactionalId: string | undefined): AppendListener | undefined {
     return this.#notebook.hasTraffic ? this.#records.appendsOf(link ?? OWN_LINK, transactionalId) : undefined

@@ -5,7 +5,6 @@ import { Codec, decompress, isCodec } from '../../../protocol/compression/index.
 import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { dataPoints } from '../../../protocol/otlp-metrics.ts'
 import { ONE_UUID, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { ConfigOf } from '../../base/config.ts'
 import { counter, gauge, type Metric } from '../../base/metrics.ts'
 import type { System } from '../../base/ports.ts'
@@ -37,7 +36,8 @@ const CODECS = [Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY]
 export interface ClientTelemetryOptions extends Pick<System, 'clock' | 'random'> {
   readonly config: ConfigOf<typeof apiConfig>
   image(): MetadataImage
-  heapBytes(): number
+  /** Returns the part of their full limits that the metrics of clients may take. */
+  scale(): number
 }
 
 interface Client {
@@ -74,7 +74,11 @@ export class ClientTelemetry {
   }
 
   get #scale(): number {
-    return limitScale(this.#options.heapBytes())
+    return this.#options.scale()
+  }
+
+  get heldBytes(): number {
+    return this.#bytes
   }
 
   get hasSubscriptions(): boolean {

@@ -20,7 +20,7 @@ const WORDS = {
 } as const
 
 export const adviceFor = (budget: BudgetUse['budget']): string =>
-  `${WORDS[budget].remedy}, or give the broker a larger heap with --max-old-space-size in NODE_OPTIONS.`
+  `${WORDS[budget].remedy}, or give the broker more memory. If it has enough, raise --max-old-space-size in NODE_OPTIONS.`
 
 /** Returns sentences that say who spends a budget. */
 export function describeSpending({ budget, holder, client }: BudgetUse): string[] {

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import type * as Re2 from 're2js'
-import { fitToHeap } from '../system/heap.ts'
+import { fitCache, meterInProcess } from '../system/memory.ts'
 
 /** The limit on the total memory that compiled patterns may use in one thread. */
 const MAX_BYTES = 32 * 1024 * 1024
@@ -38,9 +38,10 @@ export class Programs {
 
   constructor(maxBytes?: number) {
     this.#maxBytes = maxBytes
+    meterInProcess('caches', this)
   }
 
-  get bytes(): number {
+  get heldBytes(): number {
     return this.#bytes
   }
 
@@ -68,7 +69,7 @@ export class Programs {
     entry.bytes = bytes
     this.#entries.delete(source)
     this.#entries.set(source, entry)
-    this.#maxBytes ??= fitToHeap(MAX_BYTES)
+    this.#maxBytes ??= fitCache(MAX_BYTES)
     if (this.#bytes <= this.#maxBytes) return
     for (const [oldSource, old] of this.#entries) {
       if (this.#bytes <= this.#maxBytes || old === entry) break

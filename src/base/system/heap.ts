@@ -1,11 +1,12 @@
 import { createRequire } from 'node:module'
-import { limitScale } from '../budgets/heap-shares.ts'
+import { totalmem } from 'node:os'
 
 const MIB = 1024 * 1024
 /** V8 reserves three semi-spaces for the young generation. */
 const SEMI_SPACES = 3
 /** The young generation that V8 chooses by itself is at most this large, and at most this part of the heap. */
 const DEFAULT_YOUNG = { bytes: 192 * MIB, part: 1 / 10 }
+const DEFAULT_OLD = { least: 256 * MIB, most: 4096 * MIB }
 
 let limitBytes: number | undefined
 
@@ -23,9 +24,6 @@ export function heapLimitBytes(): number {
   return limitBytes
 }
 
-/** Shrinks a fixed limit of this thread if its heap is small. */
-export const fitToHeap = (limit: number): number => Math.floor(limit * limitScale(heapLimitBytes()))
-
 /** V8 reports only the sum of both generations, so the split has to be taken from the flags. */
 function oldGenerationBytes(bothBytes: number, workerMib: number | undefined): number {
   const oldMib = flag('max-old-space-size') ?? workerMib
@@ -36,6 +34,12 @@ function oldGenerationBytes(bothBytes: number, workerMib: number | undefined): n
   const youngBytes = semiMib ? SEMI_SPACES * 2 ** Math.ceil(Math.log2(semiMib)) * MIB : DEFAULT_YOUNG.bytes
   const isSplitByFlag = (semiMib !== undefined || hasPercentage) && youngBytes < bothBytes
   return bothBytes - (isSplitByFlag ? youngBytes : Math.min(youngBytes, Math.ceil(DEFAULT_YOUNG.part * bothBytes)))
+}
+
+/** Returns about the most that V8 takes for the old generation without a flag. It spares a start the module node:v8. */
+export function defaultOldSpaceBytes(): number {
+  const seenBytes = Math.min(process.constrainedMemory?.() || Infinity, totalmem() || Infinity)
+  return Math.min(Math.max(seenBytes / 2, DEFAULT_OLD.least), DEFAULT_OLD.most)
 }
 
 export const hasSemiSpaceFlag = (): boolean => flag('max-semi-space-size') !== undefined

@@ -1,18 +1,49 @@
 import { totalmem } from 'node:os'
+import { NodeMemory } from '../budgets/node-memory.ts'
+import type { Budget } from '../budgets/table.ts'
+import { cgroupLimitBytes } from './cgroup.ts'
+import { heapLimitBytes } from './heap.ts'
 
-/** From this much memory on, the limits outside the heap have their full size. Together they take about half of it. */
-const FULL_MEMORY_BYTES = 2 * 1024 * 1024 * 1024
+let givenBytes: number | undefined
 
-let scale: number | undefined
-
-/** Returns the memory of the container, or else of the machine. */
-export function memoryBytes(): number {
+/** Returns the memory of this process: the lowest of its cgroups' limits, the machine's memory and the user's choice. */
+export function memoryBytes(chosenBytes: number | null = null): number {
   // Without a container, Node returns 0, undefined or a huge number, depending on its version.
-  return Math.min(process.constrainedMemory?.() || Infinity, totalmem() || Infinity)
+  givenBytes ??= Math.min(
+    process.constrainedMemory?.() || Infinity,
+    totalmem() || Infinity,
+    process.platform === 'linux' ? cgroupLimitBytes() : Infinity,
+  )
+  return Math.min(givenBytes, chosenBytes ?? Infinity)
 }
 
-/** Shrinks a limit for memory outside the heap if the container, or else the machine, has little memory. */
-export function fitToMemory(limitBytes: number): number {
-  scale ??= Math.min(1, memoryBytes() / FULL_MEMORY_BYTES)
-  return Math.floor(limitBytes * scale)
+let ofProcess: NodeMemory | undefined
+
+/** Returns the budgets for what all nodes of this thread share, and for code that runs without a node. */
+export function processMemory(): NodeMemory {
+  ofProcess ??= new NodeMemory({ bytes: memoryBytes(), v8Bytes: heapLimitBytes })
+  return ofProcess
 }
+
+/** Lets the shared budgets follow those of a node. Only the program calls this: a test's process belongs to no node. */
+export function setProcessMemory(memory: NodeMemory): void {
+  ofProcess = memory
+}
+
+/** Shrinks the limit of a cache if the budget of all caches is below its full size. */
+export const fitCache = (limit: number): number => Math.floor(limit * processMemory().scaleOf('caches'))
+
+interface Holder {
+  readonly heldBytes: number
+}
+
+const holders = new Set<{ readonly name: Budget; readonly holder: WeakRef<Holder> }>()
+
+/** Adds a holder of a budget that knows no node, for the metrics. It counts as long as it lives. */
+export function meterInProcess(name: Budget, holder: Holder): void {
+  for (const entry of holders) if (entry.holder.deref() === undefined) holders.delete(entry)
+  holders.add({ name, holder: new WeakRef(holder) })
+}
+
+export const heldInProcess = (name: Budget): number =>
+  [...holders].reduce((sum, entry) => sum + ((entry.name === name && entry.holder.deref()?.heldBytes) || 0), 0)

@@ -100,7 +100,9 @@ export class SystemNetwork implements Network {
         ...(readTarget && { onread: readTarget }),
       })
       const timer = setTimeout(() => {
-        socket.destroy(new NetworkError('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
+        socket.destroy(
+          new NetworkError('ETIMEDOUT', `no connection to ${host}:${port} within ${Math.round(timeoutMs)} ms`),
+        )
       }, timeoutMs)
       const failed = (error: Error) => {
         clearTimeout(timer)

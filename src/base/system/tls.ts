@@ -106,7 +106,7 @@ export function connectTls(target: Target, timeoutMs: number, client: TlsClient)
     let isConnected = false
     const timer = systemTimers.after(timeoutMs, () => {
       const Timeout = isConnected ? HandshakeTimeout : NetworkError
-      socket.destroy(new Timeout('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
+      socket.destroy(new Timeout('ETIMEDOUT', `no connection to ${host}:${port} within ${Math.round(timeoutMs)} ms`))
     })
     let refusal: NetworkError | undefined
     const failed = (error: Error) => {

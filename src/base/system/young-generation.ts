@@ -4,6 +4,7 @@ import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
 /** V8's own limit up to Node 22. Node 24 allows 64 MiB, which adds 80 MiB to a node that has loaded many partitions. */
 const MAX_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 const PART_OF_OLD_SPACE = 1 / 16
+const PART_OF_MEMORY = 1 / 64
 
 /**
  * Limits the young generation, also in proportion to a small --max-old-space-size, which does not shrink it. V8 begins a full
@@ -13,10 +14,10 @@ const PART_OF_OLD_SPACE = 1 / 16
  * --max-semi-space-size has no effect in a running process, but the growth factor has. This affects the whole process,
  * so the library must not call it.
  */
-export function limitYoungGeneration(): void {
-  if (hasSemiSpaceFlag() || 'bun' in process.versions || 'deno' in process.versions) return
+export function limitYoungGeneration(memoryBytes = Number.POSITIVE_INFINITY): void {
+  if (hasSemiSpaceFlag()) return
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
-  const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, MAX_SEMI_SPACE_BYTES)
+  const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, PART_OF_MEMORY * memoryBytes, MAX_SEMI_SPACE_BYTES)
   if (maxBytes === MAX_SEMI_SPACE_BYTES && Number.parseInt(process.versions.node, 10) <= 22) return
   const load = createRequire(import.meta.url)
   let v8: typeof import('node:v8') | undefined

@@ -1,9 +1,9 @@
-import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
+import { canTake, type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
 /**
  * Moves all replicas off the brokers that are to be emptied. Each replica goes to the available broker with the fewest
  * replicas, if possible in a rack that the partition does not use yet. If all available brokers have the partition
- * already, the replica stays, so that the replication factor never falls.
+ * already or are full, the replica stays, so that the replication factor never falls.
  */
 export function drain(layout: Layout): void {
   for (const partition of layout.partitions) {
@@ -22,7 +22,7 @@ export function spreadOverRacks(layout: Layout): void {
 
 function replace(layout: Layout, partition: PlannedPartition, from: PlannedBroker): void {
   const to = lowest(layout.members, (member) =>
-    member.held.has(partition)
+    !canTake(member, partition)
       ? undefined
       : [layout.spreadChange(partition, from, member), member.held.size, topicLoad(member, partition), member.bytes],
   )
@@ -35,7 +35,7 @@ function spreadBetter(layout: Layout, partition: PlannedPartition): boolean {
     .flatMap((from) => layout.members.map((to) => ({ from, to })))
   const step = lowest(steps, ({ from, to }) => {
     const change = layout.spreadChange(partition, from, to)
-    if (change >= 0 || to.held.has(partition)) return undefined
+    if (change >= 0 || !canTake(to, partition)) return undefined
     const leads = from.leads.has(partition) ? 1 : 0
     return [change, layout.cost(partition, from, to), to.held.size, -from.held.size, leads, topicLoad(to, partition)]
   })

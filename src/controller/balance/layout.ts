@@ -14,6 +14,7 @@ export interface PlannedBroker {
   readonly id: number
   readonly rack: string | null
   readonly role: PlanRole
+  readonly maxReplicas: number
   readonly held: Set<PlannedPartition>
   /** The partitions of which this broker is the preferred leader. */
   readonly leads: Set<PlannedPartition>
@@ -32,8 +33,8 @@ export class Layout {
   readonly #brokers = new Map<number, PlannedBroker>()
 
   constructor({ brokers, partitions }: PlanView) {
-    for (const { id, rack, role } of [...brokers].sort((one, other) => one.id - other.id)) {
-      this.#brokers.set(id, newBroker(id, rack, role))
+    for (const { id, rack, role, maxReplicas } of [...brokers].sort((one, other) => one.id - other.id)) {
+      this.#brokers.set(id, newBroker(id, rack, role, maxReplicas))
     }
     this.partitions = [...partitions].sort(byName).map(plannedPartition)
     for (const partition of this.partitions) {
@@ -64,10 +65,7 @@ export class Layout {
 
   canMove(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): boolean {
     return (
-      !partition.frozen &&
-      to.role === 'member' &&
-      !partition.replicas.includes(to.id) &&
-      this.spreadChange(partition, from, to) <= 0
+      !partition.frozen && to.role === 'member' && canTake(to, partition) && this.spreadChange(partition, from, to) <= 0
     )
   }
 
@@ -137,8 +135,17 @@ export class Layout {
   }
 }
 
-function newBroker(id: number, rack: string | null, role: PlanRole): PlannedBroker {
-  return { id, rack, role, held: new Set(), leads: new Set(), heldByTopic: new Map(), bytes: 0 }
+/** Returns whether a broker lacks the partition, and has room for it. */
+export const canTake = ({ held, maxReplicas }: PlannedBroker, partition: PlannedPartition): boolean =>
+  !held.has(partition) && held.size < maxReplicas
+
+function newBroker(
+  id: number,
+  rack: string | null,
+  role: PlanRole,
+  maxReplicas = Number.POSITIVE_INFINITY,
+): PlannedBroker {
+  return { id, rack, role, maxReplicas, held: new Set(), leads: new Set(), heldByTopic: new Map(), bytes: 0 }
 }
 
 function plannedPartition({ topic, index, bytes, frozen, replicas }: PlanPartition): PlannedPartition {

@@ -13,6 +13,8 @@ export interface PlanBroker {
   readonly id: number
   readonly rack: string | null
   readonly role: PlanRole
+  /** The replicas that the broker has memory for, if that is known. */
+  readonly maxReplicas?: number
 }
 
 export interface PlanPartition {
@@ -81,7 +83,12 @@ export function viewOf(
   const brokers = [...ids].map((id): PlanBroker => {
     const broker = image.cluster.brokers.get(id)
     const isKept = role(id) === 'member' && broker !== undefined && isCordoned(broker)
-    return { id, rack: broker?.rack ?? null, role: isKept ? 'kept' : role(id) }
+    return {
+      id,
+      rack: broker?.rack ?? null,
+      role: isKept ? 'kept' : role(id),
+      ...(broker?.maxReplicas !== undefined && { maxReplicas: broker.maxReplicas }),
+    }
   })
   return { brokers, partitions }
 }

@@ -1,5 +1,4 @@
 import { uuidFromRandom, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Random } from '../../base/random.ts'
@@ -57,11 +56,8 @@ export interface GroupCoordinatorOptions {
    * The size limit of a batch in `__consumer_offsets` (max.message.bytes). The default is the same as in Apache Kafka.
    */
   readonly maxBatchBytes?: number
-  /**
-   * Returns the size of the JavaScript heap in bytes. Groups and their offsets may use only a fixed fraction of it (see
-   * HEAP_SHARES).
-   */
-  readonly heapBytes: () => number
+  /** Returns the memory limit of all groups of this broker. */
+  readonly limitBytes: () => number
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
   readonly onExpelled?: ((expulsion: Expulsion) => void) | undefined
@@ -114,7 +110,7 @@ export class GroupCoordinator {
     const { config, clock, timers, log, logger, topics } = options
     this.budget = new MemoryBudget({
       budget: 'groups',
-      limitBytes: () => HEAP_SHARES.groups * options.heapBytes(),
+      limitBytes: options.limitBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

@@ -76,6 +76,10 @@ export class MemoryBudget {
     this.#warnings = new BudgetWarnings(options, () => this.use())
   }
 
+  get heldBytes(): number {
+    return this.#options.heldBytes()
+  }
+
   /** Call this when a partition's state has been loaded. */
   loaded(): void {
     this.#inheritedBytes = Number.POSITIVE_INFINITY

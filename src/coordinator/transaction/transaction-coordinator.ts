@@ -1,6 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { assert } from '../../base/assert.ts'
-import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import type { Spender } from '../../base/budgets/spenders.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Timers } from '../../base/time.ts'
@@ -43,11 +42,8 @@ export interface TransactionCoordinatorOptions extends OverdueOptions {
   readonly partitionCount?: () => number | undefined
   /** Returns the finalized level of the feature transaction.version. */
   readonly transactionVersion: () => number
-  /**
-   * Returns the size of the JavaScript heap in bytes. The coordinator limits its transaction state to an eighth of
-   * that.
-   */
-  readonly heapBytes: () => number
+  /** Returns the memory limit of all transactional ids of this broker. */
+  readonly limitBytes: () => number
   readonly onTimedOut?: (transactionalId: string) => void
 }
 
@@ -78,7 +74,7 @@ export class TransactionCoordinator implements TransactionRequests {
     }
     const budget = new MemoryBudget({
       budget: 'transactional ids',
-      limitBytes: () => HEAP_SHARES.transactionalIds * options.heapBytes(),
+      limitBytes: options.limitBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

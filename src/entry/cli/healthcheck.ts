@@ -4,7 +4,6 @@ import { createSystem } from '../../base/system/create-system.ts'
 import { systemClock } from '../../base/system/time.ts'
 import { DOCTOR_CLIENT_ID } from '../../clients/identity.ts'
 import { formatHostPort } from '../../net/listener.ts'
-import { QUORUM_REMEDY } from '../../node/cluster-events.ts'
 import { readPropertiesFile } from '../../node/config/config.ts'
 import { clientSecurity } from '../../node/connectors.ts'
 import type { HealthTarget } from '../docker/container/readiness.ts'
@@ -60,6 +59,6 @@ async function containerTarget(): Promise<HealthTarget> {
   if (!existsSync(HEALTH_FILE)) throw new CommandError('No broker of this container is ready.')
   const target = JSON.parse(readFileSync(HEALTH_FILE, 'utf8')) as HealthTarget
   if (systemClock.wallMs() >= (target.quorumLostAtMs ?? Number.POSITIVE_INFINITY))
-    throw new CommandError(`No controller answers the node of this container: ${QUORUM_REMEDY}.`)
+    throw new CommandError(target.quorumLost)
   return target
 }

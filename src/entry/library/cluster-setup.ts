@@ -48,7 +48,7 @@ export interface ClusterSetup extends ClusterLayout {
     'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers' | 'isProfileImplied'
   >
   readonly logLevel: LogLevel
-  /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
+  /** The most bytes of recent batches that each node keeps in memory. It replaces the budget `tails`. */
   readonly maxTailBytes?: number | undefined
   /**
    * Enables the API through which tests control the cluster, regardless of `odradek.controls.enable`. The API's
@@ -104,6 +104,7 @@ export function nodeSetup(setup: ClusterSetup, common: BrokerConfig, member: Mem
     storageArguments: storageArguments([setup.dataDir]),
     maxTailBytes: setup.maxTailBytes,
     nodesInProcess: brokers + controllers,
+    brokersInProcess: brokers,
   }
 }
 

@@ -62,7 +62,7 @@ export class NodeLinks {
     return new Promise((resolve, reject) => {
       const timer = this.#timers.after(timeoutMs, () => {
         this.#attempts.delete(retry)
-        reject(new NetworkError('ETIMEDOUT', `no connection within ${timeoutMs} ms: the node is isolated`))
+        reject(new NetworkError('ETIMEDOUT', `no connection within ${Math.round(timeoutMs)} ms: the node is isolated`))
       })
       const retry = (): void => {
         if (this.#isCut(from, to)) return

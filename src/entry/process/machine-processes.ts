@@ -5,11 +5,10 @@ import { machineNodes } from '../../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../../node/config/options.ts'
 import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
-import { noteListener } from '../docker/container/readiness.ts'
 import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
 import { attend } from './narrator/attend.ts'
-import { announce, type ProcessOptions, runNode } from './process.ts'
+import { announce, type ProcessOptions, runNode, serveHealthCheck } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, reportReady } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
@@ -50,7 +49,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   await loadWhileServing(node, setup, logger, end)
   clientHold?.release()
   if (holdsClients) await children.releaseClients()
-  noteListener(node, logger, clientDir)
+  await serveHealthCheck(node, logger, clientDir)
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values, await openConsole())
   attend({ nodes: () => [node], addresses: [own], hasOthers: true, config: first.config.values, options, logger, end })

@@ -1,12 +1,14 @@
+import { MEMORY_KEY } from '../../base/budgets/node-memory.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { createSystem } from '../../base/system/create-system.ts'
+import { fitV8 } from '../../base/system/fit-v8.ts'
+import { allowFreeingBuffers } from '../../base/system/free-buffer.ts'
 import { createLogger } from '../../base/system/logger.ts'
+import { memoryBytes, setProcessMemory } from '../../base/system/memory.ts'
 import { systemResolver } from '../../base/system/names.ts'
-import { allowFreeingBuffers } from '../../base/system/object-stores/free-buffer.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
-import { limitYoungGeneration } from '../../base/system/young-generation.ts'
 import { formatShifted } from '../../net/listener.ts'
 import type { ClusterLayout } from '../../node/config/cluster-layout.ts'
 import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
@@ -78,7 +80,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
     controlsLoggerOf(options, setup),
   )
   if (setup.loadsWhileServing) await loadWhileServing(node, setup, logger, end)
-  noteListener(node, logger, options.clientDir)
+  await serveHealthCheck(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
   const config = setup.config.values
@@ -87,6 +89,14 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   else announce(banner(node, addresses, { ...setup, clientDir: options.clientDir }))
   const awaited = awaitedLogLines(setup.config.values['node.id'])
   if (awaited !== '') announce(awaited)
+}
+
+/** In the Docker image, prepares what its health check needs. */
+export async function serveHealthCheck(node: Node, logger: Logger, clientDir: string | undefined): Promise<void> {
+  const target = noteListener(node, logger, clientDir)
+  if (target?.clientProperties === undefined || target.isOpen) return
+  const { serveHealthLogins } = await import('./health-login.ts')
+  serveHealthLogins(target, target.clientProperties, logger)
 }
 
 export function announce(text: string): void {
@@ -112,7 +122,7 @@ export async function runNode(
   extraPorts: readonly number[] = [],
   warnings: Logger = logger,
 ): Promise<RunningNode> {
-  limitYoungGeneration()
+  fitV8(memoryBytes(setup.config.values[MEMORY_KEY]))
   allowFreeingBuffers()
   await awaitDataDirs(setup.dataDirs, logger)
 
@@ -126,6 +136,7 @@ export async function runNode(
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, warnings, onFatal: fail })
     : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
+  setProcessMemory(broker.memory)
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
   end.stopWith(
@@ -178,9 +189,9 @@ async function stopOrHalt(nodes: readonly Node[], stop: () => Promise<void>, fai
 /** Runs all nodes of a cluster in this process. Each node has its own subdirectory of the data directory. */
 export async function startClusterProcess(options: ProcessOptions & ClusterLayout): Promise<void> {
   const end = new ProcessShutdown(options)
-  limitYoungGeneration()
   allowFreeingBuffers()
   const { cluster, data, config, logger, start, fail } = await prepareCluster(options)
+  fitV8(memoryBytes(config[MEMORY_KEY]))
   const starting = start()
   const running = () => cluster.nodes.flatMap(({ broker }) => broker ?? [])
   end.stopWith(
@@ -250,7 +261,8 @@ export async function prepareCluster(
   await awaitDataDirs(cluster.dataDirs, logger)
   const start = async () => {
     await cluster.start(topics)
-    noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
+    setProcessMemory(cluster.nodes[0]!.broker!.memory)
+    await serveHealthCheck(cluster.nodes[0]!.broker!, logger, clientDir)
     warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
     return cluster.nodes.map(({ broker }, place) =>
       nodeAddresses(

@@ -64,6 +64,7 @@ export class FoundLogs {
       logsAtATime: this.#host.config['num.recovery.threads.per.data.dir'],
       toleratesOtherDirs: this.#host.config['odradek.auto.recover.enable'],
       optionsOf: this.#host.optionsOf,
+      onCounted: (count) => this.#host.environment.memory.warnOfShortage(count, this.#host.logger),
       onLoaded: (log) => this.#loaded(log),
       onMissing: () => {
         this.#hasLostRecords = true

@@ -4,7 +4,6 @@ import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { Slices } from '../../base/slices.ts'
-import { fitToMemory } from '../../base/system/memory.ts'
 import { listed } from '../../base/words.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
@@ -72,10 +71,12 @@ export class LogCleaner {
    * looks for a log to compact.
    */
   #backlogBytes = 0
+  #keysBytes = 0
   readonly #passes = new OrderedTasks<'all'>()
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
+    options.environment.memory.meter('compactionKeys', () => this.#keysBytes)
   }
 
   start(tasks: PeriodicTasks): void {
@@ -199,7 +200,12 @@ export class LogCleaner {
     try {
       await log.compaction.run(plan, {
         slices: new Slices(environment, SLICE_MS),
-        maxKeyBytes: fitToMemory(config['log.cleaner.dedupe.buffer.size']),
+        maxKeyBytes: Math.floor(
+          config['log.cleaner.dedupe.buffer.size'] * environment.memory.scaleOf('compactionKeys'),
+        ),
+        onKeys: (bytes) => {
+          this.#keysBytes = bytes
+        },
         loadFactor: config['log.cleaner.io.buffer.load.factor'],
         maxBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'],
         backlogBytes: () => this.#backlogBytes + Math.max(0, bytesFrom(log, plan.to) - untouchedBytes),

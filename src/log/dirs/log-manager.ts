@@ -1,3 +1,4 @@
+import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
 import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
@@ -48,12 +49,8 @@ export interface LogManagerOptions {
    * and a missing meta.properties file is created.
    */
   identity?: Identity
-  /**
-   * The maximum total size in bytes of the recent batches that all logs keep in memory. The default is MAX_TAIL_BYTES.
-   */
-  maxTailBytes?: number | undefined
-  /** Returns the broker's heap size, which limits the producer states. By default there is no limit. */
-  heapBytes?: () => number
+  /** The budgets of the node. The default is those of the process. */
+  memory?: NodeMemory | undefined
   /** Without them no space is kept in reserve. */
   volumes?: Volumes
 }
@@ -116,14 +113,15 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options
-    const { system, maxTailBytes, heapBytes, volumes } = options
+    const { system, memory, volumes } = options
     // An operator needs to know each log that has lost records.
     this.#lines = new GatheredLines(
       options.logger,
       this.config['odradek.auto.recover.enable'] ? ['warn', 'error'] : ['warn'],
     )
     const { logger } = this.#lines
-    this.environment = createLogEnvironment(system, logger, maxTailBytes, heapBytes, volumes)
+    this.environment = createLogEnvironment(system, logger, memory, volumes)
+    this.environment.memory.followReplicas(() => this.#table.current.size + this.#table.futures.size)
     this.limit = new DirLimit(this.environment)
     this.#replaced = new ReplacedFiles(this.environment, () => this.#table.every())
     this.environment.setAside.limits = options.config

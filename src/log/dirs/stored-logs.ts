@@ -33,6 +33,8 @@ export interface StoredLogsOptions {
    * loader reads those three from the log's directory.
    */
   optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
+  /** Called before the first log is loaded. */
+  onCounted?(logs: number): void
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
@@ -64,6 +66,7 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
   const hadTiering = dirs.some((dir) => inDir(dir, () => disk.exists(fileIn(dir.path, KAFKA_TIERING_DIR))))
   const stored = dirs.map((dir) => ({ dir, logs: inDir(dir, () => findLogs(dir, options, hadTiering)) ?? [] }))
   const count = stored.reduce((sum, { logs }) => sum + logs.length, 0)
+  options.onCounted?.(count)
   let loaded = 0
   let refusal: { error: unknown } | undefined
   const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {

@@ -1,14 +1,18 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, BatchView, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
 import type { DiskFile } from '../../base/disk.ts'
-import { release, type SlabPool } from '../../base/slabs.ts'
+import { release, SlabPool } from '../../base/slabs.ts'
 import type { OpenFiles } from './open-files.ts'
 
 /** A request for up to `length` bytes from `position`; the answer is shorter only at the end of the file. */
 export interface ReadStep {
   position: number
   length: number
+  /** Returns a buffer of that length which the reading reuses. The runner may read into another. */
+  into?(): Buffer
 }
+
+export const bufferFor = (step: ReadStep): Buffer => step.into?.() ?? Buffer.allocUnsafeSlow(step.length)
 
 /**
  * A file-reading routine that can run either synchronously (`runSync`) or asynchronously (`runAsync`). It yields each
@@ -20,7 +24,7 @@ export type Reading<T> = Generator<ReadStep, T, Buffer>
 export function runSync<T>(file: DiskFile, reading: Reading<T>): T {
   let step = reading.next()
   while (!step.done) {
-    const into = Buffer.allocUnsafeSlow(step.value.length)
+    const into = bufferFor(step.value)
     const length = file.read(step.value.position, into)
     step = reading.next(into.subarray(0, length))
   }
@@ -40,7 +44,7 @@ export function* briefly<T>(reading: Reading<T>, maxReads = BRIEF_READS): Readin
 export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<T> {
   let step = reading.next()
   while (!step.done) {
-    const into = Buffer.allocUnsafeSlow(step.value.length)
+    const into = bufferFor(step.value)
     const length = await file.readAsync(step.value.position, into)
     step = reading.next(into.subarray(0, length))
   }
@@ -93,7 +97,7 @@ export function runFilesSync<T>(files: OpenFiles, reading: FilesReading<T>): T {
   let step = reading.next()
   while (!step.done) {
     const { path, position } = step.value
-    const into = Buffer.allocUnsafeSlow(step.value.length)
+    const into = bufferFor(step.value)
     const length = files.use(path, (file) => file.read(position, into))
     step = reading.next(into.subarray(0, length))
   }
@@ -104,7 +108,7 @@ export async function runFilesAsync<T>(files: OpenFiles, reading: FilesReading<T
   let step = reading.next()
   while (!step.done) {
     const { path, position } = step.value
-    const into = Buffer.allocUnsafeSlow(step.value.length)
+    const into = bufferFor(step.value)
     const length = await files.useAsync(path, (file) => file.readAsync(position, into))
     step = reading.next(into.subarray(0, length))
   }
@@ -124,7 +128,7 @@ export interface LocatedBatch {
 
 /**
  * Finds the first batch in [position, end) for which `matches` returns true. Only the batch headers are read. Returns
- * undefined if the search reaches `end` or runs into an invalid batch.
+ * undefined if the search reaches `end` or runs into an invalid batch. `matches` must not keep a batch.
  */
 export function* findBatch(
   position: number,
@@ -133,9 +137,15 @@ export function* findBatch(
 ): Reading<LocatedBatch | undefined> {
   let window: Buffer = Buffer.alloc(0)
   let windowAt = position
+  let reused: Buffer | undefined
   for (let at = position; at + HEADER_UP_TO_MAGIC <= end; ) {
     if (at - windowAt + Math.min(BATCH_OVERHEAD, end - at) > window.length) {
-      window = yield { position: at, length: Math.min(SCAN_WINDOW_BYTES, end - at) }
+      const length = Math.min(SCAN_WINDOW_BYTES, end - at)
+      const into = () => {
+        reused ??= Buffer.allocUnsafeSlow(length)
+        return reused.subarray(0, length)
+      }
+      window = yield { position: at, length, into }
       windowAt = at
     }
     const batch = headerAt(window, at - windowAt)
@@ -169,7 +179,8 @@ const BATCH_WINDOW_BYTES = 1024 * 1024
 
 /**
  * Calls `visit` with each whole batch between the file positions `position` and `end`. Several batches may share one
- * buffer. The iteration stops early at bytes that are not a batch, or when `visit` returns false.
+ * buffer. The iteration stops early at bytes that are not a batch, or when `visit` returns false. The buffers
+ * come from `slabs` and are reused, so `visit` must `hold` the bytes of a batch that it keeps.
  *
  * @returns the position after the last batch for which `visit` returned true, or `position` if there is no such batch
  */
@@ -177,26 +188,41 @@ export function* eachBatch(
   position: number,
   end: number,
   visit: (batch: BatchView, position: number) => boolean,
-  windowBytes = BATCH_WINDOW_BYTES,
+  {
+    windowBytes = BATCH_WINDOW_BYTES,
+    slabs = new SlabPool(),
+  }: { windowBytes?: number; slabs?: SlabPool | undefined } = {},
 ): Reading<number> {
+  let taken: Buffer | undefined
+  const step = (from: number, length: number): ReadStep => ({
+    position: from,
+    length,
+    into() {
+      if (taken) release(taken)
+      taken = slabs.take(length)
+      return taken
+    },
+  })
   let window: Buffer = Buffer.alloc(0)
   let windowAt = position
   let at = position
   while (at + HEADER_UP_TO_MAGIC <= end) {
     if (at - windowAt + HEADER_UP_TO_MAGIC > window.length) {
-      window = yield { position: at, length: Math.min(windowBytes, end - at) }
+      window = yield step(at, Math.min(windowBytes, end - at))
       windowAt = at
       if (window.length < HEADER_UP_TO_MAGIC) break
     }
     const size = claimedSize(window, at - windowAt)
     if (size === undefined || size > end - at) break
     if (at - windowAt + size > window.length) {
-      window = yield { position: at, length: Math.min(Math.max(size, windowBytes), end - at) }
+      window = yield step(at, Math.min(Math.max(size, windowBytes), end - at))
       windowAt = at
       if (window.length < size) break
     }
     if (!visit(new BatchView(window, at - windowAt, size), at)) break
     at += size
   }
+  // A reading that is given up keeps its buffer, into which a read may still be writing.
+  if (taken) release(taken)
   return at
 }

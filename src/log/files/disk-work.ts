@@ -5,7 +5,7 @@ import { fileIn } from '../../base/file-in.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
-import type { FilesReading } from './disk-reader.ts'
+import { bufferFor, type FilesReading } from './disk-reader.ts'
 import type { OpenFiles } from './open-files.ts'
 
 /** All work of a node shares one slice in each turn of the event loop. */
@@ -38,15 +38,16 @@ export function* call<T>(diskCall: DiskCall<T>): DiskWork<T> {
 export function* reads<T>(files: OpenFiles, reading: FilesReading<T>): DiskWork<T> {
   let step = reading.next()
   while (!step.done) {
-    const { path, position, length: readBytes } = step.value
+    const wanted = step.value
+    const { path, position, length: readBytes } = wanted
     const bytes = yield* call({
       readBytes,
       now: () => {
-        const into = Buffer.allocUnsafeSlow(readBytes)
+        const into = bufferFor(wanted)
         return files.use(path, (file) => into.subarray(0, file.read(position, into)))
       },
       later: async () => {
-        const into = Buffer.allocUnsafeSlow(readBytes)
+        const into = bufferFor(wanted)
         return into.subarray(0, await files.useAsync(path, (file) => file.readAsync(position, into)))
       },
     })

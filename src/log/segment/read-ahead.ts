@@ -1,16 +1,10 @@
 import { DiskError } from '../../base/disk.ts'
 import { release, type SlabPool } from '../../base/slabs.ts'
-import { fitToMemory } from '../../base/system/memory.ts'
 import { type Clock, endOfTurn, type Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import type { ReadStep } from '../files/disk-reader.ts'
 import type { Segment } from './segment.ts'
 
-/**
- * The memory limit for data that has been prefetched for consumers, across all logs of a node. At the limit no new
- * prefetch starts. Older data is not evicted to make room, because it would then have to be read twice.
- */
-export const MAX_AHEAD_BYTES = fitToMemory(32 * 1024 * 1024)
 /** The minimum size of a prefetch. It keeps the prefetch memory from being divided among many tiny reads. */
 export const MIN_AHEAD_BYTES = 128 * 1024
 /** The maximum size of a single prefetch. */
@@ -38,9 +32,12 @@ export class ReadAhead {
   readonly #timers: Timers
   /** The prefetches whose bytes no reader has requested yet, oldest first. */
   readonly #waiting = new Set<Ahead>()
+  readonly #limitBytes: () => number
   #bytes = 0
 
-  constructor(slabs: SlabPool, clock: Clock, timers: Timers) {
+  /** At the limit no new prefetch starts. Older data is not evicted, because it would then have to be read twice. */
+  constructor(slabs: SlabPool, clock: Clock, timers: Timers, limitBytes: () => number) {
+    this.#limitBytes = limitBytes
     this.#timers = timers
     this.#slabs = slabs
     this.#clock = clock
@@ -57,7 +54,7 @@ export class ReadAhead {
    */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_READ_BYTES || position + length > segment.writtenBytes) return
-    if (this.#bytes + length > MAX_AHEAD_BYTES) return
+    if (this.#bytes + length > this.#limitBytes()) return
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
       (read) => into.subarray(0, read),

@@ -1,5 +1,6 @@
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
-import { eachBatch, findBatch, headerAt, type Reading } from '../files/disk-reader.ts'
+import { hold, release, type SlabPool } from '../../base/slabs.ts'
+import { eachBatch, findBatch, headerAt, type LocatedBatch, type Reading } from '../files/disk-reader.ts'
 import { flippedBits } from './flipped-bits.ts'
 import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
 import type { TruncatedBatches } from './truncated-batches.ts'
@@ -25,6 +26,8 @@ export interface ScanBounds {
   readonly isDense?: boolean
   /** Valid batches that are back from before a truncation count as damage. */
   readonly truncated?: TruncatedBatches | undefined
+  /** The pool of the buffers for the reads. */
+  readonly slabs?: SlabPool
 }
 
 export interface Scan {
@@ -43,10 +46,10 @@ const SEARCH_WINDOW_BYTES = 1024 * 1024
 /** How often a search verifies bytes that only look like a batch. Each try may read the rest of the file. */
 const MAX_FALSE_HEADERS = 256
 
-/** Verifies every batch of a segment file, and continues behind damage. The runner must not reuse its buffers. */
+/** Verifies every batch of a segment file, and continues behind damage. `visit` must not keep a batch. */
 export function* scanSegment(bounds: ScanBounds, visit: BatchVisitor = () => {}): Reading<Scan> {
   const order = new OffsetOrder(bounds, visit)
-  yield* eachValidBatch(0, bounds.sizeBytes, order)
+  yield* eachValidBatch(0, bounds.sizeBytes, order, bounds.slabs)
   return order.finish()
 }
 
@@ -57,13 +60,14 @@ interface BatchSink {
 }
 
 /** Passes on each batch with the right checksum in the bytes [from, to), also behind damage. */
-export function* eachValidBatch(from: number, to: number, sink: BatchSink): Reading<void> {
+export function* eachValidBatch(from: number, to: number, sink: BatchSink, slabs?: SlabPool): Reading<void> {
+  const visit = (batch: BatchView, position: number): boolean => {
+    if (!batch.verifyCrc()) return false
+    sink.add(batch, position)
+    return true
+  }
   for (let at = from; at < to; ) {
-    at = yield* eachBatch(at, to, (batch, position) => {
-      if (!batch.verifyCrc()) return false
-      sink.add(batch, position)
-      return true
-    })
+    at = yield* eachBatch(at, to, visit, { slabs })
     if (at < to) at = yield* findValidBatch(at, to, sink)
   }
 }
@@ -76,7 +80,7 @@ class OffsetOrder implements BatchSink {
   #endPosition = 0
   #endOffset: number
   #hasGaps = false
-  #pending: { batch: BatchView; position: number } | undefined
+  #pending: LocatedBatch | undefined
 
   constructor(bounds: ScanBounds, visit: BatchVisitor) {
     this.#bounds = bounds
@@ -100,11 +104,18 @@ class OffsetOrder implements BatchSink {
       // exactly fills the gap before the later one, it is wrong itself. Otherwise neither can be trusted.
       const earliest = this.#endOffset + before.lastOffsetDelta + 1
       if (batch.baseOffset < earliest) return
-      this.#pending = undefined
+      this.#keep(undefined)
       if (batch.baseOffset > earliest) return
     }
     this.#confirm(batch, position)
-    this.#pending = { batch, position }
+    this.#keep({ batch, position })
+  }
+
+  /** The pending batch outlasts the read that has brought it. */
+  #keep(next: LocatedBatch | undefined): void {
+    if (next) hold(next.batch.buffer)
+    if (this.#pending) release(this.#pending.batch.buffer)
+    this.#pending = next
   }
 
   #confirm(following: BatchView | undefined, followingAt: number): void {
@@ -132,6 +143,7 @@ class OffsetOrder implements BatchSink {
     const isOnlyGap = last?.position === this.#endPosition && last.batch.baseOffset > this.#endOffset && !this.#hasGaps
     if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(this.#endOffset, last.batch) ?? true))
       this.#confirm(undefined, this.#bounds.sizeBytes)
+    this.#keep(undefined)
     return { stretches: this.#stretches, endPosition: this.#endPosition, endOffset: this.#endOffset }
   }
 }

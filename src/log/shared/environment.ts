@@ -1,9 +1,11 @@
+import { NodeMemory } from '../../base/budgets/node-memory.ts'
 import type { Disk } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { DurationHistogram } from '../../base/metrics.ts'
 import type { System } from '../../base/ports.ts'
 import type { Random } from '../../base/random.ts'
 import { SlabPool } from '../../base/slabs.ts'
+import { processMemory } from '../../base/system/memory.ts'
 import { TaskQueue } from '../../base/task-queue.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { DirSyncs } from '../files/dir-syncs.ts'
@@ -15,7 +17,7 @@ import { ProducerMemory } from './producer-memory.ts'
 import { SetAside } from './set-aside.ts'
 import { DelayedRemovals } from './space/delayed-removals.ts'
 import { Volumes } from './space/volumes.ts'
-import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
+import { TailMemory } from './tail.ts'
 
 /** The resources that all logs of a node share, such as the disk, memory and file descriptors. */
 export interface LogEnvironment {
@@ -27,6 +29,7 @@ export interface LogEnvironment {
   readonly limits?: System['limits']
   readonly files: OpenFiles
   readonly worker: DiskWorker
+  readonly memory: NodeMemory
   readonly tails: TailMemory
   readonly producerMemory: ProducerMemory
   /**
@@ -59,13 +62,23 @@ const NEW_LOGS_AT_A_TIME = 2
 export function createLogEnvironment(
   system: Omit<System, 'network'>,
   logger: Logger,
-  maxTailBytes = MAX_TAIL_BYTES,
-  heapBytes?: () => number,
+  memory: NodeMemory = new NodeMemory(processMemory().household),
   volumes = new Volumes(),
 ): LogEnvironment {
   const { clock, timers, random, limits } = system
   const disk = volumes.guard(system.disk)
-  const slabs = new SlabPool()
+  const slabs = new SlabPool({ maxFreeBytes: () => memory.limitOf('freeBuffers') })
+  const tails = new TailMemory(
+    () => limits?.tailBytes ?? memory.limitOf('tails'),
+    () => clock.monotonicMs(),
+  )
+  const producerMemory = new ProducerMemory(clock, logger, () => memory.limitOf('producerIds'), limits?.undoChanges)
+  const readAhead = new ReadAhead(slabs, clock, timers, () => memory.limitOf('readAhead'))
+  memory.meter('freeBuffers', () => slabs.freeBytes)
+  memory.meter('tails', () => tails.pinnedBytes)
+  memory.meter('producerIds', () => producerMemory.heldBytes)
+  memory.meter('readAhead', () => readAhead.bytes)
+  memory.meter('unwrittenPages', () => volumes.all.reduce((sum, one) => sum + (one.writeBack?.backlogBytes ?? 0), 0))
   return {
     disk,
     clock,
@@ -75,10 +88,11 @@ export function createLogEnvironment(
     limits,
     files: new OpenFiles(disk),
     worker: new DiskWorker(clock, timers),
-    tails: new TailMemory(limits?.tailBytes ?? maxTailBytes, () => clock.monotonicMs()),
-    producerMemory: new ProducerMemory(clock, logger, heapBytes, limits?.undoChanges),
+    memory,
+    tails,
+    producerMemory,
     slabs,
-    readAhead: new ReadAhead(slabs, clock, timers),
+    readAhead,
     setAside: new SetAside(disk, clock, logger, volumes),
     ownSegments: new OwnSegments(disk),
     volumes,

@@ -1,4 +1,3 @@
-import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import { adviceFor } from '../../base/budgets/warnings.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
@@ -39,7 +38,7 @@ export class ProducerMemory {
   readonly #maxUndo: number
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #heapBytes: () => number
+  readonly #limitBytes: () => number
   readonly #logs = new Set<States>()
   #count = 0
   #undoCount = 0
@@ -50,17 +49,21 @@ export class ProducerMemory {
   constructor(
     clock: Clock,
     logger: Logger,
-    heapBytes = () => Number.POSITIVE_INFINITY,
+    limitBytes = () => Number.POSITIVE_INFINITY,
     maxUndo = Number.POSITIVE_INFINITY,
   ) {
     this.#maxUndo = maxUndo
     this.#clock = clock
     this.#logger = logger
-    this.#heapBytes = heapBytes
+    this.#limitBytes = limitBytes
   }
 
   get limit(): number {
-    return Math.floor((HEAP_SHARES.producerStates * this.#heapBytes()) / STATE_BYTES)
+    return Math.floor(this.#limitBytes() / STATE_BYTES)
+  }
+
+  get heldBytes(): number {
+    return this.#count * STATE_BYTES
   }
 
   /** The used part of the limit. */

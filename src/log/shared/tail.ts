@@ -1,12 +1,9 @@
 import { assert } from '../../base/assert.ts'
 import { hold, lend, release } from '../../base/slabs.ts'
-import { fitToMemory } from '../../base/system/memory.ts'
 import type { Segment } from '../segment/segment.ts'
 
 /** The most bytes of recent batches that one log keeps in memory. */
 export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
-/** The limit on the total size of the recent batches that a node's logs keep in memory. */
-export const MAX_TAIL_BYTES = fitToMemory(64 * 1024 * 1024)
 /**
  * The size limit for a log's cache of recent batches, as long as all readers of the log are caught up. The limit is low
  * so that buffers are recycled quickly, while they are still in the CPU cache.
@@ -74,7 +71,7 @@ export interface Chunk {
  */
 export class TailMemory {
   readonly nowMs: () => number
-  readonly #limit: number
+  readonly #limit: () => number
   readonly #slabs = new Map<ArrayBufferLike, number>()
   #pinnedBytes = 0
   #oldest: Chunk | undefined
@@ -83,7 +80,7 @@ export class TailMemory {
   tails = 0
 
   /** Creates a memory budget of `limitBytes`. `nowMs` must return the time of the monotonic clock. */
-  constructor(limitBytes = MAX_TAIL_BYTES, nowMs: () => number = () => 0) {
+  constructor(limitBytes: () => number, nowMs: () => number = () => 0) {
     this.#limit = limitBytes
     this.nowMs = nowMs
   }
@@ -108,7 +105,8 @@ export class TailMemory {
       this.#pinnedBytes += slab.byteLength
     }
     this.#slabs.set(slab, users + 1)
-    while (this.#pinnedBytes > this.#limit && this.#oldest !== undefined) this.#oldest.tail.evictOldest()
+    const limit = this.#limit()
+    while (this.#pinnedBytes > limit && this.#oldest !== undefined) this.#oldest.tail.evictOldest()
   }
 
   remove(chunk: Chunk): void {

@@ -64,6 +64,7 @@ export interface LifecycleOptions {
   readonly rack: string | null
   /** Ids of all log directories (KIP-858). */
   readonly logDirs: readonly string[]
+  readonly maxReplicas?: number
   /** The broker epoch from this broker's previous run, or -1 if that run did not end in a clean shutdown (KIP-966). */
   previousBrokerEpoch(): bigint
   /** Returns the offset of the last metadata record that the broker has applied. */
@@ -258,6 +259,7 @@ export class BrokerLifecycle {
       incarnationId: this.#incarnationId,
       listeners: registeredListeners(listeners),
       features: registeredFeatures(features),
+      maxReplicas: this.#options.maxReplicas ?? -1,
       rack,
       isMigratingZkBroker: false,
       logDirs: [...logDirs],

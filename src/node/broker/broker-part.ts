@@ -10,7 +10,6 @@ import { isBootstrapApi, REFERRALS } from '../../api/referral.ts'
 import type { Services } from '../../api/services.ts'
 import type { Witness } from '../../api/witness/witness.ts'
 import type { Offset } from '../../base/brand.ts'
-import { limitScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import type { ConnectedClients } from '../../clients/connected-clients.ts'
 import { type Shortcuts, shortcutsOf } from '../../clients/shortcuts.ts'
@@ -20,6 +19,7 @@ import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { replicaCountsOf } from '../../metadata/replica-counts.ts'
 import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
 import { FetchSessionCache, MAX_CACHED_PARTITIONS } from '../../replica/fetch-session/fetch-session.ts'
@@ -36,7 +36,6 @@ import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { DiskWatch } from '../health/disk-watch.ts'
 import { HealthReporter } from '../health/health-reporter.ts'
-import { queuedBytesOf } from '../heap-share.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { withHolds } from '../recovery/cleaning-holds.ts'
@@ -67,6 +66,8 @@ import { markerPorts } from './transaction-markers.ts'
 const CONTROLLED_SHUTDOWN_MS = { alone: 1000, inCluster: 30_000 }
 /** Before creating its initial topics, a starting broker waits up to this long for the other brokers to register. */
 const OTHER_BROKERS_MS = 60_000
+/** Estimates for a partition in a session and for a share partition, at which their full limits fill `sessions`. */
+const SESSION_BYTES = { partition: 320, sharePartition: 1500 }
 
 export interface BrokerPartOptions {
   readonly resources: NodeResources
@@ -130,7 +131,7 @@ export class BrokerPart {
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
     const { replicas } = this
-    const scale = () => limitScale(resources.heapBytes())
+    const scale = () => resources.memory.scaleOf('sessions')
     this.shares = new SharePart({
       services,
       scale,
@@ -199,6 +200,18 @@ export class BrokerPart {
     this.referral = this.#clientReferral()
     this.health = new HealthReporter(resources, { disks, replicas, referral: this.referral })
     this.#replacement = this.#replacementWatch()
+    this.#meterBudgets()
+  }
+
+  #meterBudgets(): void {
+    const { memory } = this.#resources
+    memory.meter('groups', () => this.groups.budget.heldBytes)
+    memory.meter('transactionalIds', () => this.transactions.budget.heldBytes)
+    memory.meter(
+      'sessions',
+      () => SESSION_BYTES.partition * (this.fetchSessions.partitions + this.shares.partitions.sessions.partitionCount),
+    )
+    memory.meter('sessions', () => SESSION_BYTES.sharePartition * this.shares.partitions.size)
   }
 
   /** Resolves when the broker has registered, has been unfenced, and has started to serve clients. */
@@ -213,6 +226,11 @@ export class BrokerPart {
       register: () => lifecycle.register(server.listeners).then(() => lifecycle.epoch),
       host: () => {
         this.#isHosting = true
+        // A new disk, or a kill during the creation of a topic, leaves fewer logs than the metadata assigns.
+        this.#resources.memory.warnOfShortage(
+          replicaCountsOf(loader.image.topics).get(this.nodeId) ?? 0,
+          this.#resources.logger,
+        )
         loader.subscribe((delta, image) => this.#publish(delta, image))
         return publisher.settled()
       },
@@ -545,7 +563,7 @@ export class BrokerPart {
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),
-      heapBytes: this.#resources.heapBytes,
+      limitBytes: () => this.#resources.memory.limitOf('groups'),
       shares: this.shares.ports,
       clock,
       timers,
@@ -562,7 +580,7 @@ export class BrokerPart {
     return new TransactionCoordinator({
       config: live.values,
       log: coordinatorLog(this.replicas, TRANSACTION_STATE_TOPIC),
-      heapBytes: this.#resources.heapBytes,
+      limitBytes: () => this.#resources.memory.limitOf('transactionalIds'),
       producerIds: this.producerIds,
       breakpoints: live.values['odradek.breakpoints'],
       isConnected: (transactionalId) => this.clients.transactionalIds.has(transactionalId),
@@ -588,6 +606,7 @@ export class BrokerPart {
       features: setup.features ?? SUPPORTED_FEATURES,
       rack: live.values['broker.rack'],
       logDirs: logs.dirs.flatMap(({ id }) => id ?? []),
+      maxReplicas: this.#resources.memory.maxReplicas,
       previousBrokerEpoch: () => logs.lastBrokerEpoch ?? -1n,
       metadataOffset: () => this.#metadataOffset,
       logEnds: () => logEndsOf(this.replicas.partitions()),
@@ -621,7 +640,7 @@ export class BrokerPart {
       onFailedLogin: measurements.loginFailed,
       authenticator: (listener) => saslServer?.authenticator(listener),
       tls: (listener) => this.#resources.tls?.listener(listener),
-      queuedBytes: queuedBytesOf(this.#resources.setup),
+      memory: { budgets: this.#resources.memory, requests: 'requests' },
       mayBeOfNode: (apiKey, connection) =>
         connection.listener === listeners.interBroker && api.mayBeOfNode(apiKey, connection),
       expectsNodes: (listener) => listener === listeners.interBroker && this.replicas.image.cluster.brokers.size > 1,

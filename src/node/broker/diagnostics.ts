@@ -9,12 +9,8 @@ import type { System } from '../../base/ports.ts'
 import { ConnectedClients } from '../../clients/connected-clients.ts'
 import { parseDirName } from '../../log/file-names.ts'
 import { statusWithoutStore } from '../../log/operations/remote/remote-logs.ts'
-import { heapBytesOf } from '../heap-share.ts'
 import type { NodeResources } from '../node-resources.ts'
 import type { BrokerPart } from './broker-part.ts'
-
-/** From this heap on, a broker's journal and observer have their full size. */
-const FULL_DIAGNOSTICS_HEAP_BYTES = 256 * 1024 * 1024
 
 type Time = Pick<System, 'clock' | 'timers'>
 
@@ -28,7 +24,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     nodeId: live.values['node.id'],
     clock: time.clock,
     logger: logger.child({}, LOGGER_NAME),
-    scale: () => scaleOf(resources),
+    scale: () => resources.memory.scaleOf('diagnostics'),
     newId: () => `${Math.floor(system.clock.wallMs())}-${journals++}`,
     keepsTraffic: () => live.values['odradek.journal.traffic.enable'],
     memberOf: ({ groupId, memberId }) => broker.groups.departures.find(groupId, memberId),
@@ -39,6 +35,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
     const replica = name && broker.replicas.partition(name.topic, name.partition)
     if (replica?.isLeader && replica.log.dir === dir) journal.removed(replica, { start, end })
   }
+  resources.memory.meter('diagnostics', () => journal.heldBytes)
   setup.hooks?.onJournal(live.values['node.id'], journal)
   const witness = new Witness({
     services,
@@ -50,8 +47,6 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
   })
   return { clients, observer, journal, witness }
 }
-
-const scaleOf = ({ setup }: NodeResources): number => Math.min(1, heapBytesOf(setup) / FULL_DIAGNOSTICS_HEAP_BYTES)
 
 function createObserver(
   resources: NodeResources,
@@ -69,7 +64,7 @@ function createObserver(
     clock,
     timers,
     logger,
-    scale: () => scaleOf(resources),
+    scale: () => resources.memory.scaleOf('diagnostics'),
     image: () => quorum.loader.image,
     quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
     replicas: () => broker.replicas,

@@ -1,5 +1,6 @@
 import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
 import { apiConfig } from '../../api/config.ts'
+import { LEAST_MEMORY_BYTES } from '../../base/budgets/node-memory.ts'
 import {
   boolean,
   type ConfigOf,
@@ -8,6 +9,7 @@ import {
   enumeration,
   int,
   list,
+  long,
   mergeTables,
   parseConfig,
   parseValue,
@@ -62,6 +64,11 @@ const nodeConfigTable = configTable({
     default: null,
     doc: 'Address for GET /metrics, /live, /ready and /health: host:port, or a port on 127.0.0.1. With https://host:port it uses TLS. Off unless set.',
     validate: (text) => (parseHttpAddress(text) ? undefined : 'expected host:port, or a port on 127.0.0.1'),
+  }),
+  'odradek.memory.max.bytes': long({
+    default: null,
+    min: LEAST_MEMORY_BYTES,
+    doc: "The memory that the budgets divide, if it is less than the limit of the cgroup and the machine's memory. The nodes of `--brokers` and `--processes` share it.",
   }),
   'odradek.await.load': boolean({
     default: false,

@@ -1,6 +1,8 @@
 import { hostname } from 'node:os'
 import { basename } from 'node:path'
+import { LEAST_MEMORY_BYTES, MEMORY_KEY } from '../../base/budgets/node-memory.ts'
 import type { HostPort } from '../../base/network.ts'
+import { memoryBytes } from '../../base/system/memory.ts'
 import { formatShifted } from '../../net/listener.ts'
 import { movedAdminListeners } from '../metrics/admin-server.ts'
 import { isFormatted, metadataDirOf, nodeDirectory, nodesIn } from '../storage/data-dirs.ts'
@@ -40,11 +42,13 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
   const { values } = configured.config
   const { environment = {}, file = {}, scramUsers, warnings = [] } = options
   const { logLevel, logFormat, temporary, topics } = configured
+  const bytesOfEach = Math.max(LEAST_MEMORY_BYTES, Math.floor(memoryBytes(values[MEMORY_KEY]) / count))
   const nodes = Array.from({ length: count }, (_, place): StartOptions => {
     const nodeId = values['node.id'] + place * ID_STEP
     const flags = {
       ...options.flags,
       'broker.rack': values['broker.rack'] ?? hostname(),
+      [MEMORY_KEY]: String(bytesOfEach),
       ...directories(configured, nodeId),
       ...(place === 0 ? {} : furtherBroker(values, place)),
     }

@@ -81,11 +81,12 @@ export interface NodeSetup {
    */
   readonly hooks?: NodeHooks
   /**
-   * The size limit, in bytes, of the node's in-memory cache of recently written batches. The default is MAX_TAIL_BYTES.
+   * The size limit, in bytes, of the node's in-memory cache of recently written batches. It replaces the budget `tails`.
    */
   readonly maxTailBytes?: number | undefined
-  /** The number of nodes that share this process's heap. The default is 1. */
+  /** The number of nodes that share this process's memory, and of the brokers among them. The default is 1. */
   readonly nodesInProcess?: number
+  readonly brokersInProcess?: number
   /** True for the voter that begins the first election when all nodes of a cluster start together. */
   readonly standsAtOnce?: boolean
   /** Shared by the nodes of one process, so that each sees all connections of a client. */

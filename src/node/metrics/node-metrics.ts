@@ -4,6 +4,7 @@ import { controllerMetrics } from './controller.ts'
 import { damageMetrics } from './damage.ts'
 import { groupMetrics } from './groups.ts'
 import { healthMetrics } from './health.ts'
+import { memoryMetrics } from './memory.ts'
 import { networkMetrics } from './network.ts'
 import { partitionMetrics } from './partitions.ts'
 import { quorumMetrics } from './quorum.ts'
@@ -28,6 +29,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
   const metrics = [
     ...quorumMetrics(quorum, measurements, nowMs),
     ...diskMetrics(logs, nowMs),
+    ...memoryMetrics(logs.environment.memory),
     ...damageMetrics(options.nodeId, components),
     ...healthMetrics(options.nodeId, components),
     ...networkMetrics(components),

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
+import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
@@ -8,7 +9,6 @@ import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system/lock.ts'
-import { memoryBytes } from '../../base/system/memory.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
 import { LogDir, META_FILE, storedIdentity } from '../../log/dirs/log-dir.ts'
 import { LogDirError } from '../../log/dirs/log-dirs.ts'
@@ -155,14 +155,13 @@ export const allDirsOf = (setup: NodeSetup): string[] => [
   ...new Set([...setup.dataDirs.map((dir) => resolve(dir)), metadataDirOf(setup)]),
 ]
 
-export function volumesOf(system: System, setup: NodeSetup, logger: Logger): Volumes {
+export function volumesOf(system: System, setup: NodeSetup, memory: NodeMemory, logger: Logger): Volumes {
   const options = { system, config: setup.config.values, logger: logger.child({}, 'odradek.log') }
   const wantsFile = options.config['odradek.disk.reserve.file.enable'] && setup.hooks === undefined && !setup.temporary
   const isKept = (dir: string) => wantsFile && !isTemporary(dir)
   const dirs = allDirsOf(setup)
   const isPaced = options.config['odradek.disk.pacing.enable'] && !setup.temporary
-  // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
-  const maxBurstBytes = memoryBytes() / 20 / setup.dataDirs.length / (setup.nodesInProcess ?? 1)
+  const maxBurstBytes = memory.limitOf('unwrittenPages') / setup.dataDirs.length
   const writeBackOf = (dir: string) =>
     isPaced && !isTemporary(dir) ? new WriteBack({ ...options, dir, maxBurstBytes }) : undefined
   return new Volumes(

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/record.ts'
 import type { PlacedRecord } from '../../base/json/record-file.ts'
-import { fitToHeap } from '../../base/system/heap.ts'
+import { fitCache } from '../../base/system/memory.ts'
 import { type Json, parseJson, printBounded, withNumbers } from '../formats/json.ts'
 import { MAX_REFERENCES } from '../formats/limits.ts'
 import { forJavaScript } from '../formats/numbers.ts'
@@ -49,7 +49,7 @@ export class RecordCodec {
    * Caches parsed schemas, keyed by the object that the schema lookup has returned. The schema id cannot be the key,
    * because ids are reused after a test resets the broker.
    */
-  readonly #parsed = new SizedCache<SchemaSource, Schema | SchemaError>(fitToHeap(MAX_PARSED_BYTES))
+  readonly #parsed = new SizedCache<SchemaSource, Schema | SchemaError>(fitCache(MAX_PARSED_BYTES))
 
   /** @param options `timesAsText` decodes Avro's dates, times and timestamps to ISO 8601 text */
   constructor(lookup: SchemaLookup, { timesAsText = false } = {}) {

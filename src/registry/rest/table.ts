@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.ts'
-import { fitToHeap } from '../../base/system/heap.ts'
+import { fitCache } from '../../base/system/memory.ts'
 import { BodyTooLarge } from '../../http/body.ts'
 import { allOf, basicLogin, localHost, sameOrigin } from '../../http/guards.ts'
 import { type Guard, HttpError, type HttpRequest, type Reply, type RouteTable } from '../../http/routes.ts'
@@ -32,7 +32,7 @@ export interface RestOptions {
 
 /** Returns the REST API that the clients of Confluent's Schema Registry use. */
 export function restTable({ store, slicer, jobs, config, logger, guard }: RestOptions): RouteTable {
-  const descriptors: Call['descriptors'] = new SizedCache(fitToHeap(MAX_DESCRIPTOR_BYTES))
+  const descriptors: Call['descriptors'] = new SizedCache(fitCache(MAX_DESCRIPTOR_BYTES))
   const answer = async (endpoint: Endpoint, request: HttpRequest, path: Call['path']): Promise<Reply> => {
     const hasBody = endpoint.method === 'POST' || endpoint.method === 'PUT'
     const body = hasBody ? await request.json(MAX_BODY_BYTES) : {}

@@ -1,4 +1,4 @@
-import { MAX_RESPONSE_MEMORY, RESPONSE_LEVELS } from '../../base/budgets/response-memory.ts'
+import { RESPONSE_LEVELS } from '../../base/budgets/table.ts'
 
 /**
  * A Fetch response to a consumer may use only this fraction of the free memory, so that slow consumers never exhaust
@@ -38,7 +38,7 @@ export type Allowance = 'usual' | 'ration' | 'nothing'
  * others. A response may therefore be smaller than the client asked for, which the protocol allows.
  */
 export class FetchMemory {
-  readonly #limit: number
+  readonly #limit: () => number
   readonly #unsentBytes: () => number
   readonly #heldBytes: () => number
   #reading = 0
@@ -50,7 +50,7 @@ export class FetchMemory {
    * @param unsentBytes returns the total size of the responses that have not been received yet
    * @param heldBytes returns the part of them that is in memory, and meant for clients
    */
-  constructor(unsentBytes: () => number, limit = MAX_RESPONSE_MEMORY, heldBytes = unsentBytes) {
+  constructor(unsentBytes: () => number, limit: () => number, heldBytes = unsentBytes) {
     this.#heldBytes = heldBytes
     this.#unsentBytes = unsentBytes
     this.#limit = limit
@@ -58,7 +58,7 @@ export class FetchMemory {
 
   /** The bytes still available for fetches: the limit minus what disk reads and unsent responses are using. */
   get free(): number {
-    return Math.max(0, this.#limit - this.#reading - this.#unsentBytes())
+    return Math.max(0, this.#limit() - this.#reading - this.#unsentBytes())
   }
 
   /**
@@ -79,12 +79,12 @@ export class FetchMemory {
    */
   allowanceOf(consumer: object): Allowance {
     const usedBytes = this.#readingForConsumers + this.#heldBytes()
-    if (usedBytes < this.#limit * RESPONSE_LEVELS.proof) {
+    if (usedBytes < this.#limit() * RESPONSE_LEVELS.proof) {
       this.#returning = undefined
       return 'usual'
     }
     this.#returning ??= new WeakSet()
-    if (this.#returning.has(consumer)) return usedBytes < this.#limit ? 'usual' : 'ration'
+    if (this.#returning.has(consumer)) return usedBytes < this.#limit() ? 'usual' : 'ration'
     this.#returning.add(consumer)
     return 'nothing'
   }

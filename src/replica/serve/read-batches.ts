@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BatchView, wholeBatchSize } from '../../../protocol/records/batch.ts'
+import { giveBack } from '../../base/slabs.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { PartitionName } from '../types.ts'
 
@@ -8,8 +9,8 @@ const READ_BYTES = 1024 * 1024
 
 /**
  * Yields the batches of a partition that this broker leads, beginning at the log start offset. Batches that are
- * appended after the iteration has begun are not included. Each buffer has one or more whole batches. Throws a
- * ProtocolError if this broker does not lead the partition.
+ * appended after the iteration has begun are not included. Each buffer has one or more whole batches, and is
+ * reused when the next one is asked for. Throws a ProtocolError if this broker does not lead the partition.
  */
 export async function* readBatches(manager: ReplicaManager, name: PartitionName): AsyncGenerator<Buffer, void, void> {
   const partition = manager.find(name)
@@ -33,5 +34,6 @@ export async function* readBatches(manager: ReplicaManager, name: PartitionName)
       }
       if (end > 0) yield buffer.subarray(0, end)
     }
+    giveBack(slice.records)
   }
 }

@@ -90,6 +90,10 @@ export class SharePartitions {
     for (const share of this.all()) this.#drop(share)
   }
 
+  get size(): number {
+    return this.#size
+  }
+
   get #isFull(): boolean {
     return this.#size >= this.#scale() * MAX_SHARE_PARTITIONS
   }

@@ -61,6 +61,10 @@ export class ShareSessions {
     this.#onClosed = onClosed
   }
 
+  get partitionCount(): number {
+    return this.#partitionCount
+  }
+
   get size(): number {
     return this.#size
   }

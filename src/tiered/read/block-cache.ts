@@ -25,13 +25,13 @@ interface Block {
 /** Keeps what was read from the store. Only the loads that readers wait for can exceed its size. */
 export class BlockCache {
   readonly #clock: Clock
-  readonly #maxBytes: number
+  readonly #maxBytes: () => number
   /** The least recently used block comes first. */
   readonly #blocks = new Map<string, Block>()
   bytes = 0
   loading = 0
 
-  constructor(clock: Clock, maxBytes: number) {
+  constructor(clock: Clock, maxBytes: () => number) {
     this.#clock = clock
     this.#maxBytes = maxBytes
   }
@@ -71,7 +71,7 @@ export class BlockCache {
     let needed = bytes
     for (const block of this.#blocks.values())
       if (!block.isSpent && (block.usedMs > sinceMs || !(block.loaded || block.isFailed))) needed += block.bytes
-    return needed <= AHEAD_SHARE * this.#maxBytes
+    return needed <= AHEAD_SHARE * this.#maxBytes()
   }
 
   has(key: string): boolean {
@@ -105,7 +105,7 @@ export class BlockCache {
   }
 
   #makeRoom(bytes: number, minIdleMs: number): void {
-    const fits = () => this.bytes + bytes <= this.#maxBytes
+    const fits = () => this.bytes + bytes <= this.#maxBytes()
     for (const mayGo of [(block: Block) => block.isSpent, (block: Block) => this.#idleMs(block) >= minIdleMs]) {
       for (const [key, block] of this.#blocks) {
         if (fits()) return

@@ -1,7 +1,6 @@
 import { RecentMap } from '../../base/budgets/recent-map.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
-import { fitToMemory } from '../../base/system/memory.ts'
 import type { OffsetPosition } from '../../log/segment/indexes/offset-index.ts'
 import { TXN_ENTRY_BYTES } from '../../log/segment/indexes/txn-index.ts'
 import { isLoss } from '../failures.ts'
@@ -13,12 +12,10 @@ import { damaged, readVerified, type VerifiedBatches } from '../verified-batches
 import { BlockCache } from './block-cache.ts'
 
 const MIB = 1024 * 1024
+/** The least size of the budget `tieredRecords` is six blocks. Less would drop them before their readers use them. */
 export const BLOCK_BYTES = 2 * MIB
 const MIN_BLOCK_BYTES = 64 * 1024
 const MAX_SEGMENTS = 1024
-/** A smaller cache would drop blocks before their readers have used them. */
-export const RECORD_CACHE_BYTES: number = Math.max(6 * BLOCK_BYTES, fitToMemory(48 * MIB))
-const INDEX_CACHE_BYTES = fitToMemory(16 * MIB)
 /** No read-ahead begins while this many reads of the store are running. */
 const MAX_LOADS = 24
 /** Damage may have happened on the way, or be mended in the store, so it is read again after this time. */
@@ -45,8 +42,16 @@ export class CachedStore {
 
   constructor(ports: TieringPorts) {
     this.#ports = ports
-    this.#records = new BlockCache(ports.clock, RECORD_CACHE_BYTES)
-    this.#indexes = new BlockCache(ports.clock, INDEX_CACHE_BYTES)
+    const { memory } = ports.environment
+    this.#records = new BlockCache(ports.clock, () => memory.limitOf('tieredRecords'))
+    this.#indexes = new BlockCache(ports.clock, () => memory.limitOf('tieredIndexes'))
+  }
+
+  /** Shows the caches in the metrics of the budgets, which then keep them alive. */
+  meter(): void {
+    const { memory } = this.#ports.environment
+    memory.meter('tieredRecords', () => this.#records.bytes)
+    memory.meter('tieredIndexes', () => this.#indexes.bytes)
   }
 
   get cachedBytes(): number {

@@ -14,7 +14,7 @@ import { type Piece, pieceAt } from '../metadata/lineage.ts'
 import { ByteRate } from '../waits.ts'
 import { abortedIn } from './aborted.ts'
 import { AHEAD_SHARE } from './block-cache.ts'
-import { BLOCK_BYTES, CachedStore, RECORD_CACHE_BYTES } from './cached-store.ts'
+import { BLOCK_BYTES, CachedStore } from './cached-store.ts'
 import { ensureRetained, fromAnyCopy } from './find-piece.ts'
 import { ReadSlots } from './read-slots.ts'
 import { seekOffset } from './seek.ts'
@@ -22,8 +22,6 @@ import { TimestampSearch } from './timestamp-search.ts'
 
 /** A reader gets an error after this time, before the usual request timeout of clients. */
 const MAX_WAIT_MS = 20_000
-/** All sequential readers share this much read-ahead. At 50 ms for each answer of the store, 32 MiB allow 640 MB/s. */
-const AHEAD_BYTES = Math.floor(AHEAD_SHARE * RECORD_CACHE_BYTES)
 const AHEAD_SEGMENTS = 32
 /** A reader takes its share of the read-ahead for this long after its last read. */
 const ACTIVE_MS = 2000
@@ -67,6 +65,7 @@ export class RemoteReader {
     const { clock, waits, config } = context
     this.#context = context
     this.#store = new CachedStore(context)
+    this.#store.meter()
     this.#reads = new ReadSlots(clock, waits)
     this.#searches = new ReadSlots(clock, waits)
     this.#rate = new ByteRate(clock, () => config['remote.log.manager.fetch.max.bytes.per.second'])
@@ -184,7 +183,9 @@ export class RemoteReader {
     const mark = { segmentId, position, readBytes: known && isActive(known) ? known.readBytes : 0, atMs }
     this.#marks.set(placeOf(log, offset), mark)
     // The read-ahead grows with what a consumer has read, so that a look at a few records costs little.
-    const length = Math.min(8 * mark.readBytes, AHEAD_BYTES / this.#marks.values().filter(isActive).length)
+    // All sequential readers share the read-ahead. At 50 ms for each answer of the store, 32 MiB allow 640 MB/s.
+    const aheadBytes = Math.floor(AHEAD_SHARE * this.#context.environment.memory.limitOf('tieredRecords'))
+    const length = Math.min(8 * mark.readBytes, aheadBytes / this.#marks.values().filter(isActive).length)
     if (length > Math.min(maxBytes, segment.sizeBytes - position))
       this.#readAhead(log, piece, { position, length }, isolated)
     const read = await store.batches(segment, from, maxBytes)

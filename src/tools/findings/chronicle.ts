@@ -2,7 +2,7 @@ import type { OfPartition } from '../../../protocol/journal.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap, pushBounded } from '../../base/bounded.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { fitToHeap } from '../../base/system/heap.ts'
+import { fitCache } from '../../base/system/memory.ts'
 import { clientKey, isLookingClient, isLookingGroup } from '../../clients/identity.ts'
 import { TOGETHER_MS } from '../../journal/connections.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
@@ -85,10 +85,10 @@ export class Chronicle {
   hasForgotten = false
   readonly #reader: JournalReader
   readonly #follower: ((events: readonly ClusterEvent[]) => void) | undefined
-  readonly #readings = new BoundedMap<Reading, true>(fitToHeap(MAX_READINGS))
-  readonly #latest = new BoundedMap<string, Reading>(fitToHeap(MAX_READINGS))
+  readonly #readings = new BoundedMap<Reading, true>(fitCache(MAX_READINGS))
+  readonly #latest = new BoundedMap<string, Reading>(fitCache(MAX_READINGS))
   /** By partition and group. */
-  readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(fitToHeap(MAX_READINGS))
+  readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(fitCache(MAX_READINGS))
   readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   readonly #disconnectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   #byPartition: Map<string, Reading[]> | undefined

@@ -26,6 +26,7 @@ function broken(failure: Error) {
     logger: silentLogger,
     image: fail,
     requests: undefined,
+    memory: undefined,
     faults: undefined,
     quotas: undefined,
     observer: undefined,

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { MAX_WAITING_BYTES } from '../../../src/api/dispatch/waiting-requests.ts'
+import { processMemory } from '../../../src/base/system/memory.ts'
 import { until } from '../../until.ts'
 import { batchOf, TestBroker, valuesOf } from '../harness.ts'
 
@@ -65,7 +65,7 @@ t.test('a large Fetch is answered at once if too many others wait', async (t) =>
   const broker = await TestBroker.start(t, { profile: 'production' })
   await broker.createTopic('orders')
   const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }]
-  const length = Math.ceil((0.6 * MAX_WAITING_BYTES) / 30_000)
+  const length = Math.ceil((0.6 * processMemory().limitOf('waitingFetches')) / 30_000)
   const forgottenTopicsData = Array.from({ length }, () => ({ topic: 'x'.repeat(30_000), partitions: [] }))
   const fetch = async () => {
     const body = { maxWaitMs: FOREVER_MS, minBytes: 1, topics, forgottenTopicsData }

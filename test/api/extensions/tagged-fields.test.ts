@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { API_TABLE } from '../../../protocol/api/index.ts'
+import { RegisterBrokerRecord } from '../../../protocol/metadata/00-register-broker-record.ts'
 import type { NamedField, Type } from '../../../protocol/schema/types.ts'
 import { TransactionLogValue } from '../../../protocol/transaction/transaction-log.ts'
 
@@ -12,7 +13,11 @@ function fieldsIn(type: Type): NamedField[] {
 }
 
 t.test('the page of the protocol extensions has each tagged field that Odradek adds', async (t) => {
-  const messages = [...API_TABLE.flatMap(({ request, response }) => [request, response]), TransactionLogValue]
+  const messages = [
+    ...API_TABLE.flatMap(({ request, response }) => [request, response]),
+    TransactionLogValue,
+    RegisterBrokerRecord,
+  ]
   const own = messages.flatMap(({ name, struct }) =>
     fieldsIn(struct)
       .filter(([, { tag = 0 }]) => tag >= FIRST_OWN_TAG)

@@ -65,7 +65,7 @@ t.test(
     const programOf = (source: string) => programs.run(source, 1, (program) => program)
     const [used, unused] = [programOf('used'), programOf('unused')]
     for (let index = 0; index < 50; index++) for (const source of [`other-${index}`, 'used']) programOf(source)
-    t.ok(programs.bytes <= 100_000)
+    t.ok(programs.heldBytes <= 100_000)
     t.equal(programOf('used'), used)
     t.not(programOf('unused'), unused)
 

@@ -103,7 +103,7 @@ export class Harness {
       shares: NO_SHARE_STATE,
       shortcuts: () => true,
       clients: { hasGone: () => true },
-      heapBytes: () => heapBytes,
+      limitBytes: () => heapBytes / 4,
       topics: {
         topicIdOf: (name) => this.topics.get(name)?.topicId,
         topicNameOf: (id) => this.#nameOf(id),

@@ -119,7 +119,7 @@ export class Harness {
       log: this.log,
       producerIds: this.producerIds,
       markers: this.leaders,
-      heapBytes: () => options.heapBytes ?? 2 ** 32,
+      limitBytes: () => (options.heapBytes ?? 2 ** 32) / 8,
       clock: this.time,
       timers: this.time,
       logger: silentLogger,

@@ -170,7 +170,7 @@ export class World implements MarkerPorts {
       log,
       producerIds: this.#producerIds,
       markers: this,
-      heapBytes: () => 2 ** 32,
+      limitBytes: () => 2 ** 29,
       clock: time,
       timers: time,
       logger: silentLogger,

@@ -8,12 +8,9 @@ t.test('all batches of a file are visited, wherever the reads end', async (t) =>
   const results = new Set<string>()
   for (let windowBytes = 20; windowBytes <= file.length; windowBytes++) {
     const seen: number[] = []
-    const reading = eachBatch(
-      0,
-      file.length,
-      (batch) => seen.push(batch.verifyCrc() ? batch.sizeInBytes : -1) > 0,
+    const reading = eachBatch(0, file.length, (batch) => seen.push(batch.verifyCrc() ? batch.sizeInBytes : -1) > 0, {
       windowBytes,
-    )
+    })
     let step = reading.next()
     while (!step.done) step = reading.next(file.subarray(step.value.position, step.value.position + step.value.length))
     results.add(`${seen} to ${step.value}`)

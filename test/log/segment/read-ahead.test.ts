@@ -2,8 +2,11 @@ import t from 'tap'
 import { BatchView, batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { giveBack } from '../../../src/base/slabs.ts'
-import { MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../../src/log/segment/read-ahead.ts'
+import { processMemory } from '../../../src/base/system/memory.ts'
+import { MIN_AHEAD_BYTES } from '../../../src/log/segment/read-ahead.ts'
 import { batchOf, cutAtOnce, LogWorld } from '../world.ts'
+
+const MAX_AHEAD_BYTES = processMemory().limitOf('readAhead')
 
 const BATCH_BYTES = 50_000
 /** A read of this size ends in the middle of the fifth batch. */

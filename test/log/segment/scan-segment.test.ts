@@ -2,7 +2,8 @@ import t from 'tap'
 import { BatchField } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
-import { runSync } from '../../../src/log/files/disk-reader.ts'
+import { SlabPool } from '../../../src/base/slabs.ts'
+import { bufferFor, runSync } from '../../../src/log/files/disk-reader.ts'
 import { scanSegment } from '../../../src/log/segment/scan-segment.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
@@ -66,4 +67,20 @@ t.test('a scan finds the messages of an old format that follow a damaged one', a
   )
   messages[1]![60]! ^= 1
   t.same(validOffsets(messages), [0, 2, 3, 4])
+})
+
+t.test('a scan reads a segment into two buffers, and shows each batch intact, also behind stale ones', async (t) => {
+  const large = (baseOffset: number) =>
+    buildBatch({ baseOffset, records: [{ timestamp: 0, key: null, value: Buffer.alloc(700_000, baseOffset) }] })
+  const bytes = Buffer.concat([0, 1, 2, 0, 0, 0, 3, 4, 5].map(large))
+  const seen: number[] = []
+  const bounds = { sizeBytes: bytes.length, baseOffset: 0, slabs: new SlabPool({ poison: true }) }
+  const scan = scanSegment(bounds, (batch) => seen.push(batch.verifyCrc() ? batch.baseOffset : -1))
+  const buffers = new Set<ArrayBufferLike>()
+  for (let step = scan.next(); !step.done; ) {
+    const into = bufferFor(step.value)
+    if (into.length === 2 ** 20) buffers.add(into.buffer)
+    step = scan.next(into.subarray(0, bytes.copy(into, 0, step.value.position)))
+  }
+  t.same([seen, buffers.size], [[0, 1, 2, 3, 4, 5], 2])
 })

@@ -14,7 +14,7 @@ class Feed {
   #offset = 0
   #position = 0
 
-  constructor(limit = 1024 * KIB, total = 4096 * KIB, memory = new TailMemory(total)) {
+  constructor(limit = 1024 * KIB, total = 4096 * KIB, memory = new TailMemory(() => total)) {
     this.memory = memory
     this.tail = new Tail(memory, limit)
   }
@@ -94,7 +94,7 @@ t.test(
 t.test(
   'when all logs together exceed the cache limit, the oldest cached batches of any log are released',
   async (t) => {
-    const memory = new TailMemory(100 * KIB)
+    const memory = new TailMemory(() => 100 * KIB)
     const a = new Feed(1000 * KIB, 0, memory)
     const b = new Feed(1000 * KIB, 0, memory)
     a.add(own(40 * KIB))
@@ -119,7 +119,7 @@ t.test('cached batches that are not read for a while are released', async (t) =>
 t.test(
   'while no consumer lags, the caches of recent batches hold at most 256 KiB per log and 4 MiB for all logs together',
   async (t) => {
-    const memory = new TailMemory()
+    const memory = new TailMemory(() => 65_536 * KIB)
     const feeds = Array.from({ length: 64 }, () => new Feed(undefined, undefined, memory))
     for (let round = 0; round < 20; round++) for (const feed of feeds) feed.add(own(16 * KIB))
     t.equal(memory.pinnedBytes, 4096 * KIB)
@@ -133,7 +133,14 @@ t.test(
   'when the cache evicts idle batches, it keeps a recently read batch and all batches at higher offsets',
   async (t) => {
     let nowMs = 0
-    const feed = new Feed(1000 * KIB, 0, new TailMemory(1000 * KIB, () => nowMs))
+    const feed = new Feed(
+      1000 * KIB,
+      0,
+      new TailMemory(
+        () => 1000 * KIB,
+        () => nowMs,
+      ),
+    )
     for (let count = 0; count < 3; count++) feed.add(own(20 * KIB), S, 1000)
     nowMs = 2000
     t.ok(feed.tail.read(1, KIB, 3, true))

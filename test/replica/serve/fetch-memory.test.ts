@@ -1,7 +1,9 @@
 import t from 'tap'
-import { MAX_RESPONSE_MEMORY } from '../../../src/base/budgets/response-memory.ts'
+import { processMemory } from '../../../src/base/system/memory.ts'
 import { FetchMemory, MIN_CONSUMER_BYTES, MIN_FOLLOWER_BYTES } from '../../../src/replica/serve/fetch-memory.ts'
 import { BROKER_ID, batchOf, size, World } from '../world.ts'
+
+const MAX_RESPONSE_MEMORY = processMemory().limitOf('unsentResponses')
 
 const MIB = 1024 * 1024
 
@@ -9,7 +11,10 @@ t.test(
   "disk reads in progress and unsent responses both count against the broker's memory limit for Fetch responses",
   async (t) => {
     let unsent = 10
-    const memory = new FetchMemory(() => unsent, 100)
+    const memory = new FetchMemory(
+      () => unsent,
+      () => 100,
+    )
     t.equal(memory.free, 90)
     memory.take(50)
     t.equal(memory.free, 40)
@@ -25,7 +30,10 @@ t.test(
   'consumers that do not read their responses cannot use up the memory that other consumers and followers need',
   async (t) => {
     let unsent = 0
-    const memory = new FetchMemory(() => unsent)
+    const memory = new FetchMemory(
+      () => unsent,
+      () => MAX_RESPONSE_MEMORY,
+    )
     const answer = () => {
       const bytes = memory.room(false)
       unsent += bytes
@@ -41,7 +49,10 @@ t.test(
 )
 
 t.test('room() subtracts the bytes that a Fetch response already holds, and never returns less than 0', async (t) => {
-  const memory = new FetchMemory(() => 0)
+  const memory = new FetchMemory(
+    () => 0,
+    () => MAX_RESPONSE_MEMORY,
+  )
   t.equal(memory.room(false, 10 * MIB), memory.room(false) - 10 * MIB)
   t.equal(memory.room(false, 100 * MIB), 0)
 })

@@ -1,6 +1,5 @@
 import t from 'tap'
 import { SESSION_LIMITS } from '../../../protocol/share/limits.ts'
-import { limitScale } from '../../../src/base/budgets/heap-shares.ts'
 import { type ShareSession, ShareSessions } from '../../../src/replica/share/share-sessions.ts'
 
 const partitionsOf = (count: number) => Array.from({ length: count }, (_, partition) => ({ topicId: 't', partition }))
@@ -9,7 +8,7 @@ function setUp(heapBytes = 2 ** 31) {
   const sessions = new ShareSessions(
     2000,
     async () => {},
-    () => limitScale(heapBytes),
+    () => heapBytes / 2 ** 31,
   )
   const open = (memberId: string) => sessions.open('workers', memberId, {} as never) as ShareSession
   return { sessions, open }

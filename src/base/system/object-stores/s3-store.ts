@@ -6,7 +6,7 @@ import {
   ObjectStoreError,
   type StoredObject,
 } from '../../object-store.ts'
-import { freeBuffer } from './free-buffer.ts'
+import { freeBuffer } from '../free-buffer.ts'
 import { bodyOf, RANGE_NOT_SATISFIABLE, S3Client, type S3Request } from './s3-client.ts'
 import { abortUploads, deleteIfExists, PartBuffers, S3Upload } from './s3-upload.ts'
 import { elements, textOf } from './s3-xml.ts'

@@ -1,12 +1,10 @@
 import { createHash, type Hash } from 'node:crypto'
 import { isMissingObject, type ObjectContent, type ObjectStoreError } from '../../object-store.ts'
-import { fitToMemory } from '../memory.ts'
+import { meterInProcess, processMemory } from '../memory.ts'
 import { bodyOf, type S3Client, type S3Request } from './s3-client.ts'
 import { isPlainNotFound, notS3 } from './s3-errors.ts'
 import { elements, escaped, textOf } from './s3-xml.ts'
 import { Slots } from './slots.ts'
-
-const UPLOAD_MEMORY_BYTES = fitToMemory(32 * 1024 * 1024)
 
 /** The buffers that all uploads of a store share. A part stays in its buffer so that it can be sent again. */
 export class PartBuffers {
@@ -14,18 +12,22 @@ export class PartBuffers {
   readonly #slots: Slots
   /** Weak, so that a broker does not hold them between its uploads. */
   readonly #free: WeakRef<Buffer>[] = []
+  heldBytes = 0
 
   constructor(partBytes: number) {
     this.#partBytes = partBytes
-    this.#slots = new Slots(Math.max(2, Math.floor(UPLOAD_MEMORY_BYTES / partBytes)))
+    this.#slots = new Slots(Math.max(2, Math.floor(processMemory().limitOf('uploads') / partBytes)))
+    meterInProcess('uploads', this)
   }
 
   async take(): Promise<Buffer> {
     await new Promise<void>((granted) => this.#slots.request(granted))
+    this.heldBytes += this.#partBytes
     return this.#free.pop()?.deref() ?? Buffer.allocUnsafeSlow(this.#partBytes)
   }
 
   release(buffer: Buffer): void {
+    this.heldBytes -= this.#partBytes
     this.#free.push(new WeakRef(buffer))
     this.#slots.release()
   }

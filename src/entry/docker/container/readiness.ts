@@ -1,19 +1,23 @@
 // Announces that the node is ready, both to the Docker image's health check and to programs that watch the container's
 // log.
+
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Logger } from '../../../base/logger.ts'
 import type { HostPort } from '../../../base/network.ts'
 import { isWildcard } from '../../../net/listener.ts'
+import { QUORUM_REMEDY } from '../../../node/cluster-events.ts'
 import type { Node } from '../../../node/node.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
 
 /**
- * The path of the file that tells `healthcheck --container` which listener to check. The file is in /dev/shm, because
- * that directory is writable even in a read-only container.
+ * The path of the file that tells the health check which listener to check. The file is in /dev/shm, because
+ * that directory is writable even in a read-only container. The variable is for tests.
  */
-export const HEALTH_FILE = '/dev/shm/odradek-listener.json'
+export const HEALTH_FILE: string = process.env.ODRADEK_HEALTH_FILE || '/dev/shm/odradek-listener.json'
+const QUORUM_LOST = `No controller answers the node of this container: ${QUORUM_REMEDY}.`
 
+/** docker/healthcheck matches the text of this JSON, in which `port` must follow `host`. */
 export interface HealthTarget extends HostPort {
   /** True for a PLAINTEXT listener, which needs neither TLS nor credentials. */
   readonly isOpen: boolean
@@ -23,6 +27,8 @@ export interface HealthTarget extends HostPort {
   readonly clientProperties: string | undefined
   /** While no controller answers: the time at which the quorum counts as lost. */
   readonly quorumLostAtMs?: number | undefined
+  /** What the check then prints. */
+  readonly quorumLost: string
 }
 
 /** Once the node is ready, writes the address of its listener to a file that the Docker image's health check reads. */
@@ -30,8 +36,8 @@ export function noteListener(
   { listeners, controllerEndpoint, components, hasOtherNodes }: Node,
   logger: Logger,
   clientDir: string | undefined,
-): void {
-  if (imageVolume() === undefined) return
+): HealthTarget | undefined {
+  if (imageVolume() === undefined) return undefined
   const open = listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT')
   const { host, port } = (open ?? listeners[0])?.bound[0] ?? controllerEndpoint!
   const target: HealthTarget = {
@@ -39,11 +45,13 @@ export function noteListener(
     port,
     isOpen: open !== undefined,
     clientProperties: clientDir && join(clientDir, 'client.properties'),
+    quorumLost: QUORUM_LOST,
   }
   const quorum = hasOtherNodes ? components?.quorum : undefined
   const write = () => writeTarget({ ...target, quorumLostAtMs: quorum?.contact.lostAtWallMs }, logger)
   write()
   quorum?.contact.onChange(write)
+  return target
 }
 
 function writeTarget(target: HealthTarget, logger: Logger): void {

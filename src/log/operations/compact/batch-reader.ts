@@ -30,7 +30,6 @@ export interface Pace {
  * multiple of this size to catch up. Fewer, larger reads are faster, because each read waits for the event loop.
  */
 const READ_BYTES = 128 * 1024
-const MAX_READ_BYTES = 8 * 1024 * 1024
 /**
  * Each 1 MiB of compaction backlog makes the cleaner work longer between pauses: twice as long at 1 MiB, three times as
  * long at 2 MiB, and so on.
@@ -105,7 +104,9 @@ export class BatchReader {
   ): Promise<boolean> {
     const { end } = checks
     for (let at = position; at < end; ) {
-      const length = Math.min(READ_BYTES * this.#adjustUrgency(), MAX_READ_BYTES)
+      // The pool must be able to keep the buffer for the next read.
+      const length =
+        Math.min(READ_BYTES * this.#adjustUrgency(), this.#log.environment.memory.limitOf('freeBuffers') / 2) >>> 0
       const window = await segment.readLending(readWindow(at, end, length), this.#log.environment.slabs)
       let writtenBytes = 0
       try {

@@ -47,6 +47,8 @@ export interface CompactionResources extends Pace {
    */
   readonly maxKeyBytes: number
   readonly loadFactor: number
+  /** Is told the size of that table, and 0 at the end. */
+  onKeys?(bytes: number): void
 }
 
 /**
@@ -137,10 +139,26 @@ export class Compaction {
     return slot.run('compaction', (job) => this.#run(job, plan, resources))
   }
 
-  async #run(job: Job, { from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
+  async #run(job: Job, plan: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources
-    const reader = new BatchReader(this.#log, job, resources, this.#examiner)
+    const { from, to } = plan
     const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
+    resources.onKeys?.(keys.sizeBytes)
+    try {
+      await this.#runWith(keys, job, plan, resources)
+    } finally {
+      keys.free()
+      resources.onKeys?.(0)
+    }
+  }
+
+  async #runWith(
+    keys: KeyOffsets,
+    job: Job,
+    { from, to }: CompactionPlan,
+    resources: CompactionResources,
+  ): Promise<void> {
+    const reader = new BatchReader(this.#log, job, resources, this.#examiner)
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
     const rethrow = (error: unknown): never => {

@@ -1,4 +1,5 @@
 import type { Slices } from '../../../base/slices.ts'
+import { freeBuffer } from '../../../base/system/free-buffer.ts'
 import { KeyHash } from './key-hash.ts'
 
 /** The memory needed for each key, which is stored as a 128-bit hash plus an offset. */
@@ -42,9 +43,20 @@ export class KeyOffsets {
     this.#hash = new KeyHash(secret)
     this.#slots = Math.max(2, Math.min(Math.floor(maxBytes / BYTES_PER_KEY), Math.ceil(records / loadFactor) + 1))
     this.#maxKeys = Math.max(1, Math.min(Math.floor(this.#slots * loadFactor), this.#slots - 1))
-    this.#hashes = new Int32Array(4 * this.#slots)
-    this.#offsets = new Float64Array(this.#slots)
-    this.#newest = new Uint8Array(Math.min(Math.ceil(records / GROUP_OFFSETS), MAX_GROUPS))
+    const groups = Math.min(Math.ceil(records / GROUP_OFFSETS), MAX_GROUPS, Math.ceil(maxBytes / 8))
+    const memory = new ArrayBuffer(BYTES_PER_KEY * this.#slots + groups)
+    this.#hashes = new Int32Array(memory, 0, 4 * this.#slots)
+    this.#offsets = new Float64Array(memory, this.#hashes.byteLength, this.#slots)
+    this.#newest = new Uint8Array(memory, BYTES_PER_KEY * this.#slots)
+  }
+
+  get sizeBytes(): number {
+    return this.#hashes.buffer.byteLength
+  }
+
+  /** Leaves the memory to the next compaction. The garbage collector would let several tables pile up. */
+  free(): void {
+    freeBuffer(Buffer.from(this.#hashes.buffer))
   }
 
   /**

@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, type BatchView, batches } from '../../../../protocol/records/batch.ts'
 import { assert } from '../../../base/assert.ts'
+import { giveBack } from '../../../base/slabs.ts'
 import { CLEANED_SUFFIX } from '../../file-names.ts'
 import { type FilesReading, runFilesSync } from '../../files/disk-reader.ts'
 import { type DiskWork, reads, runAtOnce } from '../../files/disk-work.ts'
@@ -53,6 +54,8 @@ export class SegmentRepair {
   /** The damage that no records replace in full. Its bytes are set aside. */
   readonly #unreplaced = new Set<Stretch>()
   /** Where the last read of the old file has ended. */
+  /** The buffers of the piece that is being copied from the old segment. */
+  #lent: Buffer[] = []
   #readTo: OffsetPosition | undefined
   #batchCount = 0
   #endOffset: number
@@ -152,6 +155,7 @@ export class SegmentRepair {
         for (const filler of piece.batches.filter(isFiller)) await this.#inSlices(forgetLostBatches(this.#log, filler))
       const { sizeBytes } = target
       this.#write(piece)
+      giveBack(this.#lent.splice(0))
       await this.#log.pace(this.#job, 'a repair', target.sizeBytes - sizeBytes)
       this.#ensureUnchanged()
       offset = piece.next
@@ -170,7 +174,11 @@ export class SegmentRepair {
     this.#ensureUnchanged()
     const options = { offset, maxBytes: COPY_BYTES, upTo: end, minOneBatch: true }
     const mark = this.#readTo?.offset === offset ? this.#readTo.position : undefined
-    const slice = await this.#old.readAsync(readBatches(this.#log, this.#old, options, mark))
+    const slice = await this.#old.readLending(
+      readBatches(this.#log, this.#old, options, mark),
+      this.#log.environment.slabs,
+    )
+    this.#lent = slice?.records ?? []
     this.#readTo = slice?.next
     return { batches: slice?.records.flatMap((bytes) => [...batches(bytes)]) ?? [], next: slice?.next?.offset ?? end }
   }

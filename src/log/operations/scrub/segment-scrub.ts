@@ -179,7 +179,7 @@ export class SegmentScrub {
         if (rest.from <= log.logStartOffset) this.#aborts.forget()
         return true
       }
-      at = yield* eachBatch(at, checks.end, visit, this.#pace.readBytes)
+      at = yield* eachBatch(at, checks.end, visit, { windowBytes: this.#pace.readBytes })
       if (at < checks.end) throw checks.suspect(at)
     }
     if (Math.max(rest.from, log.logStartOffset) < rest.to && !log.gaps.explains(rest, false))

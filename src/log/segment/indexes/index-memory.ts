@@ -1,4 +1,5 @@
-import { fitToMemory } from '../../../base/system/memory.ts'
+import { meterInProcess, processMemory } from '../../../base/system/memory.ts'
+
 /** An index that can be dropped from memory, and read from its file again when needed. */
 export interface Releasable {
   release(): void
@@ -14,19 +15,23 @@ const SMALL_BYTES = 4096
  * they were loaded.
  */
 export class IndexMemory {
-  readonly #maxBytes: number
+  readonly #maxBytes: () => number
   readonly #loaded = new Map<Releasable, number>()
   #bytes = 0
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: () => number) {
     this.#maxBytes = maxBytes
+  }
+
+  get heldBytes(): number {
+    return this.#bytes
   }
 
   add(index: Releasable, bytes: number): void {
     this.remove(index)
     if (bytes < SMALL_BYTES) return
     for (const oldest of this.#loaded.keys()) {
-      if (this.#bytes + bytes <= this.#maxBytes) break
+      if (this.#bytes + bytes <= this.#maxBytes()) break
       this.remove(oldest)
       oldest.release()
     }
@@ -42,6 +47,7 @@ export class IndexMemory {
 
 /**
  * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
- * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
+ * together. So with batches of 16 KiB, 128 MiB are enough to index about 100 GiB of records.
  */
-export const indexMemory = new IndexMemory(fitToMemory(128 * 1024 * 1024))
+export const indexMemory = new IndexMemory(() => processMemory().limitOf('indexes'))
+meterInProcess('indexes', indexMemory)

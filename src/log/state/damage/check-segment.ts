@@ -30,7 +30,15 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const endOffset = next?.baseOffset ?? options.endOffset
   const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), firstBatchIfReadable(next), epochAt)
   const scan = yield* scanSegment(
-    { sizeBytes, baseOffset, endOffset, acceptsLastGap, isDense: log.gaps.areUnknown, truncated: log.truncated },
+    {
+      sizeBytes,
+      baseOffset,
+      endOffset,
+      acceptsLastGap,
+      isDense: log.gaps.areUnknown,
+      truncated: log.truncated,
+      slabs: log.environment.slabs,
+    },
     (batch, position, following) => {
       // Another epoch would make a truncated batch pass for the one that is to replace it.
       if (!log.truncated?.has(batch)) epochs.check(batch, position, following)

@@ -258,7 +258,7 @@ t.test(
 t.test(
   'when the indexes of closed segments exceed their shared memory limit, the oldest large index is dropped from memory, and small indexes do not count towards the limit',
   async (t) => {
-    const memory = new IndexMemory(20_000)
+    const memory = new IndexMemory(() => 20_000)
     const released: string[] = []
     const index = (name: string) => ({ release: () => void released.push(name) })
     const [a, b] = [index('a'), index('b')]

@@ -19,7 +19,7 @@ function stored() {
   const entries = Array.from({ length: 10_000 }, (_, offset) => abortAt(offset))
   disk.makeDir('/d')
   disk.replaceFile(FILE, encodeTxnIndex(entries), { sync: true })
-  return { disk, entries, open: () => new TxnIndex(disk, FILE, false, new IndexMemory(150_000)) }
+  return { disk, entries, open: () => new TxnIndex(disk, FILE, false, new IndexMemory(() => 150_000)) }
 }
 
 t.test('aborted transactions beyond the memory limit are read again, one block for a search', async (t) => {

@@ -24,7 +24,7 @@ function stage() {
   const writeBack = new WriteBack({ dir: '/data', system, logger, maxBurstBytes: 1000 * UNIT })
   const config = { 'odradek.disk.reserve.bytes': 0 }
   const volumes = new Volumes([new Volume('/data', { system, config, logger: silentLogger, isKept: false, writeBack })])
-  const environment = createLogEnvironment(system, silentLogger, undefined, undefined, volumes)
+  const environment = createLogEnvironment(system, silentLogger, undefined, volumes)
   const failed: Log[] = []
   let logs = 0
   const open = () => world.open({ environment, dir: `/data/u-${logs++}`, onFailure: (log) => failed.push(log) })

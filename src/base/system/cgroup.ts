@@ -1,0 +1,53 @@
+import { readFileSync } from 'node:fs'
+
+/** Returns the text of a file, or '' if it cannot be read. */
+export type ReadText = (path: string) => string
+
+export const readOrNothing: ReadText = (path) => {
+  try {
+    return readFileSync(path, 'latin1')
+  } catch {
+    return ''
+  }
+}
+
+export interface MemoryCgroup {
+  readonly version: 1 | 2
+  /** The directory of the process's cgroup, followed by those of its ancestors that the mount shows. */
+  readonly dirs: readonly string[]
+}
+
+/** Finds the cgroup that counts the memory of this process. On a machine with both versions, v1 has the controller. */
+export function memoryCgroup(read: ReadText = readOrNothing): MemoryCgroup | undefined {
+  const memberships = read('/proc/self/cgroup')
+  const inV1 = /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m.exec(memberships)?.[1]
+  const path = inV1 ?? /^0::(.*)$/m.exec(memberships)?.[1]
+  if (path === undefined) return undefined
+  const type = inV1 === undefined ? / - cgroup2 / : / - cgroup \S+ (?:\S*,)?memory(?:,|$)/
+  const mounts = read('/proc/self/mountinfo')
+    .split('\n')
+    .filter((line) => type.test(line))
+    .map((line) => line.split(' ', 5).map(unescaped))
+    .map(([, , , root, point]) => ({ root: namesOf(root!), point: point! }))
+  const own = namesOf(path)
+  const mount = mounts.find(({ root }) => root.every((name, at) => own[at] === name) && own[root.length] !== '..')
+  if (mount === undefined) return undefined
+  const dirs = [mount.point]
+  for (const name of own.slice(mount.root.length)) dirs.unshift(`${dirs[0]}/${name}`)
+  return { version: inV1 === undefined ? 2 : 1, dirs }
+}
+
+/** Returns the lowest memory limit of the process's cgroup and its ancestors, or Infinity. */
+export function cgroupLimitBytes(read: ReadText = readOrNothing): number {
+  const { version, dirs = [] } = memoryCgroup(read) ?? {}
+  // Above memory.high the kernel kills nothing, but it stalls the process.
+  const files = version === 1 ? ['memory.limit_in_bytes'] : ['memory.max', 'memory.high']
+  const limits = dirs.flatMap((dir) => files.map((file) => read(`${dir}/${file}`)))
+  // Only v1 tells a container the limits of the ancestors that it cannot see.
+  if (version === 1) limits.push(/^hierarchical_memory_limit (\d+)/m.exec(read(`${dirs[0]}/memory.stat`))?.[1] ?? '')
+  return Math.min(...limits.map((text) => Number(text) || Number.POSITIVE_INFINITY))
+}
+
+const namesOf = (path: string): string[] => path.split('/').filter(Boolean)
+const unescaped = (field: string): string =>
+  field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))

@@ -1,0 +1,29 @@
+import { createRequire } from 'node:module'
+import { defaultOldSpaceBytes } from './heap.ts'
+import { limitYoungGeneration } from './young-generation.ts'
+
+/** Below this much memory, V8 trades speed for space. */
+const LITTLE_BYTES = 512 * 1024 * 1024
+
+/**
+ * Tells V8 how much memory the process has, as far as a running process can: the size of the heap is fixed by then.
+ * This affects the whole process, so the library must not call it.
+ */
+export function fitV8(memoryBytes: number): void {
+  if ('bun' in process.versions || 'deno' in process.versions) return
+  const flags = flagsFor(memoryBytes)
+  if (flags.length > 0) {
+    // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.
+    ;(process as NodeJS.EventEmitter).emit('odradek:v8-flags')
+    const v8 = createRequire(import.meta.url)('node:v8') as typeof import('node:v8')
+    for (const flag of flags) v8.setFlagsFromString(flag)
+  }
+  limitYoungGeneration(memoryBytes)
+}
+
+function flagsFor(memoryBytes: number): string[] {
+  // The compiler Maglev leaves about 25 MiB in the arenas of malloc. TurboFan still optimizes hot code.
+  if (memoryBytes < LITTLE_BYTES) return ['--optimize-for-size', '--heap-growing-percent=15', '--no-maglev']
+  // V8 sees neither the limit of a parent cgroup nor our key, and would let garbage grow to three times the live heap.
+  return defaultOldSpaceBytes() > memoryBytes / 2 ? ['--heap-growing-percent=30'] : []
+}
