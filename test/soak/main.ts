@@ -10,8 +10,10 @@
 // The test `mixed` runs some nodes on Apache Kafka, and so needs Java and Maven.
 // `damage [CASE...]` also has the layout `dynamic`. With `--short` it runs a few cases in one layout.
 // With `--apache-kafka` it measures the cases of its table on Apache Kafka.
+// `small [CASE...]` runs nodes under enforced memory limits. With `--short` it runs smaller forms of a few cases.
 // `upgrade COMMIT` builds that commit, and upgrades a cluster from it.
 // `full [COMMIT]` has `--megabytes` and `--segments`, and `slow-syncs` has `--sync-ms`.
+
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
@@ -37,6 +39,7 @@ import type { Outcome, SoakRun } from './outcome.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
 import { slowSyncsSoak } from './slow-syncs.ts'
+import { smallSoak } from './small/small.ts'
 import { stalledSoak } from './stalled.ts'
 import { takeoverSoak } from './takeover.ts'
 import { tightDiskSoak } from './tight-disk.ts'
@@ -92,6 +95,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   'old-metadata': () => oldMetadataSoak(run(1)),
   registry: () => registrySoak(run(1), count),
   'slow-syncs': () => slowSyncsSoak(count, syncMs),
+  small: () => smallSoak(run(1), rest, values.short),
   stalled: () => stalledSoak(run(1)),
   'tight-disk': () => tightDiskSoak(run(1)),
   takeover: () => takeoverSoak(run(1), rest[0]),

@@ -1,0 +1,34 @@
+import { chosen, type Outcome, type SoakRun, say, total } from '../outcome.ts'
+import { Container } from './container.ts'
+import { compaction, full, health, recovery, refusal, released, shortJobs } from './one-node.ts'
+import { threeNodes } from './three-nodes.ts'
+
+const SHORT = ['refusal', 'jobs', 'health', 'recovery']
+/** These run only if they are named. */
+const LONG = ['full-256', 'full-512', 'tiered']
+
+/** Runs real processes under memory limits that the kernel enforces. */
+export async function smallSoak(run: SoakRun, named: readonly string[], isShort: boolean): Promise<Outcome> {
+  if (!(await Container.canBeMade())) {
+    say('# skip: enforced memory limits need root, and the memory controller of cgroup v1')
+    return { passed: 0, failed: 0 }
+  }
+  const cases: Record<string, () => Promise<Outcome>> = {
+    compaction: () => compaction(4_000_000),
+    recovery: () => (isShort ? recovery(100, 200) : recovery(1000, 1500)),
+    refusal,
+    full: () => full(128),
+    health,
+    jobs: shortJobs,
+    released,
+    cluster: () => threeNodes(run, 128, false),
+    'full-256': () => full(256),
+    'full-512': () => full(512),
+    tiered: () => threeNodes(run, 256, true),
+  }
+  const usual = isShort ? SHORT : Object.keys(cases).filter((name) => !LONG.includes(name))
+  say(`Node ${process.versions.node}`)
+  const outcomes: Outcome[] = []
+  for (const name of chosen(Object.keys(cases), named.length > 0 ? named : usual)) outcomes.push(await cases[name]!())
+  return total(outcomes)
+}
