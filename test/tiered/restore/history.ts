@@ -138,7 +138,7 @@ export class SlowCopy {
   copy(count = Number.POSITIVE_INFINITY): void {
     for (const key of this.#keys.splice(0, count)) {
       const bytes = unlessGone(() => readFileSync(join(this.#from, key)))
-      if (bytes === undefined || key.endsWith('.uploading')) continue
+      if (bytes === undefined || key.includes('.uploading')) continue
       mkdirSync(dirname(join(this.#to, key)), { recursive: true })
       writeFileSync(join(this.#to, key), bytes)
     }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
@@ -13,6 +14,10 @@ import { systemTimers } from '../time.ts'
 import { Slots } from './slots.ts'
 
 const UNFINISHED = '.uploading'
+/** The folder in which each writer of a key has a file of its own. Earlier releases leave it out of their listings too. */
+const UPLOADS = `.parts${UNFINISHED}`
+/** Another writer removes a folder that is empty for a moment. */
+const CREATE_ATTEMPTS = 20
 const NOTE_FILE = 'tiered-storage-path'
 const STEP_TIMEOUT_MS = 60_000
 /** A large upload is synced in pieces, so that no single sync approaches the timeout. */
@@ -50,12 +55,11 @@ export class DirectoryStore implements ObjectStore {
 
   async put(key: string, content: ObjectContent): Promise<void> {
     const path = join(this.name, key)
-    const unfinished = path + UNFINISHED
+    const unfinished = join(path + UPLOADS, randomUUID())
     const change = <T>(work: () => Promise<T>) => this.#step(this.#changes, `write ${path}`, work)
     await change(async () => {
       await this.#ensureRoot()
-      await makeDirs(dirname(path))
-      await withFile(unfinished, 'w', async () => {})
+      await createUpload(unfinished)
     })
     try {
       let unsynced = 0
@@ -69,10 +73,11 @@ export class DirectoryStore implements ObjectStore {
       await change(async () => {
         await withFile(unfinished, 'r+', (file) => file.datasync())
         await rename(unfinished, path)
+        await Promise.allSettled([rmdir(path + UPLOADS)])
         await syncDir(dirname(path))
       })
     } catch (error) {
-      await Promise.allSettled([change(() => rm(unfinished, { force: true }))])
+      await Promise.allSettled([change(() => rm(unfinished, { force: true }).then(() => rmdir(path + UPLOADS)))])
       throw error
     }
   }
@@ -118,6 +123,7 @@ export class DirectoryStore implements ObjectStore {
     const path = join(this.name, key)
     return this.#step(this.#changes, `delete ${path}`, async () => {
       await this.#ensureRoot()
+      await rm(path + UPLOADS, { force: true, recursive: true, maxRetries: 3 })
       for (const file of [path + UNFINISHED, path]) await rm(file, { force: true })
       // A folder goes with its last object, as in a bucket.
       for (let folder = dirname(key); folder !== '.'; folder = dirname(folder)) {
@@ -200,6 +206,21 @@ export class DirectoryStore implements ObjectStore {
         slots.release()
       })
     })
+  }
+}
+
+/** Creates the empty file of an upload. Only the folders above its own must outlast a power failure. */
+async function createUpload(file: string): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await makeDirs(dirname(dirname(file)))
+      await mkdir(dirname(file)).catch((error) => {
+        if (codeOf(error) !== 'EEXIST') throw error
+      })
+      return await withFile(file, 'wx', async () => {})
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT' || attempt === CREATE_ATTEMPTS) throw error
+    }
   }
 }
 

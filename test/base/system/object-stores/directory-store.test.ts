@@ -60,3 +60,25 @@ t.test('a directory that disappears is down, and neither empty nor created again
   renameSync(`${root}-away`, root)
   t.same(await listed(store), ['a/b 1'])
 })
+
+t.test('two writers of one key both succeed, and the object is always that of one of them', async (t) => {
+  const root = t.testdir()
+  const stores = [new DirectoryStore(root), new DirectoryStore(root)]
+  const contents = ['aaaaaaaa', 'bb']
+  const found = new Set<string>()
+  for (let round = 0; round < 20; round++) {
+    const write = async (store: DirectoryStore, at: number) => {
+      await store.put(
+        'a/b',
+        [...contents[at]!.matchAll(/../g)].map(([part]) => Buffer.from(part)),
+      )
+      found.add(String(await store.get('a/b', 100)))
+    }
+    await Promise.all(stores.map(write))
+  }
+  t.same(
+    [...found].filter((one) => !contents.includes(one)),
+    [],
+  )
+  t.same(readdirSync(join(root, 'a')), ['b'])
+})
