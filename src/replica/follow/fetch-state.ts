@@ -46,6 +46,8 @@ export class FetchState<Target extends FetchTarget = Partition> {
    * until the first response.
    */
   lag: number | undefined
+  /** The leader's log start offset, as it was when the records to append were read. */
+  leaderStart: Offset = 0
   /** A Fetch request lists its partitions by rising rank. */
   rank = 0
   /**
@@ -94,13 +96,14 @@ export class FetchState<Target extends FetchTarget = Partition> {
   }
 
   /**
-   * Returns the base offset of the first fetched batch if an empty log must move its start back there. After
-   * DeleteRecords, the leader's log may start in the middle of a batch, but the leader still sends the whole batch.
+   * Returns the base offset of the first fetched batch if the log must begin anew there. After DeleteRecords, the
+   * leader's log may start in the middle of a batch, but the leader still sends the whole batch. That is allowed only if
+   * this log has no record that the leader still has.
    */
   earlierStart(records: Buffer): Offset | undefined {
     const { log } = this.partition
-    const isEmpty = log.logStartOffset === this.fetchOffset && log.logEndOffset === this.fetchOffset
-    const size = isEmpty ? wholeBatchSize(records, 0) : 0
+    const hasNothingToKeep = log.logEndOffset <= Math.max(log.logStartOffset, this.leaderStart)
+    const size = hasNothingToKeep && log.logEndOffset === this.fetchOffset ? wholeBatchSize(records, 0) : 0
     if (size === 0) return undefined
     const { baseOffset, lastOffset } = new BatchView(records, 0, size)
     return baseOffset < log.logEndOffset && log.logEndOffset <= lastOffset ? baseOffset : undefined

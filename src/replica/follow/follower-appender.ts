@@ -30,6 +30,7 @@ export class FollowerAppender {
     const { records, highWatermark } = answer
     if (records === null || records.length === 0) return true
     const { partition } = state
+    state.leaderStart = answer.logStartOffset
     if (partition.log.volume?.admits(writerOf(partition.topic), records.length) === false) {
       this.#schedule.backOff(state)
       // The leader's offsets still apply, since they let this replica delete records.

@@ -155,6 +155,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     }
     const mark = takeMark()
     const from = state.fetchOffset
+    state.leaderStart = source.logStartOffset
     const maxBytes = Math.min(COPY_BYTES, segmentBytes(this.log.config))
     const options = {
       offset: state.fetchOffset,

@@ -75,7 +75,7 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
       const isSuitable = state === 'leader' && log.logEndOffset > 0 && !others.includes(controller!)
       const leaderOnHolder = () =>
         holder.components?.loader.image.topics.byId.get(topicId)?.partitions.get(index)?.leader
-      const hasLog = () => holder.components?.broker?.replicas.partition(log.topic, index) !== undefined
+      const hasLog = () => holder.components?.broker?.replicas.partition(log.topic, index)?.topicId === topicId
       if (isSuitable) candidates.push({ holder, others, partition, leaderOnHolder, hasLog, dir: path.dirname(log.dir) })
     }
   }
