@@ -98,7 +98,11 @@ class Clients {
 
   async createTopics(isTiered: boolean): Promise<void> {
     const tiered = isTiered ? ['remote.storage.enable=true', 'segment.ms=15000', 'local.retention.ms=1000'] : []
-    const configs = { bulk: tiered, java: tiered, latest: ['cleanup.policy=compact', 'segment.bytes=1048576'] }
+    const configs = {
+      bulk: tiered,
+      java: tiered,
+      latest: ['cleanup.policy=compact', 'segment.bytes=1048576', 'min.cleanable.dirty.ratio=0.01'],
+    }
     for (const name of ['bulk', 'java', 'latest'] as const) {
       const shape = ['--partitions', String(TOPICS[name]), '--replication-factor', '3']
       const client = ['-b', this.#bootstrap, '--command-config', this.#files.properties]
@@ -130,6 +134,8 @@ class Clients {
     })
     await Promise.all([ended, repeat(() => this.#writeRound()), repeat(readOld), repeat(readOld)])
     await java.kill()
+    // On a slow machine, compaction would otherwise have nothing to remove.
+    while (this.#rounds < 4) await this.#writeRound()
     const acknowledged = java.stdout
       .split('\n')
       .filter((line) => line.includes('"producer_send_success"') && line.endsWith('}'))
