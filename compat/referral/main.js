@@ -76,7 +76,6 @@ async function startCluster(state) {
     'group.initial.rebalance.delay.ms': '0',
     'broker.session.timeout.ms': '6000',
     'broker.heartbeat.interval.ms': '500',
-    ...Object.fromEntries(values.config.map((pair) => pair.split('='))),
   }
   const random = new SeededRandom(randomInt(1e9))
   const nodes = await Nodes.start({ random, roles: separate(1), config, configOf })
@@ -116,7 +115,15 @@ async function play(state, libraries) {
   async function stuckAmong(services) {
     const since = round
     const stuck = () => services.filter(({ said }) => !said('wrote').some((text) => text.split(' ')[2] > since))
-    await eventually('all services go on', () => stuck().length === 0, WITHIN_MS).catch(() => {})
+    const startMs = performance.now()
+    let last = []
+    const haveGoneOn = () => {
+      if (stuck().length > 0) last = stuck()
+      return stuck().length === 0
+    }
+    await eventually('all services go on', haveGoneOn, WITHIN_MS).catch(() => {})
+    const names = last.map(({ library, age }) => `${library} (${age})`).join(', ')
+    console.log(`# ${state}: waited ${Math.round((performance.now() - startMs) / 1000)} s, longest for ${names}`)
     return stuck()
   }
 
@@ -128,9 +135,7 @@ async function play(state, libraries) {
     const running = startServices('running')
     const stuck = await stuckAmong(running)
     await STATES[state](stage)
-    const startMs = performance.now()
     stuck.push(...(await stuckAmong([...running, ...startServices('new')])))
-    console.log(`# ${state}: ${Math.round((performance.now() - startMs) / 1000)} s, with the start of the programs`)
     return (library) => stuck.filter((one) => one.library === library)
   } finally {
     clearInterval(feeding)
@@ -144,7 +149,6 @@ async function play(state, libraries) {
 const { values, positionals } = parseArgs({
   options: {
     library: { type: 'string', multiple: true, default: Object.keys(PROGRAMS) },
-    config: { type: 'string', multiple: true, default: [] },
   },
   allowPositionals: true,
 })
