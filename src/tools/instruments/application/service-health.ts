@@ -12,7 +12,8 @@ const COMMIT_MS = 1000
 const RETRY_MS = 1500
 /** The time for a service to come back, and the most that a test's end may take. */
 const MAX_MS = 3000
-const LOOK_AGAIN_MS = 5
+/** The pause between two looks is this share of the time so far, since most services are about to commit. */
+const PAUSE = { share: 0.1, leastMs: 1, mostMs: 20 }
 /** Counting the deliveries reads the journals. */
 const COUNT_EVERY_MS = 100
 
@@ -35,7 +36,8 @@ export async function healthOf(
 ): Promise<ServiceHealth[]> {
   const startMs = clock.monotonicMs()
   const watches = groupIds.map((groupId) => new ServiceWatch(sources, groupId, hasTestFailed))
-  for (; ; await pause(timers, LOOK_AGAIN_MS)) {
+  const pauseMs = (): number => Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * (clock.monotonicMs() - startMs))
+  for (; ; await pause(timers, pauseMs())) {
     const found: (ServiceHealth | undefined)[] = []
     for (const watch of watches) found.push(await watch.look(clock.monotonicMs() - startMs))
     if (found.every((health) => health !== undefined)) return found
@@ -80,7 +82,7 @@ class ServiceWatch {
 
   async #count(progress: GroupProgress, atMs: number): Promise<void> {
     const before = this.#counted
-    if (before !== undefined && atMs - before.atMs < COUNT_EVERY_MS) return
+    if (atMs - (before?.atMs ?? 0) < COUNT_EVERY_MS) return
     const { repeats } = await progress.repeats()
     this.#counted = { atMs, repeats }
     if (before === undefined || repeats <= before.repeats) return
