@@ -36,6 +36,7 @@ const EVERY_OPTION = [
     console: true,
     restore: false,
     breakpoints: true,
+    waitTimeoutMs: 60_000,
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')), tieredStorage: mkdtempSync(join(__dirname, 'store-')) },
   { load: process.env.DUMP, schemaRegistry: true },
