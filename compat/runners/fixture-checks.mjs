@@ -43,7 +43,7 @@ const RUNNERS = {
 
 /** What the failure of each test must say. All others must pass. */
 const FAILURES = {
-  'crashes without a wait': [/service billing has crashed: it left with offset 0 of orders-0/, /\\u001b\[2J/],
+  'crashes without a wait': [/service billing has crashed[\s\S]*it left with offset 0 of orders-0/, /\\u001b\[2J/],
   'writes to a misspelt topic': [/Likely cause:\s+client billing has written to invoice, and invoices is empty/],
   'waits in vain': [/topic invoices has 0 of 1 records after \d+ ms, near the time limit/, /What the broker saw/],
   hangs: [/time(d ?)?out/i, /orders-0 offset \d+ +key 17 +value \{.{1,12}cents.{1,12}:7\}/],

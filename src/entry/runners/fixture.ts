@@ -127,12 +127,13 @@ export class Fixture {
       await this.prepare()
       run = started.run
       leftMs()
+      const endCalls = this.#between === 'nothing' ? undefined : run.beginTest()
       const services: Record<string, ServiceControls> = {}
       for (const { groupId, controls } of started.services) services[groupId] = controls
       return {
         context: { [this.name]: started.running, services },
         noteStart: leftMs,
-        end: (hasFailed) => this.#end(started, leftMs, hasFailed),
+        end: (hasFailed) => this.#end(started, { leftMs, endCalls }, hasFailed),
       }
     } catch (error) {
       this.#tests.delete(leftMs)
@@ -142,7 +143,7 @@ export class Fixture {
 
   async #end(
     { running, run, services }: Started,
-    leftMs: () => number,
+    { leftMs, endCalls }: { leftMs: () => number; endCalls: (() => Promise<void>) | undefined },
     hasFailed: boolean,
   ): Promise<Verdict | undefined> {
     this.#tests.delete(leftMs)
@@ -151,10 +152,11 @@ export class Fixture {
       if (hasFailed && isAlone) run.reportPending()
       // The report of a failure shows the moment of the failure.
       const report = hasFailed ? await running.report() : undefined
+      await endCalls?.()
       if (services.length > 0 && this.#between !== 'nothing') await run.mend()
       const groupIds = services.map(({ groupId }) => groupId)
       const healths = await run.healthOf(groupIds, hasFailed)
-      const crashes = healths.flatMap(({ crash }, at) => (crash ? `service ${groupIds[at]} has crashed: ${crash}` : []))
+      const crashes = groupIds.filter((_, at) => healths[at]!.hasCrashed).map(crashText)
       for (const [at, { isSpent }] of healths.entries()) services[at]!.isSpent = isSpent
       if (report !== undefined) return { crash: undefined, report }
       return crashes.length > 0 ? { crash: crashes.join('\n'), report: await running.report() } : undefined
@@ -204,6 +206,9 @@ export class Fixture {
     this.#isUsed = false
   }
 }
+
+const crashText = (groupId: string): string =>
+  `service ${groupId} has crashed during this test. To stop it on purpose, use stop() of the test's argument services`
 
 async function hasCleared(running: Running, run: TestRun): Promise<boolean> {
   await run.mend()

@@ -1,5 +1,5 @@
 import { type TestRun, testRuns } from '../../tools/instruments/test-run.ts'
-import { DEFAULT_TIMEOUT_MS } from '../../tools/local-cluster/waits.ts'
+import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
 import type { ServiceControls, StopService } from './fixture-types.ts'
 
@@ -58,7 +58,12 @@ export class Service {
   }
 
   async declare(): Promise<void> {
-    await this.#running.waitForGroup(this.groupId, { service: true, timeoutMs: this.#joinMs })
+    const { groupId } = this
+    await this.#running.waitForGroup(groupId, { service: true, timeoutMs: this.#joinMs }).catch((error: Error) => {
+      throw new WaitTimeout(
+        `services: ${groupId} must be the group id of its service, which has not joined. ${error.message}`,
+      )
+    })
     this.isSpent = false
   }
 

@@ -36,6 +36,7 @@ import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type {
   ClearOptions,
   FindingsOptions,
+  ProducedRecord,
   RecordToProduce,
   ResetOptions,
   RunningNode,
@@ -57,6 +58,7 @@ const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
 /** A follower that takes longer is worth a finding. */
 const FINDINGS_WAIT_MS = 3000
+const WRITTEN_WITHIN_MS = 2000
 const MAX_WARNINGS = 20
 
 export interface InstrumentsOptions {
@@ -109,6 +111,8 @@ export class Instruments {
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
   readonly #changes = new OrderedTasks<'all'>()
+  /** The calls of `produce` that have not ended. */
+  #writes = 0
   /** What has begun the current test, and its warnings. */
   #test = { since: 'its start', warnings: [] as string[] }
   readonly #logger: Pick<Logger, 'warn'> = {
@@ -242,6 +246,14 @@ export class Instruments {
         waits.leftMs = leftMs
       },
       reportPending: () => waits.reportPending(),
+      beginTest: () => {
+        const abort = waits.scope(' at the end of the test, which may lack an await')
+        return async () => {
+          await endOfTurn(this.#system.timers)
+          await waits.atMost(WRITTEN_WITHIN_MS, () => this.#writes === 0)
+          abort()
+        }
+      },
       mend: async () => {
         await this.#endDisruptions()
         if (faultyNodes?.describe()) await faultyNodes.repair()
@@ -251,6 +263,21 @@ export class Instruments {
       within: (timeoutMs, work, text) => waits.for(work, () => text, { timeoutMs }),
       warn: this.#logger.warn,
       monotonicMs: () => this.#system.clock.monotonicMs(),
+    }
+  }
+
+  async #produce(name: string, given: unknown): Promise<ProducedRecord[]> {
+    const view = this.#view
+    this.#idleWarnings.expectWrites()
+    this.#writes++
+    try {
+      const records = hasTypedRecords(given) ? await withSubjects(view, name, given) : given
+      const written = await produce(view, name, records, this.#system.clock.wallMs(), this.#wallMs)
+      this.#idleWarnings.testWrote(name)
+      this.#known.testWrote(name)
+      return written
+    } finally {
+      this.#writes--
     }
   }
 
@@ -283,14 +310,7 @@ export class Instruments {
           listedTopics: this.#options.initialData().topics.map(({ name }) => name),
           findings: () => this.#findings(),
         }),
-      produce: async (name, given) => {
-        warnings.expectWrites()
-        const records = hasTypedRecords(given) ? await withSubjects(view, name, given) : given
-        const written = await produce(view, name, records, clock.wallMs(), this.#wallMs)
-        warnings.testWrote(name)
-        this.#known.testWrote(name)
-        return written
-      },
+      produce: (...args) => this.#produce(...args),
       messages: ((topic: string, options?: object) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
         waitForMessages(sources, topic, goal, this.#timed(options))) as TestControls['waitForMessages'],

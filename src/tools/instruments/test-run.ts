@@ -7,6 +7,11 @@ export interface TestRun {
   limitWaits(leftMs: () => number | undefined): void
   /** Warns of each wait that is pending, so that the report has it. */
   reportPending(): void
+  /**
+   * Returns what to call at the end of a test that begins now. That lets its writes finish, and rejects its other calls
+   * that are pending, so that a forgotten `await` does not reach into the next test.
+   */
+  beginTest(): () => Promise<void>
   /** Ends the faults and the chaos run, and heals and starts all nodes. */
   mend(): Promise<void>
   healthOf(groupIds: readonly string[], hasTestFailed: boolean): Promise<ServiceHealth[]>

@@ -55,7 +55,7 @@ type Tell = (text: string, history?: readonly string[]) => void
 
 interface PendingWait {
   report(): void
-  abort(): void
+  abort(when: string): void
 }
 
 /**
@@ -189,7 +189,7 @@ export class Waits {
       }
       const wait: PendingWait = {
         report: () => report(describe('')),
-        abort: () => end(reject)(new Error(describe(' at the stop of the broker'))),
+        abort: (when) => end(reject)(new Error(describe(when))),
       }
       const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
       const timeOut = () => end((when: string) => tell(when, fail))(limit)
@@ -216,6 +216,14 @@ export class Waits {
 
   /** Rejects all pending calls that wait for a condition, such as `waitForMessages`. */
   abort(): void {
-    for (const wait of this.#pending) wait.abort()
+    for (const wait of this.#pending) wait.abort(' at the stop of the broker')
+  }
+
+  /** Returns a function that rejects the waits that have begun since this call, and are still pending. */
+  scope(when: string): () => void {
+    const earlier = new Set(this.#pending)
+    return () => {
+      for (const wait of this.#pending) if (!earlier.has(wait)) wait.abort(when)
+    }
   }
 }

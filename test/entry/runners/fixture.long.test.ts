@@ -76,13 +76,13 @@ t.test('a service runs through tests that pass, and stops before the broker', as
   t.throws(() => fixture.running, /runs only from the first hook to the last/)
 })
 
-for (const [order, crash] of [
-  ['crash', /^service billing has crashed: it left with offset 0 of orders-0/],
-  ['retries', /^service billing has crashed: .* fetched again and again/],
+for (const [order, report] of [
+  ['crash', /Likely cause:\n +service billing is gone: it left with offset 0 of orders-0/],
+  ['retries', /Likely cause:\n.* fetched again and again/],
 ] as const) {
   t.test(`a test without a wait fails alone if its order is "${order}"`, async (t) => {
     const { run, nextPasses, log } = await open(t)
-    t.match(await run((broker) => broker.produce('orders', [order])), { crash, report: /^What the broker saw/ })
+    t.match(await run((broker) => broker.produce('orders', [order])), { crash: /^service billing has crashed/, report })
     await nextPasses()
     t.same(log, ['start', 'stop', 'start'])
   })
@@ -115,6 +115,19 @@ t.test('no healthy service counts as crashed', async (t) => {
     t.equal(await run(body), undefined, title)
     await nextPasses()
   }
+})
+
+t.test('a forgotten await does not reach into the next test', async (t) => {
+  const { run, nextPasses } = await open(t)
+  for (let round = 0; round < 3; round++) {
+    await run((broker) => void broker.topic('orders').produce([{ value: 'forgotten' }]))
+    await nextPasses()
+  }
+  let outcome: Promise<unknown> | undefined
+  await run((broker) => {
+    outcome = broker.waitForMessages('invoices', 5).catch(String)
+  })
+  t.match(await outcome, /topic invoices has 0 of 5 records at the end of the test, which may lack an await/)
 })
 
 t.test('a service that commits late is neither failed nor restarted', async (t) => {

@@ -2,7 +2,6 @@
 import type { Clock, Timers } from '../../../base/time.ts'
 import { pause } from '../../../base/time.ts'
 import { findGroup } from '../../local-cluster/groups.ts'
-import { wordsOf } from '../../local-cluster/waits.ts'
 import { wasExpelled } from './deliveries.ts'
 import { GroupProgress, type GroupSources } from './group-progress.ts'
 
@@ -18,8 +17,8 @@ const PAUSE = { share: 0.1, leastMs: 1, mostMs: 20 }
 const COUNT_EVERY_MS = 100
 
 export interface ServiceHealth {
-  /** Says how the service has crashed, unless it has not or the test expects that. */
-  readonly crash: string | undefined
+  /** False also if the test expects the crash. */
+  readonly hasCrashed: boolean
   /** Whether the next test should get a new instance of the service. */
   readonly isSpent: boolean
 }
@@ -62,22 +61,22 @@ class ServiceWatch {
   async look(atMs: number): Promise<ServiceHealth | undefined> {
     const { view, known } = this.#sources
     const groupId = this.#groupId
-    if (known.isExcused(groupId) || !known.isService(groupId)) return { crash: undefined, isSpent: true }
+    if (known.isExcused(groupId) || !known.isService(groupId)) return { hasCrashed: false, isSpent: true }
     const group = await findGroup(view, groupId)
     const progress = await GroupProgress.of(this.#sources, groupId, group)
-    if (progress === undefined) return atMs < MAX_MS ? undefined : { crash: undefined, isSpent: true }
+    if (progress === undefined) return atMs < MAX_MS ? undefined : { hasCrashed: false, isSpent: true }
     if (known.goneSince(groupId, group) !== undefined) {
       // The coordinator has removed members whose clients run, as after `clock.advance`.
       if (known.hasOpenLink(groupId) && wasExpelled(this.#sources.journals, groupId))
-        return { crash: undefined, isSpent: true }
-      return atMs < MAX_MS && !this.#hasTestFailed ? undefined : { crash: await progress.end(), isSpent: true }
+        return { hasCrashed: false, isSpent: true }
+      return atMs < MAX_MS && !this.#hasTestFailed ? undefined : { hasCrashed: true, isSpent: true }
     }
     const lag = (await progress.unknownTopics()) ?? (await progress.lag(progress.topics))
-    if (lag === undefined) return { crash: undefined, isSpent: false }
+    if (lag === undefined) return { hasCrashed: false, isSpent: false }
     if (!this.#hasTestFailed) await this.#count(progress, atMs)
     if (atMs < this.#untilMs) return undefined
     const isFailing = this.#isRepeating && (await progress.repeats()).isUnusual
-    return { crash: isFailing ? wordsOf(lag) : undefined, isSpent: this.#isRepeating || this.#hasTestFailed }
+    return { hasCrashed: isFailing, isSpent: this.#isRepeating || this.#hasTestFailed }
   }
 
   async #count(progress: GroupProgress, atMs: number): Promise<void> {
