@@ -66,7 +66,7 @@ export function subscriptionWarning(services: Services): (context: RequestContex
  * UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka.
  */
 export async function createMissingTopic(services: Services, name: string): Promise<ErrorCode> {
-  const errorCode = await create(services, name)
+  const { errorCode, errorMessage } = await create(services, name)
   switch (errorCode) {
     case ErrorCode.NONE:
     case ErrorCode.TOPIC_ALREADY_EXISTS:
@@ -74,7 +74,10 @@ export async function createMissingTopic(services: Services, name: string): Prom
     case ErrorCode.INVALID_TOPIC_EXCEPTION:
       return errorCode
     default:
-      services.logger.warn(`cannot auto-create topic ${name}`, { errorCode })
+      services.logger.warn(`cannot auto-create topic ${name}`, {
+        errorCode,
+        ...(errorMessage && { reason: errorMessage }),
+      })
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 }
@@ -85,17 +88,20 @@ export async function createMissingTopic(services: Services, name: string): Prom
  * If the cluster has too few brokers for an internal topic, this retries with a lower replication factor. The factor
  * cannot be lowered in advance, because this node may not know all brokers yet.
  */
-async function create(services: Services, name: string): Promise<ErrorCode> {
+async function create(
+  services: Services,
+  name: string,
+): Promise<{ errorCode: ErrorCode; errorMessage?: string | null }> {
   const topic = newTopic(services, name)
   const fewest = services.config['odradek.internal.topics.min.replicas']
   try {
     for (let { replicationFactor } = topic; ; ) {
-      const { errorCode } = await services.createTopic({ ...topic, replicationFactor })
-      if (errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR || replicationFactor <= fewest) return errorCode
+      const result = await services.createTopic({ ...topic, replicationFactor })
+      if (result.errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR || replicationFactor <= fewest) return result
       replicationFactor = Math.max(fewest, Math.min(services.image().cluster.brokers.size, replicationFactor - 1))
     }
   } catch (error) {
-    if (error instanceof ProtocolError) return error.code
+    if (error instanceof ProtocolError) return { errorCode: error.code }
     throw error
   }
 }

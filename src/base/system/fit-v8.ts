@@ -4,6 +4,8 @@ import { limitYoungGeneration } from './young-generation.ts'
 
 /** Below this much memory, V8 trades speed for space. */
 const LITTLE_BYTES = 512 * 1024 * 1024
+/** From this much on, V8 keeps its defaults. */
+const AMPLE_BYTES = 8 * LITTLE_BYTES
 
 /**
  * Tells V8 how much memory the process has, as far as a running process can: the size of the heap is fixed by then.
@@ -25,5 +27,5 @@ function flagsFor(memoryBytes: number): string[] {
   // The compiler Maglev leaves about 25 MiB in the arenas of malloc. TurboFan still optimizes hot code.
   if (memoryBytes < LITTLE_BYTES) return ['--optimize-for-size', '--heap-growing-percent=15', '--no-maglev']
   // V8 sees neither the limit of a parent cgroup nor our key, and would let garbage grow to three times the live heap.
-  return defaultOldSpaceBytes() > memoryBytes / 2 ? ['--heap-growing-percent=30'] : []
+  return memoryBytes < AMPLE_BYTES && defaultOldSpaceBytes() > memoryBytes / 2 ? ['--heap-growing-percent=30'] : []
 }
