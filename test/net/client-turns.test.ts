@@ -7,14 +7,17 @@ import { memoryServer, replyTo, smallRequest } from './harness.ts'
 const { METADATA, HEARTBEAT, FETCH, LEAVE_GROUP } = API_KEY
 
 /** An event loop whose clock moves only by work, which happens in promise reactions. */
-function loop() {
+function loop(isLimited = true) {
   let nowMs = 0
   const soon: (() => void)[] = []
   const done: string[] = []
-  const turns = new ClientTurns({
-    clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
-    timers: { soon: (task) => void soon.push(task), after: () => ({ cancel() {} }) },
-  })
+  const turns = new ClientTurns(
+    {
+      clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+      timers: { soon: (task) => void soon.push(task), after: () => ({ cancel() {} }) },
+    },
+    isLimited,
+  )
   const work = (name: string, ms: number) => async () => {
     for (let i = 0; i < 5; i++) await undefined
     nowMs += ms
@@ -40,6 +43,15 @@ t.test('a turn begins requests only for its time, and a cheap API passes an expe
   t.same(await turn(), ['m5'], 'a turn is short while connections arrive')
   t.same(await turn(), ['m6'])
   t.ok(turns.admits())
+})
+
+t.test('without turns, a request begins however long the turn has lasted', async (t) => {
+  for (const isLimited of [true, false]) {
+    const { turns, work } = loop(isLimited)
+    turns.admits()
+    await work('long', 2 * CLIENTS_MS)()
+    t.equal(turns.admits(), !isLimited)
+  }
 })
 
 t.test('waiting clients get as much time as other work has taken, up to a limit', async (t) => {

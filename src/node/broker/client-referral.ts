@@ -59,7 +59,7 @@ export class ClientReferral implements Referral {
 
   async ask<Key extends ApiKey>(key: Key, body: ApiOf<Key>['request']['Input']): Promise<unknown> {
     const answer = await this.#firstAnswer(key, body)
-    if (answer === undefined && this.#retry === undefined && !this.#isClosed) {
+    if (answer === undefined && this.isActive && this.#retry === undefined && !this.#isClosed) {
       this.#options.logger.warn('no other broker answers: closing the ports for clients until one does')
       this.#options.server.closePorts()
       this.#reopenLater()
