@@ -179,6 +179,7 @@ export class Fixture {
       const leftMs = Math.max(...Array.from(this.#tests, (left) => left()))
       return Number.isFinite(leftMs) ? leftMs : undefined
     })
+    run.keepServices(Object.keys(this.#services))
     const { waitTimeoutMs } = this.#options
     const services = Object.entries(this.#services).map(([id, start]) => new Service(id, start, running, waitTimeoutMs))
     const started = { running, run, services }

@@ -245,6 +245,9 @@ export class Instruments {
       limitWaits: (leftMs) => {
         waits.leftMs = leftMs
       },
+      keepServices: (groupIds) => {
+        this.#known.lasting = groupIds
+      },
       reportPending: () => waits.reportPending(),
       beginTest: () => {
         const abort = waits.scope(' at the end of the test, which may lack an await')

@@ -5,6 +5,8 @@ import type { TestControls } from './controls.ts'
 export interface TestRun {
   /** Makes all waits fail within the milliseconds that `leftMs` returns, unless it returns undefined. */
   limitWaits(leftMs: () => number | undefined): void
+  /** Lets the declarations of these services outlast a reset. */
+  keepServices(groupIds: readonly string[]): void
   /** Warns of each wait that is pending, so that the report has it. */
   reportPending(): void
   /**

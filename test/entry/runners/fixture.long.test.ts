@@ -4,6 +4,7 @@ import { Fixture, type Options } from '../../../src/entry/runners/fixture.ts'
 import type { ServiceControls } from '../../../src/entry/runners/fixture-types.ts'
 import { type RunningBroker, startBroker } from '../../../src/index.ts'
 import { clientOf, QUICK, valuesOf } from '../../tools/instruments/setup.ts'
+import { until } from '../../until.ts'
 
 type Body = (broker: RunningBroker, services: Record<string, ServiceControls>) => unknown
 
@@ -101,6 +102,7 @@ t.test('no healthy service counts as crashed', async (t) => {
     'its handler fails once': (broker) => broker.produce('orders', ['fails once']),
     'its session ends': (broker) => broker.clock.advance('1h'),
     'the test resets': (broker) => broker.reset(),
+    'the test stops it, and resets': (broker, { billing }) => billing!.stop().then(() => broker.reset()),
     'the test stops it': (_, { billing }) => billing!.stop(),
     'the test stops and starts it': (_, { billing }) => billing!.stop().then(billing!.start),
     'the test expects its crash': (broker) =>
@@ -115,6 +117,21 @@ t.test('no healthy service counts as crashed', async (t) => {
     t.equal(await run(body), undefined, title)
     await nextPasses()
   }
+})
+
+t.test('a reset in a test hides no crash, before or after it', async (t) => {
+  const { run, nextPasses } = await open(t)
+  const crash = async (broker: RunningBroker) => {
+    await broker.waitForGroup('billing')
+    await broker.produce('orders', ['crash'])
+    await until(() => broker.activity.requests({ api: 'LeaveGroup' }).length > 0)
+  }
+  for (const body of [
+    (one) => one.reset().then(() => crash(one)),
+    (one) => crash(one).then(() => one.reset()),
+  ] as Body[])
+    t.match(await run(body), { crash: /^service billing has crashed/ })
+  await nextPasses()
 })
 
 t.test('a forgotten await does not reach into the next test', async (t) => {

@@ -49,6 +49,8 @@ export interface KnownGroup {
   isNamed: boolean
   /** Set while the test expects its stop: the members that it had then. Any other member ends that. */
   stopping: Set<string> | undefined
+  /** Set from a reset, which removes its members, to its next assignment. */
+  isEvicted: boolean
   /** Its first and last assignment. The numbers count the assignments and departures of all groups. */
   joinedAt: number
   assignedAt: number
@@ -56,6 +58,8 @@ export interface KnownGroup {
 
 /** Remembers the topics of each group, which its coordinator forgets when the members leave. */
 export class KnownGroups implements Facts {
+  /** The services of a fixture, whose declarations outlast a reset. */
+  lasting: readonly string[] = []
   readonly #view: ClusterView
   readonly #groups = new BoundedMap<string, KnownGroup>(MAX_GROUPS)
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
@@ -159,10 +163,12 @@ export class KnownGroups implements Facts {
 
   /** To be called when all topics and groups are replaced. The names stay, since running services join again. */
   reset(): void {
-    for (const table of [this.#missing, this.#services, this.#ofTest]) table.clear()
+    for (const table of [this.#missing, this.#ofTest]) table.clear()
+    for (const groupId of this.services) if (!this.lasting.includes(groupId)) this.#services.delete(groupId)
     for (const group of this.#groups.values()) {
-      for (const table of [group.inputs, group.members, group.links]) table.clear()
-      group.stopping = undefined
+      for (const table of [group.inputs, group.members]) table.clear()
+      group.isEvicted = true
+      if (!this.lasting.includes(group.groupId)) group.stopping = undefined
     }
   }
 
@@ -185,6 +191,7 @@ export class KnownGroups implements Facts {
     // A test may expect the stop of a group that has yet to start.
     if (group.joinedAt === 0) group.stopping?.add(memberId)
     if (!group.stopping?.has(memberId)) group.stopping = undefined
+    group.isEvicted = false
     group.assignedAt = ++this.#changes
     group.joinedAt ||= group.assignedAt
     const inputs = found.partitions().flatMap(({ topic }) => this.#inputOf(group, topic, link) ?? [])
@@ -275,6 +282,7 @@ export class KnownGroups implements Facts {
       links: new BoundedMap(MAX_MEMBERS),
       isNamed: false,
       stopping: undefined,
+      isEvicted: false,
       joinedAt: 0,
       assignedAt: 0,
     }

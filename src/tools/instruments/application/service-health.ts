@@ -61,14 +61,14 @@ class ServiceWatch {
   async look(atMs: number): Promise<ServiceHealth | undefined> {
     const { view, known } = this.#sources
     const groupId = this.#groupId
-    if (known.isExcused(groupId) || !known.isService(groupId)) return { hasCrashed: false, isSpent: true }
+    if (known.isExcused(groupId)) return { hasCrashed: false, isSpent: true }
     const group = await findGroup(view, groupId)
     const progress = await GroupProgress.of(this.#sources, groupId, group)
     if (progress === undefined) return atMs < MAX_MS ? undefined : { hasCrashed: false, isSpent: true }
     if (known.goneSince(groupId, group) !== undefined) {
-      // The coordinator has removed members whose clients run, as after `clock.advance`.
-      if (known.hasOpenLink(groupId) && wasExpelled(this.#sources.journals, groupId))
-        return { hasCrashed: false, isSpent: true }
+      // The coordinator has removed members whose clients run, as after `clock.advance` or `reset`.
+      const wasRemoved = () => known.find(groupId)!.isEvicted || wasExpelled(this.#sources.journals, groupId)
+      if (known.hasOpenLink(groupId) && wasRemoved()) return { hasCrashed: false, isSpent: true }
       return atMs < MAX_MS && !this.#hasTestFailed ? undefined : { hasCrashed: true, isSpent: true }
     }
     const lag = (await progress.unknownTopics()) ?? (await progress.lag(progress.topics))
