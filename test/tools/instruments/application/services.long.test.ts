@@ -115,7 +115,8 @@ t.test('a wait outlasts the restart of a service, and the end of its session', a
   await first
   await broker.clock.advance('1h')
   await order('second')
-  t.same(valuesOf(await broker.messages('invoices')), ['first', 'second'])
+  // The removed member may handle the record too, and cannot commit it.
+  t.same([...new Set(valuesOf(await broker.messages('invoices')))], ['first', 'second'])
 })
 
 t.test('a service is not gone while one of its members runs', async (t) => {
