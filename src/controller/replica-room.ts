@@ -60,7 +60,11 @@ export class ReplicaRoom {
   #free(id: number, topic: string): number {
     const max = this.#image.cluster.brokers.get(id)?.maxReplicas
     if (max === undefined) return Number.POSITIVE_INFINITY
-    return max + (INTERNAL_TOPICS.includes(topic) ? INTERNAL_REPLICAS : 0) - this.#held(id)
+    const free = max - this.#held(id)
+    if (!INTERNAL_TOPICS.includes(topic)) return free
+    // A broker that was started above its limit still needs its coordinators.
+    const own = (this.#image.topics.byName.get(topic)?.partitions.size ?? 0) + (this.#added.get(id) ?? 0)
+    return INTERNAL_REPLICAS + Math.max(free, -own)
   }
 
   #refusal(id: number, count: number): Refusal {

@@ -93,3 +93,13 @@ t.test('reassignments and plans fill a broker only to its limit, and one above i
   t.equal(planRebalance(viewOf(image, () => 'member')).length, 2)
   t.equal(planRebalance(viewOf(image, (id) => (id === 1 ? 'drained' : 'member'))).length, 2)
 })
+
+t.test('a broker far above its limit still gets the internal topics', async (t) => {
+  const { after } = create(clusterWith(-1), { a: 1000 })
+  const shrunk = replayed(after, brokerRecords([{ id: 1, maxReplicas: 10 }]))
+  t.same(create(shrunk, { b: 1, __transaction_state: 50, _schemas: 5000 }).codes, [
+    POLICY_VIOLATION,
+    NONE,
+    POLICY_VIOLATION,
+  ])
+})
