@@ -2,6 +2,7 @@
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ClientConnection } from '../base/request.ts'
+import { DOCTOR_CLIENT_ID } from '../clients/identity.ts'
 import type { Respond } from './dispatch/respond.ts'
 import { CloseConnection, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
@@ -47,13 +48,18 @@ export const outdated = (): CloseConnection => new CloseConnection("this broker'
 export const isReferred = ({ referral }: Services, { connection }: RequestContext): boolean =>
   referral?.isActive === true && connection.isOpen !== undefined
 
-/** Closes the connection for each other API, and for what another outdated broker asks, which would go round in circles. */
+/**
+ * Closes the connection for each other API, and for what another outdated broker asks, which would go round in circles. A
+ * health check must not get another broker's answer either.
+ */
 export const withReferral =
   (respond: Respond, services: Services): Respond =>
   (decoded) => {
     const { handler, context } = decoded
     if (!isReferred(services, context) || handler.key === API_KEY.API_VERSIONS) return respond(decoded)
-    if (!isBootstrapApi(handler.key) || context.clientId.endsWith(`-${REFERRALS}`)) throw outdated()
+    const { clientId } = context
+    if (!isBootstrapApi(handler.key) || clientId.endsWith(`-${REFERRALS}`) || clientId === DOCTOR_CLIENT_ID)
+      throw outdated()
     return respond(decoded)
   }
 

@@ -2,7 +2,8 @@ import type { MetadataRequest } from '../../protocol/api/03-metadata.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { rightTo, topicAccess } from './authorize.ts'
+import { ANONYMOUS } from '../security/principal.ts'
+import { rightTo } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
 import { addressFor, askOther, outdated } from './referral.ts'
 import type { Services } from './services.ts'
@@ -15,9 +16,9 @@ export async function referredMetadata(
   creatable: readonly string[],
   context: RequestContext,
 ) {
-  // The other broker would create a topic with this node's rights and quotas.
-  const allowAutoTopicCreation =
-    creatable.length > 0 && context.usage === undefined && creatable.every(topicAccess(services, context).mayCreate)
+  // The other broker would create a topic with this node's rights and quotas, and the client's may have been revoked.
+  const isOpen = services.authorizer === undefined && context.connection.principal.name === ANONYMOUS.name
+  const allowAutoTopicCreation = creatable.length > 0 && context.usage === undefined && isOpen
   const answer = await askOther(services, API_KEY.METADATA, { topics: wanted, allowAutoTopicCreation }, ({ topics }) =>
     topics.map(({ errorCode }) => errorCode),
   )

@@ -57,7 +57,11 @@ t.test("a replaced broker passes on the answers of another, with the addresses o
 })
 
 t.test("the client's rights apply to what a replaced broker passes on", async (t) => {
-  const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' }
+  const config = {
+    'authorizer.class.name': STANDARD_AUTHORIZER,
+    'allow.everyone.if.no.acl.found': 'true',
+    'auto.create.topics.enable': 'true',
+  }
   const c = await replaced(t, { config, topics: { t: { replicas: [[1, 2, 3]] }, secret: {} } }, async (c) => {
     const allowed = aclOf(onTopic('DESCRIBE', 'secret'))
     const creations = [allowed, { ...allowed, host: 'client', permissionType: ACL_CODES.PERMISSION.DENY }]
@@ -71,6 +75,20 @@ t.test("the client's rights apply to what a replaced broker passes on", async (t
   t.match(await ask([{ name: 'secret' }]), [
     { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: { length: 0 } },
   ])
+  const { topics } = await c.ask(1, API_KEY.METADATA, { topics: [{ name: 'new' }], allowAutoTopicCreation: true })
+  t.equal(topics[0]!.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'its ACLs may be outdated, so it creates nothing')
+})
+
+t.test('a replaced broker passes no health check', async (t) => {
+  const c = await replaced(t)
+  const ask = (client: string) =>
+    c.outcome(
+      c.workload
+        .client(client)
+        .request({ host: 'n1', port: CLIENT_PORT }, API_KEY.METADATA, { topics: [] }, { timeoutMs: 5000 }),
+    )
+  await t.resolves(ask('shop'))
+  await t.rejects(ask('odradek-doctor'), { code: 'ECLOSED' })
 })
 
 t.test('a replaced broker closes its port while no other broker answers', async (t) => {
