@@ -35,6 +35,9 @@ const nodes = await Nodes.start({
 const client = new ClusterClient(nodes)
 try {
   process.stdout.write(`${JSON.stringify(await measure({ nodes, client, seconds }))}\n`)
+} catch (error) {
+  for (const { id, log } of nodes.all) process.stderr.write(`node ${id}:\n${log.slice(-2000)}\n`)
+  throw error
 } finally {
   await client.close()
   await Promise.all(nodes.all.filter(({ isRunning }) => isRunning).map((node) => node.kill()))
