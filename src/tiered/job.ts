@@ -20,6 +20,10 @@ export class Job {
     this.#fields = fields
   }
 
+  get isRunning(): boolean {
+    return this.#running !== undefined
+  }
+
   /** Returns the run that is under way, or begins one. It never rejects. */
   run(work: () => Promise<void>): Promise<void> {
     this.#running ??= this.#run(work)

@@ -103,18 +103,21 @@ export class TieredReplica {
     }
   }
 
-  async runRound(): Promise<void> {
+  /** @param joins whether to wait for work that is under way. Periodic rounds would pile up behind a slow store. */
+  async runRound(joins = true): Promise<void> {
     const jobs = this.#jobs
+    const isDue = (job: Job) => joins || !job.isRunning
+    if (!isDue(jobs.expire)) return
     await jobs.expire.run(() => this.#expire())
     if (jobs.expire.problem !== undefined) return
     if (isRehearsal(this.#context.cluster.image())) return this.#rehearse()
-    const offloading = () => jobs.offload.run(() => this.#offload())
+    const offloading = () => (isDue(jobs.offload) ? jobs.offload.run(() => this.#offload()) : undefined)
     if (!this.#partition.isLeader) return offloading()
     if (this.#partition.awaitsStore) return
     await Promise.all([
       offloading(),
-      jobs.copy.run(() => this.#copy()).then(offloading),
-      jobs.delete.run(() => inQueue(this.#limits.deletions, () => this.#delete())),
+      isDue(jobs.copy) && jobs.copy.run(() => this.#copy()).then(offloading),
+      isDue(jobs.delete) && jobs.delete.run(() => inQueue(this.#limits.deletions, () => this.#delete())),
     ])
   }
 

@@ -77,7 +77,7 @@ export class Tiering implements RemoteLogs {
 
   start(): void {
     this.#tasks.after(0, () => void this.runRound())
-    this.#tasks.every(this.#context.config['remote.log.manager.task.interval.ms'], () => void this.runRound())
+    this.#tasks.every(this.#context.config['remote.log.manager.task.interval.ms'], () => void this.runRound(false))
     this.#tasks.every(IDLE_CHECK_MS, () => this.#reader.dropIdle())
   }
 
@@ -135,8 +135,8 @@ export class Tiering implements RemoteLogs {
     this.#tasks.after(0, () => void Promise.all([this.#claim(), this.#clearDeletedTopics()]))
   }
 
-  /** Expires, uploads and deletes what is due, and joins such work that is under way. It never rejects. */
-  async runRound(): Promise<void> {
+  /** Expires, uploads and deletes what is due, and by default joins such work that is under way. It never rejects. */
+  async runRound(joins = true): Promise<void> {
     const { replicas, cluster } = this.#context
     const isConcerned = (partition: Partition) =>
       partition.log.isTiered ||
@@ -149,7 +149,7 @@ export class Tiering implements RemoteLogs {
     await Promise.all([
       this.#claim(),
       this.#clearDeletedTopics(),
-      ...concerned.map((partition) => this.#replicaOf(partition).runRound()),
+      ...concerned.map((partition) => this.#replicaOf(partition).runRound(joins)),
     ])
   }
 

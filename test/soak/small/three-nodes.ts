@@ -128,9 +128,14 @@ class Clients {
       ...['--bootstrap-server', this.#bootstrap, '--command-config', this.#files.properties],
       ...['--topic', 'java', '--throughput', '500', '--repeating-keys', '1000'],
     ])
-    const readOld = () => this.#kcat(['-C', '-t', 'bulk', '-o', 'beginning', '-e', '-q', '-f', '']).exited
+    const readers: Program[] = []
+    const readOld = () => {
+      readers.push(this.#kcat(['-C', '-t', 'bulk', '-o', 'beginning', '-e', '-q', '-f', '']))
+      return readers.at(-1)!.exited
+    }
     const ended = faults.finally(() => {
       isOver = true
+      for (const reader of readers) reader.signal('SIGKILL')
     })
     await Promise.all([ended, repeat(() => this.#writeRound()), repeat(readOld), repeat(readOld)])
     await java.kill()
