@@ -58,3 +58,12 @@ t.test('a rate forgives only the bytes of the time that has passed', async (t) =
   nowMs += 300
   t.same([rate.delayMs(), rate.delayMs()], [500, 500])
 })
+
+t.test('a periodic round does not wait for an upload that is under way', async (t) => {
+  const topic = await tiered(t, { topic: KEPT })
+  await beginSlowUpload(topic)
+  await topic.cluster.outcome(topic.tiering.runRound(false))
+  t.same(topic.keys('.rsm-manifest'), [])
+  await topic.cluster.outcome(topic.tiering.runRound())
+  t.not(topic.keys('.rsm-manifest').length, 0, 'any other round joins it')
+})
