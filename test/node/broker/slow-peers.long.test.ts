@@ -160,23 +160,32 @@ t.test('a follower still replicates records when the network latency to the lead
   t.equal(c.bytes(3), c.bytes(1))
 })
 
-t.test('a follower is served when clients have used up max.connections', async (t) => {
-  const config = {
-    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
-    'max.connections': '10',
-  }
-  const nodeConfig = (id: number) =>
-    id > 3 ? {} : { listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`, 'inter.broker.listener.name': 'INSIDE' }
-  const c = await scenario(t, { controllers: 1, config, nodeConfig })
-  await c.stop(3)
-  const crowd = c.world.network.host('crowd')
-  for (let count = 0; count < 20; count++)
-    await c.outcome(crowd.connect({ host: 'n1', port: 9092 }, { timeoutMs: 1000 }))
-  t.equal(c.components(1).broker!.server.connections.size, 10)
-  await c.boot(3)
-  await c.allInSync()
-  t.same(c.partition().isr.toSorted(), [1, 2, 3])
-})
+for (const hasGuests of [false, true])
+  t.test(
+    `a follower is served when clients have used up max.connections, ${hasGuests ? 'with' : 'without'} guests`,
+    async (t) => {
+      const config = {
+        'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
+        'max.connections': '10',
+        'odradek.refer.clients.enable': `${hasGuests}`,
+      }
+      const nodeConfig = (id: number) =>
+        id > 3
+          ? {}
+          : { listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`, 'inter.broker.listener.name': 'INSIDE' }
+      const c = await scenario(t, { controllers: 1, config, nodeConfig })
+      await c.stop(3)
+      const { connections } = c.components(1).broker!.server
+      const before = connections.size
+      const crowd = c.world.network.host('crowd')
+      for (let count = 0; count < 20; count++)
+        await c.outcome(crowd.connect({ host: 'n1', port: 9092 }, { timeoutMs: 1000 }))
+      t.equal(connections.size, hasGuests ? before + 20 : 10)
+      await c.boot(3)
+      await c.allInSync()
+      t.same(c.partition().isr.toSorted(), [1, 2, 3])
+    },
+  )
 
 t.test('a forwarded CreateTopics awaits the response of a replaced controller, but not for long', async (t) => {
   const c = await scenario(t, { topics: {} })
