@@ -127,6 +127,7 @@ t.test(
       'cordoned.log.dirs': two!,
       'metadata.log.dir': metadata!,
       'broker.rack': 'east',
+      'odradek.memory.max.bytes': '3000000000',
     }
     const { nodeId, flags } = machineNodes({ file }, 3).others[1]!
     t.equal(nodeId, 2001)
@@ -139,6 +140,7 @@ t.test(
       'cordoned.log.dirs': join(two!, 'node-2001'),
       'metadata.log.dir': join(metadata!, 'node-2001'),
       'broker.rack': 'east',
+      'odradek.memory.max.bytes': '1000000000',
     })
   },
 )

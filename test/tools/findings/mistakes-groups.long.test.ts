@@ -147,7 +147,7 @@ t.test('a group that keeps failing at a record is reported as stuck, until it ge
     message: 'there is no option ignored; the options are ignore',
   })
   await t.rejects(broker.findings({ ignore: ['stuck'] } as never), {
-    message: /no kind of finding stuck: .*group-stuck/,
+    message: /no kind of finding stuck; the kinds are .*group-stuck/,
   })
   await t.rejects(broker.findings({ ignore: 'group-stuck' } as never), { message: /must be a list/ })
   isMended = true
