@@ -3,7 +3,7 @@
 #   run.sh [PART OF A NAME ...]   the scenarios, against a cluster of three nodes
 #   run.sh apache                 topics, records, groups and transactions of Apache Kafka; needs a JDK and Maven
 #   run.sh screenshots FOLDER     saves each page in both themes and at the width of a phone
-#   run.sh picture                saves the README's picture, docs/flow.png
+#   run.sh picture                saves the README's picture, docs/flow.png; then shrink it for the package with pngquant
 set -euo pipefail
 [ "${1:-}" = screenshots ] && mkdir -p "$2" && folder=$(cd "$2" && pwd)
 cd "$(dirname "$0")"
