@@ -1,8 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 
-const FIXTURES = resolve('test/fixtures/released')
+// This file runs from dist/test/released, also for suites that have another working directory.
+const FIXTURES = fileURLToPath(new URL('../../../test/fixtures/released', import.meta.url))
 
 /**
  * Maps the commit of each Odradek release to a folder of fixtures saved from that release: its command-line flags and

@@ -1,6 +1,7 @@
 // The cases that need an operator, who types the commands of docs/recovery.md.
 
-import { connect, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import { QUORUM_REMEDY } from '../../../../src/node/cluster-events.ts'
 import type { SoakNode } from '../../nodes.ts'
@@ -57,18 +58,17 @@ async function twoEmptyDisks(cluster: DamagedCluster): Promise<void> {
   for (const node of lost) await cluster.replaceDisk(node)
   cluster.launch(lost)
   await checkNoElection(cluster, cluster.voters.slice(1))
-  await cluster.checks.run('a node without a quorum logs that it is not ready for clients', async () => {
-    const node = cluster.nodes.node(2)
-    const sockets: Socket[] = []
+  await cluster.checks.run('a node without a quorum refuses clients, so that they try another', async () => {
     const knock = async () => {
-      for (let n = 0; n < 10; n++) sockets.push(connect(node.address).on('error', () => {}))
-      return node.log
+      const socket = connect(cluster.nodes.node(2).address)
+      const outcome = await once(socket, 'connect').then(
+        () => 'connected',
+        (error: NodeJS.ErrnoException) => error.code,
+      )
+      socket.destroy()
+      return outcome
     }
-    try {
-      await until(WITHIN_MS, 'it did not', knock, (log) => log.includes('this node is not ready yet'))
-    } finally {
-      for (const socket of sockets) socket.destroy()
-    }
+    await until(WITHIN_MS, 'it did not', knock, (outcome) => outcome === 'ECONNREFUSED')
   })
   await checkFinding(cluster, 'voter-abstains')
   cluster.checks.check('the survivor keeps running', cluster.voters[0].isRunning)
