@@ -12,7 +12,7 @@
 import { ListTransactionsRequest, ListTransactionsResponse } from '../../protocol/api/66-list-transactions.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { compilePattern } from '../base/patterns/pattern.ts'
-import { Slices } from '../base/slices.ts'
+import { Slices } from '../base/scheduling/slices.ts'
 import type { TransactionStateName } from '../coordinator/transaction/ports.ts'
 import { rightTo } from './authorize.ts'
 import { handlerFor, type RequestContext } from './handler.ts'

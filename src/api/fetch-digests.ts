@@ -1,6 +1,6 @@
 import type { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { TaskQueue } from '../base/task-queue.ts'
+import { TaskQueue } from '../base/scheduling/task-queue.ts'
 import { mayOnCluster } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'

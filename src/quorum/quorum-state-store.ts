@@ -6,7 +6,7 @@ import { type Disk, DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import { readLimited } from '../base/read-limited.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
-import { TaskQueue } from '../base/task-queue.ts'
+import { TaskQueue } from '../base/scheduling/task-queue.ts'
 import type { ElectionState } from '../raft/types.ts'
 
 const FILE = 'quorum-state'

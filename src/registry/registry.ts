@@ -1,5 +1,6 @@
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
+import { TimeSlicer } from '../base/scheduling/time-slicer.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
@@ -13,7 +14,6 @@ import { restTable } from './rest/table.ts'
 import { type EarlierSchema, requestOf, type StartSchema } from './schema-files.ts'
 import type { RegistryState, Version } from './state.ts'
 import { Store } from './store.ts'
-import { TimeSlicer } from './time-slicer.ts'
 
 export interface RegistryOptions {
   readonly system: Pick<System, 'clock' | 'timers'>

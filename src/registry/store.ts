@@ -1,7 +1,7 @@
 import { BatchView } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
-import { OrderedTasks } from '../base/ordered-tasks.ts'
 import type { System } from '../base/ports.ts'
+import { OrderedTasks } from '../base/scheduling/ordered-tasks.ts'
 import { pause } from '../base/time.ts'
 import { CODE, RegistryError } from './errors.ts'
 import { SCHEMAS_TOPIC } from './ports.ts'

@@ -1,9 +1,9 @@
 import { type BatchView, batches } from '../../protocol/records/batch.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import type { Logger } from '../base/logger.ts'
+import type { TimeSlicer } from '../base/scheduling/time-slicer.ts'
 import { SCHEMAS_TOPIC, type SchemasTopic } from './ports.ts'
 import { RegistryState, type StateOptions } from './state.ts'
-import type { TimeSlicer } from './time-slicer.ts'
 import { replay } from './topic-records.ts'
 
 export interface TopicCopyOptions extends StateOptions {

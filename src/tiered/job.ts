@@ -1,5 +1,5 @@
 import type { LogFields } from '../base/logger.ts'
-import type { TaskQueue } from '../base/task-queue.ts'
+import type { TaskQueue } from '../base/scheduling/task-queue.ts'
 import { SegmentChanged } from '../log/operations/scrub/segment-scrub.ts'
 import type { TieringContext } from './context.ts'
 import { isFailure } from './failures.ts'

@@ -1,7 +1,7 @@
 import type { Offsets } from '../../protocol/offsets.ts'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import { assert } from '../base/assert.ts'
-import type { TaskQueue } from '../base/task-queue.ts'
+import type { TaskQueue } from '../base/scheduling/task-queue.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../log/segment/segment.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { BatchView } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
+import { TimeSlicer } from '../../src/base/scheduling/time-slicer.ts'
 import type { Timers } from '../../src/base/time.ts'
 import { schemaThread } from '../../src/node/registry/schema-thread.ts'
 import { deleteSubject } from '../../src/registry/deletion.ts'
@@ -10,7 +11,6 @@ import type { Position, SchemasTopic } from '../../src/registry/ports.ts'
 import { register } from '../../src/registry/registration.ts'
 import { setConfig } from '../../src/registry/settings.ts'
 import { Store } from '../../src/registry/store.ts'
-import { TimeSlicer } from '../../src/registry/time-slicer.ts'
 import { until } from '../until.ts'
 
 class MemoryTopic implements SchemasTopic {

@@ -1,7 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { EncodedArray } from '../../../protocol/schema/encoded-array.ts'
-import { Slices } from '../../base/slices.ts'
+import { Slices } from '../../base/scheduling/slices.ts'
 import { processMemory } from '../../base/system/memory.ts'
 import { asWorkOf } from '../../quota/request-usage.ts'
 import { distinct } from '../distinct.ts'

@@ -1,5 +1,5 @@
 import { BROKER_LIMITS } from '../../../protocol/request-limits.ts'
-import { Slices } from '../../base/slices.ts'
+import { Slices } from '../../base/scheduling/slices.ts'
 import { asWorkOf } from '../../quota/request-usage.ts'
 import { CloseConnection, type ListenerKind } from '../handler.ts'
 import { isOfNode } from '../of-cluster.ts'

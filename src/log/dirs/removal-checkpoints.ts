@@ -1,4 +1,4 @@
-import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import type { Timers } from '../../base/time.ts'
 import type { Checkpoints } from './checkpoints.ts'
 

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { DiskError, isBusy } from '../../base/disk.ts'
-import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import { pause } from '../../base/time.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import { type DiskWork, removeTree } from '../files/disk-work.ts'

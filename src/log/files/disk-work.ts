@@ -2,7 +2,7 @@
 // runs it in slices, and a start or a command runs it at once (ADR 2).
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { TaskQueue } from '../../base/task-queue.ts'
+import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import { bufferFor, type FilesReading } from './disk-reader.ts'

@@ -1,8 +1,8 @@
 import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import type { System } from '../../base/ports.ts'
+import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import { SLOW_DISK_MS } from '../../controller/step-back/diagnosis.ts'
 import type { Volume } from '../../log/shared/space/volume.ts'
 

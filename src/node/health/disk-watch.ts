@@ -1,5 +1,5 @@
 import type { DiskEvidence } from '../../../protocol/observations.ts'
-import { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import { setUrgent } from '../../base/system/spare-thread.ts'
 import type { Volume } from '../../log/shared/space/volume.ts'
 import type { NodeResources } from '../node-resources.ts'

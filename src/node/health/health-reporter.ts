@@ -1,7 +1,7 @@
 import type { BrokerHealth, SteppedBack } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { stepBackCause } from '../../../protocol/observations.ts'
 import type { Logger } from '../../base/logger.ts'
-import { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { brokerAddress } from '../broker/broker-client.ts'
 import type { ClientReferral } from '../broker/client-referral.ts'

@@ -1,6 +1,6 @@
 import { type EventLoopUtilization, performance } from 'node:perf_hooks'
 import { gauge, type Metric } from '../../base/metrics.ts'
-import { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import type { Timers } from '../../base/time.ts'
 
 const SAMPLE_MS = 5000

@@ -1,6 +1,6 @@
 import { silentLogger } from '../../base/logger.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
-import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { systemTimers } from '../../base/system/time.ts'
 import type { AdminOptions } from './admin-server.ts'

@@ -1,4 +1,4 @@
-import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { Thread } from '../../base/system/thread.ts'
 import type { Job, Outcome } from '../../registry/jobs/jobs.ts'
 import type { JobThread } from '../../registry/ports.ts'

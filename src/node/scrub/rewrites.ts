@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError } from '../../base/disk.ts'
-import { PeriodicTasks } from '../../base/periodic-tasks.ts'
+import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
 import type { Timers } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
 import type { Segment } from '../../log/segment/segment.ts'

@@ -1,5 +1,5 @@
 import type { ScrubEvidence, ScrubFlaw } from '../../../protocol/observations.ts'
-import { Slices } from '../../base/slices.ts'
+import { Slices } from '../../base/scheduling/slices.ts'
 import { isTemporary } from '../../base/system/temporary-directory.ts'
 import type { Timer } from '../../base/time.ts'
 import { partitionDirName, type TopicPartition } from '../../log/file-names.ts'

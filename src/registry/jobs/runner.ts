@@ -1,9 +1,9 @@
+import type { TimeSlicer } from '../../base/scheduling/time-slicer.ts'
 import { CODE, invalidSchema, RegistryError } from '../errors.ts'
 import { type SchemaTexts, sizeOf, textsOf } from '../formats/parse.ts'
 import { SchemaError, type SchemaSource, SchemaTooLargeError } from '../formats/schema.ts'
 import type { JobThread } from '../ports.ts'
 import type { RegistryState } from '../state.ts'
-import type { TimeSlicer } from '../time-slicer.ts'
 import { type Job, type JobInput, type JobName, type JobResult, outcomeOf } from './jobs.ts'
 
 /**

@@ -1,4 +1,5 @@
 import type { Logger } from '../../base/logger.ts'
+import type { TimeSlicer } from '../../base/scheduling/time-slicer.ts'
 import { fitCache } from '../../base/system/memory.ts'
 import { BodyTooLarge } from '../../http/body.ts'
 import { allOf, basicLogin, localHost, sameOrigin } from '../../http/guards.ts'
@@ -9,7 +10,6 @@ import { CODE, RegistryError } from '../errors.ts'
 import type { JobRunner } from '../jobs/runner.ts'
 import { SizedCache } from '../memory.ts'
 import type { Store } from '../store.ts'
-import type { TimeSlicer } from '../time-slicer.ts'
 import { type Call, ENDPOINTS, type Endpoint } from './endpoints.ts'
 
 const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json'

@@ -1,7 +1,7 @@
 // Finds the damaged segments of which a dump has records. No others are read, since a store may have terabytes.
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
-import { TaskQueue } from '../../base/task-queue.ts'
+import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import type { TieringContext } from '../context.ts'
 import { inQueue } from '../job.ts'
 import { Catalog, type RemoteSegment } from '../metadata/catalog.ts'

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
-import { TaskQueue } from '../../base/task-queue.ts'
+import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { TieringContext } from '../context.ts'
 import { isFailure, refusal, unavailable } from '../failures.ts'

@@ -1,6 +1,6 @@
 // Finds what the store has of a partition. It reads the manifests, and records only of segments that lack one.
 import type { Offsets } from '../../../protocol/offsets.ts'
-import type { TaskQueue } from '../../base/task-queue.ts'
+import type { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import type { TieringContext } from '../context.ts'
 import { isLoss, unlessLost } from '../failures.ts'
 import { inQueue } from '../job.ts'

@@ -1,6 +1,6 @@
 // Decides which topics come back. A claim may be older than the segments, as in a slow copy of the store, or be lost.
 import { groupBy } from '../../base/group-by.ts'
-import { TaskQueue } from '../../base/task-queue.ts'
+import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import { count, listed } from '../../base/words.ts'
 import type { TieringContext } from '../context.ts'
 import { USUAL_REPLICAS } from '../metadata/topic-settings.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import { Slices } from '../../../src/base/slices.ts'
+import { Slices } from '../../../src/base/scheduling/slices.ts'
 import { pause } from '../../../src/base/time.ts'
 import { takeMark } from '../../../src/log/changes.ts'
 import type { Log } from '../../../src/log/log.ts'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PeriodicTasks } from '../../../src/base/periodic-tasks.ts'
+import { PeriodicTasks } from '../../../src/base/scheduling/periodic-tasks.ts'
 import type { Checkpoints } from '../../../src/log/dirs/checkpoints.ts'
 import { RemovalCheckpoints } from '../../../src/log/dirs/removal-checkpoints.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'

@@ -1,8 +1,8 @@
 import t from 'tap'
+import type { TimeSlicer } from '../../../src/base/scheduling/time-slicer.ts'
 import { schemaThread } from '../../../src/node/registry/schema-thread.ts'
 import type { SchemaTexts } from '../../../src/registry/formats/parse.ts'
 import { JobRunner } from '../../../src/registry/jobs/runner.ts'
-import type { TimeSlicer } from '../../../src/registry/time-slicer.ts'
 import { record } from '../setup.ts'
 
 const texts = (type: SchemaTexts['type'], text: string): SchemaTexts => ({ type, text, dependencies: [] })

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { TaskQueue } from '../../../src/base/task-queue.ts'
+import { TaskQueue } from '../../../src/base/scheduling/task-queue.ts'
 import { digestOf } from '../../../src/log/operations/scrub/digest.ts'
 import type { PartitionAnswer } from '../../../src/replica/ports.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'

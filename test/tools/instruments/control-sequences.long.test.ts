@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
-import { OrderedTasks } from '../../../src/base/ordered-tasks.ts'
+import { OrderedTasks } from '../../../src/base/scheduling/ordered-tasks.ts'
 import { type RunningCluster, startBroker, startCluster } from '../../../src/index.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { calmKafkajs } from '../../journal/truth/consumers.ts'

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { ShareKey, StateResult } from '../../../../protocol/share/state.ts'
-import { OrderedTasks } from '../../../base/ordered-tasks.ts'
+import { OrderedTasks } from '../../../base/scheduling/ordered-tasks.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
 import { append } from '../consumer/assignors/assignor.ts'
 import { fromList, type Partitions } from '../modern/partitions.ts'

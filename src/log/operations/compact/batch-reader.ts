@@ -1,7 +1,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { Steps } from '../../../../protocol/steps.ts'
+import type { Slices } from '../../../base/scheduling/slices.ts'
 import { hold, release } from '../../../base/slabs.ts'
-import type { Slices } from '../../../base/slices.ts'
 import { headerAt, type Reading } from '../../files/disk-reader.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'

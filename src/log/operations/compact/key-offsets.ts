@@ -1,4 +1,4 @@
-import type { Slices } from '../../../base/slices.ts'
+import type { Slices } from '../../../base/scheduling/slices.ts'
 import { freeBuffer } from '../../../base/system/free-buffer.ts'
 import { KeyHash } from './key-hash.ts'
 

@@ -1,6 +1,6 @@
 import { gauge, type Metric } from '../../../base/metrics.ts'
 import type { System } from '../../../base/ports.ts'
-import { Slices } from '../../../base/slices.ts'
+import { Slices } from '../../../base/scheduling/slices.ts'
 import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import { formatHostPort } from '../../../net/listener.ts'
 import type { NodeComponents } from '../../node-components.ts'

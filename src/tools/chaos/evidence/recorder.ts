@@ -1,5 +1,5 @@
 import { API_KEY } from '../../../../protocol/api/index.ts'
-import { OrderedTasks } from '../../../base/ordered-tasks.ts'
+import { OrderedTasks } from '../../../base/scheduling/ordered-tasks.ts'
 import type { Timer } from '../../../base/time.ts'
 import type { AppendListener } from '../../../replica/types.ts'
 import type { ChaosTimeline } from '../../instruments/chaos-timeline.ts'

@@ -1,5 +1,5 @@
 import type { System } from '../../../base/ports.ts'
-import { Slices } from '../../../base/slices.ts'
+import { Slices } from '../../../base/scheduling/slices.ts'
 
 /** The number of records or headers that a loop processes before it calls `rest` to let the event loop run. */
 export const RECORDS_PER_STEP = 256

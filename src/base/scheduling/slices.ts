@@ -1,6 +1,6 @@
-import type { ClientConnection } from './request.ts'
-import type { Clock, Timers } from './time.ts'
-import { endOfTurn, pause } from './time.ts'
+import type { ClientConnection } from '../request.ts'
+import type { Clock, Timers } from '../time.ts'
+import { endOfTurn, pause } from '../time.ts'
 
 const DEFAULT_SLICE_MS = 2
 /**

@@ -1,4 +1,4 @@
-import type { Timer, Timers } from './time.ts'
+import type { Timer, Timers } from '../time.ts'
 
 /**
  * Runs tasks after a delay, either once or periodically. `stop` cancels all future runs, but does not interrupt a task

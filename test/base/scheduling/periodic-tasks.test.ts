@@ -1,6 +1,6 @@
 import t from 'tap'
-import { PeriodicTasks } from '../../src/base/periodic-tasks.ts'
-import { ManualTime } from '../../src/testing/manual-time.ts'
+import { PeriodicTasks } from '../../../src/base/scheduling/periodic-tasks.ts'
+import { ManualTime } from '../../../src/testing/manual-time.ts'
 
 t.test('a task runs once per interval, and never if the interval is not positive', async (t) => {
   const time = new ManualTime()

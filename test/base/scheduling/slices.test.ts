@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Slices } from '../../src/base/slices.ts'
+import { Slices } from '../../../src/base/scheduling/slices.ts'
 
 /** Simulates a clock and an event loop. Each turn of the event loop takes the next duration in `turnsMs`. */
 function slicesWith(turnsMs: readonly number[]) {

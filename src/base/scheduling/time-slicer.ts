@@ -1,5 +1,5 @@
-import type { System } from '../base/ports.ts'
-import { pause } from '../base/time.ts'
+import type { System } from '../ports.ts'
+import { pause } from '../time.ts'
 
 const SLICE_MS = 2
 const LONGEST_PAUSE_MS = 50
