@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 /** The list in not-passing.txt, whose first lines describe its format. */
 final class NotPassing {
     static final String NOT_RUN = "not run";
-    static final List<String> REASONS = List.of("internals", "words", "deliberate", "apache too", NOT_RUN);
+    static final List<String> REASONS = List.of("internals", "words", "deliberate", "not built", "apache too", NOT_RUN);
 
     private record Entry(String reason, String pattern, Predicate<String> names, String failure) {
         boolean covers(String name) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +106,8 @@ public final class Suite {
             }
             batch.add(test);
         }
+        // The longest come first, so that no job is idle at the end.
+        batches.sort(Comparator.comparing(one -> -one.size()));
         return batches;
     }
 

@@ -1,17 +1,11 @@
-import java.io.File;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.jar.JarEntry;
-import java.util.jar.JarFile;
 import java.util.regex.Pattern;
 import javassist.ClassPool;
 import javassist.CtClass;
@@ -20,9 +14,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 
 /** A test of Apache Kafka. It has one case for each set of parameters or cluster configuration. */
-record TestMethod(Class<?> type, Method method) {
-    private static final Pattern JARS = Pattern.compile("kafka(_2\\.13|-server|-tools)-[\\d.]+-test\\.jar");
-
+record TestMethod(KafkaModule module, Class<?> type, Method method) {
     String className() {
         return shortName(type.getName());
     }
@@ -31,17 +23,19 @@ record TestMethod(Class<?> type, Method method) {
         return className() + "#" + method.getName();
     }
 
-    /** Returns the tests that use a cluster and match `CLASS` or `CLASS#METHOD`, those of large classes first. */
+    /** Returns the tests that use a cluster and match `MODULE`, `CLASS` or `CLASS#METHOD`. */
     static List<TestMethod> find(String selector) throws Exception {
         String[] parts = selector.split("#");
         Predicate<String> classes = glob(parts[0]);
         Predicate<String> methods = glob(parts.length > 1 ? parts[1] : "*");
-        List<List<TestMethod>> found = new ArrayList<>();
-        for (String name : testClasses()) {
-            if (classes.test(name) || classes.test(shortName(name))) found.add(withCluster(name));
+        List<TestMethod> found = new ArrayList<>();
+        for (KafkaModule module : KafkaModule.values()) {
+            for (String name : module.testClasses()) {
+                boolean matches = parts[0].equals(module.toString()) || classes.test(name) || classes.test(shortName(name));
+                if (matches) found.addAll(withCluster(module, name));
+            }
         }
-        found.sort(Comparator.comparing(tests -> -tests.size()));
-        return found.stream().flatMap(List::stream).filter(test -> methods.test(test.method.getName())).toList();
+        return found.stream().filter(test -> methods.test(test.method.getName())).toList();
     }
 
     /** In a pattern, `*` stands for any text. */
@@ -53,20 +47,7 @@ record TestMethod(Class<?> type, Method method) {
         return className.substring(className.lastIndexOf('.') + 1);
     }
 
-    private static List<String> testClasses() throws IOException {
-        List<String> names = new ArrayList<>();
-        for (File file : Suite.FOLDER.resolve("target/jars").toFile().listFiles()) {
-            if (!JARS.matcher(file.getName()).matches()) continue;
-            try (JarFile jar = new JarFile(file)) {
-                jar.stream().map(JarEntry::getName).filter(name -> name.endsWith("Test.class"))
-                    .forEach(name -> names.add(name.replace(".class", "").replace('/', '.')));
-            }
-        }
-        Collections.sort(names);
-        return names;
-    }
-
-    private static List<TestMethod> withCluster(String className) throws Exception {
+    private static List<TestMethod> withCluster(KafkaModule module, String className) throws Exception {
         // Unit tests need further jars, so a class is loaded only if it refers to a harness.
         Set<String> used = new LinkedHashSet<>();
         for (CtClass type = ClassPool.getDefault().get(className); type != null; type = type.getSuperclass()) {
@@ -79,6 +60,6 @@ record TestMethod(Class<?> type, Method method) {
         return AnnotationSupport.findAnnotatedMethods(type, Testable.class, HierarchyTraversalMode.TOP_DOWN).stream()
             .filter(method -> startsNodes || Arrays.stream(method.getAnnotations())
                 .anyMatch(annotation -> annotation.annotationType().getSimpleName().startsWith("Cluster")))
-            .map(method -> new TestMethod(type, method)).toList();
+            .map(method -> new TestMethod(module, type, method)).toList();
     }
 }

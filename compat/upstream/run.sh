@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs the tests of Apache Kafka 4.4.0's modules core, server and tools against Odradek. README.md explains how.
 #   compat/upstream/run.sh                              all tests that start a node
+#   compat/upstream/run.sh server tools                 those of these modules
 #   compat/upstream/run.sh FetchRequestTest 'Ssl*'      these classes; CLASS#METHOD is one test
 #   compat/upstream/run.sh --resume [CLASS...]          only what has no stored result, or an unexpected one
 #   compat/upstream/run.sh --apache CLASS...            on Apache Kafka, where every case must pass
