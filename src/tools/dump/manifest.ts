@@ -1,5 +1,5 @@
 // A dump is a directory that holds an export of topics, consumer groups and schemas, which a broker can import (load).
-// The dump's manifest lists its topics, segment files, groups and schemas. docs/dump.md describes the format. Users
+// The dump's manifest lists its topics, segment files, groups and schemas. ADR 38 describes the format. Users
 // keep their dumps, so every release must be able to load the formats of all earlier releases.
 import { sep } from 'node:path'
 import { crc32c } from '../../../protocol/checksum.ts'
