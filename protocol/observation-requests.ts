@@ -1,6 +1,6 @@
 // Kafka has no API for diagnostics or for the commands of a scrub, so tools ask with DescribeConfigs for a special broker
 // config key. Odradek responds with JSON, split across the values of several config entries. Apache Kafka responds with
-// no entries. docs/protocol-extensions.md lists the requests.
+// no entries. docs/adr/0039-protocol-extensions.md lists the requests.
 
 import type { JournalPage } from './journal.ts'
 import type {

@@ -82,8 +82,10 @@ t.test(
   },
 )
 
-t.test('docs/limits.md documents every limit on requests', async (t) => {
-  const page = readFileSync('docs/limits.md', 'utf8')
+t.test('docs/limits.md and ADR 13 document every limit on requests', async (t) => {
+  const page = ['docs/limits.md', 'docs/adr/0013-limits-for-the-cost-of-a-request.md']
+    .map((file) => readFileSync(file, 'utf8'))
+    .join()
   const units = (bytes: number) => (bytes >= 2 ** 30 ? `${bytes / 2 ** 30} GiB` : `${bytes / 2 ** 20} MiB`)
   for (const [name, value] of [...Object.entries(REQUEST_LIMITS), ...Object.entries(BROKER_LIMITS)])
     t.ok(page.includes(` ${name.endsWith('Bytes') ? units(value) : value.toLocaleString('en-US')} `), name)

@@ -98,7 +98,7 @@ t.test('the requests inside DescribeConfigs', async (t) => {
 })
 
 t.test('the page of the protocol extensions has each request with its key and its right', async (t) => {
-  const page = readFileSync('docs/protocol-extensions.md', 'utf8')
+  const page = readFileSync('docs/adr/0039-protocol-extensions.md', 'utf8')
   const listed = [...page.matchAll(/^\| `(\w+)` \| `(\w+)` \|[^|]+\| ([A-Z_]+) \|/gm)]
   t.same(
     listed.map(([, question, key, right]) => [question, `odradek.observations.${key}:`, right]),

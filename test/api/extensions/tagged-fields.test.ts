@@ -23,7 +23,7 @@ t.test('the page of the protocol extensions has each tagged field that Odradek a
       .filter(([, { tag = 0 }]) => tag >= FIRST_OWN_TAG)
       .map(([field, { tag, since }]) => `| ${name} | \`${field}\` | ${tag} | ${since} |`),
   )
-  t.same(readFileSync('docs/protocol-extensions.md', 'utf8').match(/^\| \w+ \| `\w+` \| \d+ \| \d+ \|/gm), own)
+  t.same(readFileSync('docs/adr/0039-protocol-extensions.md', 'utf8').match(/^\| \w+ \| `\w+` \| \d+ \| \d+ \|/gm), own)
 
   const sources = readdirSync('protocol', { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'))
   const declared = sources.flatMap(

@@ -14,7 +14,7 @@ const MIB = 1024 * 1024
 const BATCH_BYTES = 1_000_000
 const BATCHES = 100
 const SMALL_CONTAINER = `data:text/javascript,process.constrainedMemory = () => ${512 * MIB}`
-/** What docs/limits.md allows in that container: responses, TLS's copy of them, and the garbage of both. */
+/** What ADR 37 allows in that container: responses, TLS's copy of them, and the garbage of both. */
 const ALLOWED_MIB = { responses: 2 * 32, connection: 1 / 32 }
 const STALL_MS = 15_000
 
