@@ -42,7 +42,7 @@ import type { Logger } from '../base/logger.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import type { ClientConnection } from '../base/request.ts'
-import { PeriodicTasks } from '../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/image.ts'
 import { record } from '../metadata/record.ts'
 import { alterConfigs, incrementalAlterConfigs } from './alter-configs.ts'
@@ -150,7 +150,7 @@ export class Controller {
   readonly #sessions: BrokerSessions
   readonly #decisions: DecisionLog
   readonly #recovery: UncleanRecovery
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
 
   constructor(options: ControllerOptions) {
     this.#options = options
@@ -165,7 +165,7 @@ export class Controller {
     this.#sessions = new BrokerSessions(options.config['broker.session.timeout.ms'])
     this.#recovery = new UncleanRecovery(options.config, options.logger)
     this.stepBacks = new StepBacks(options.config, options.system.clock, options.logger)
-    this.#tasks = new PeriodicTasks(options.system.timers)
+    this.#tasks = new Scheduler(options.system.timers)
   }
 
   /** The metadata image with all records that this controller has appended, committed or not. */
@@ -188,7 +188,7 @@ export class Controller {
     this.#sessions.activate(this.image, system.clock.monotonicMs(), isOnlyVoter ? nodeId : undefined)
     const records = activationRecords(this.image, bootstrap, config['min.insync.replicas'], transactionOpen)
     await this.#decisions.run(() => ({ records, response: undefined }))
-    this.#startPeriodicTasks()
+    this.#startScheduler()
   }
 
   /** Stops acting as the active controller. Pending and later operations fail with NOT_CONTROLLER. */
@@ -206,7 +206,7 @@ export class Controller {
     if (!(cause instanceof ProtocolError)) this.#options.onFault(cause)
   }
 
-  #startPeriodicTasks(): void {
+  #startScheduler(): void {
     const { config, isOnlyVoter = false } = this.#options
     const elections = (decide: (image: MetadataImage, config: DecisionConfig) => Elections) => async () => {
       let more = false

@@ -1,7 +1,7 @@
+import type { Scheduler } from '../base/scheduling/scheduler.ts'
 import type { MetadataTopic } from './metadata/metadata-topic.ts'
 import type { Ownership } from './owner/ownership.ts'
 import type { TieringPorts } from './ports.ts'
-import type { Waits } from './waits.ts'
 
 export class Counter {
   requests = 0
@@ -25,6 +25,6 @@ export type Counters = Readonly<Record<'copy' | 'fetch' | 'delete' | 'followerSt
 export interface TieringContext extends TieringPorts {
   readonly metadata: MetadataTopic
   readonly ownership: Ownership
-  readonly waits: Waits
+  readonly scheduler: Scheduler
   countersOf(topic: string): Counters
 }

@@ -31,12 +31,12 @@ export class Job {
   }
 
   async #run(work: () => Promise<void>): Promise<void> {
-    const { logger, waits, onFatal } = this.#context
+    const { logger, scheduler, onFatal } = this.#context
     try {
       await Promise.resolve().then(work)
       this.succeeded()
     } catch (error) {
-      if (waits.isClosed || error instanceof SegmentChanged) return
+      if (scheduler.isStopped || error instanceof SegmentChanged) return
       if (!isFailure(error)) return onFatal(error)
       this.problem = error.message
       // Each change of a leader can cause one failure. Lasting ones are logged at growing intervals.

@@ -36,11 +36,11 @@ export class Offload {
 
   /** Returns whether segments have left the disk. */
   async run(): Promise<boolean> {
-    const { metadata, ownership, waits } = this.#context
+    const { metadata, ownership, scheduler } = this.#context
     const partition = this.#partition
     const { log } = partition
     const mark = takeMark()
-    const isUnchanged = () => log.isTiered && !log.isClosed && !partition.log.wasCutSince(mark) && !waits.isClosed
+    const isUnchanged = () => log.isTiered && !log.isClosed && !partition.log.wasCutSince(mark) && !scheduler.isStopped
     await log.logStartSaved
     if (!isUnchanged()) return false
     const wantedEnd = removableEnd(metadata.known(log), log, log.tiering.planOffload(SEGMENTS_AT_A_TIME))

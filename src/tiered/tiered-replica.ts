@@ -1,6 +1,7 @@
 import type { Offsets } from '../../protocol/offsets.ts'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import { assert } from '../base/assert.ts'
+import type { ByteRate } from '../base/scheduling/byte-rate.ts'
 import type { TaskQueue } from '../base/scheduling/task-queue.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../log/segment/segment.ts'
@@ -20,7 +21,6 @@ import { Offload } from './offload.ts'
 import { writeLogStart } from './owner/log-starts.ts'
 import { isRehearsal } from './owner/notes.ts'
 import { followOwner } from './restore/follow-owner.ts'
-import type { ByteRate } from './waits.ts'
 
 /** The store is searched for the late objects of former leaders in one of this many rounds. */
 export const SWEEP_ROUNDS = 20
@@ -133,12 +133,12 @@ export class TieredReplica {
 
   /** Lets a new leader serve once its log is known to reach the end of the store's, or that cannot be learned in time. */
   async admit(): Promise<void> {
-    const { metadata, waits, clock } = this.#context
+    const { metadata, scheduler, clock } = this.#context
     const partition = this.#partition
     const { log, leaderEpoch } = partition
     const isEmpty = log.logStartOffset === log.logEndOffset
     const hasLost = isEmpty || partition.mayExceedLeader
-    const isHeld = () => partition.awaitsStore && partition.leaderEpoch === leaderEpoch && !waits.isClosed
+    const isHeld = () => partition.awaitsStore && partition.leaderEpoch === leaderEpoch && !scheduler.isStopped
     const startedMs = clock.monotonicMs()
     let [isListed, isDone] = [false, false]
     const compare = async () => {
@@ -154,9 +154,9 @@ export class TieredReplica {
       storedBeyond(metadata.known(log), partition) !== undefined ||
       clock.monotonicMs() - startedMs < (hasLost && !isListed ? HOLD_MS.afterLoss : HOLD_MS.usual)
     for (let pauseMs = HOLD_RETRY_MS; isHeld() && mayWait(); pauseMs = Math.min(2 * pauseMs, 1000)) {
-      await waits.atMost(HOLD_MS.usual, this.#jobs.check.run(compare))
+      await scheduler.atMost(HOLD_MS.usual, this.#jobs.check.run(compare))
       if (isDone) break
-      await waits.atMost(pauseMs)
+      await scheduler.pause(pauseMs)
     }
     if (!isHeld()) return
     partition.awaitsStore = false

@@ -2,7 +2,8 @@ import type { TieredPartition } from '../../protocol/observations.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import type { StoreEvidence, StoreTask } from '../../protocol/store-observations.ts'
 import type { Metric } from '../base/metrics.ts'
-import { PeriodicTasks } from '../base/scheduling/periodic-tasks.ts'
+import { ByteRate } from '../base/scheduling/byte-rate.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import { TaskQueue } from '../base/scheduling/task-queue.ts'
 import type { FetchSlice, FoundRecord, Log, ReadOptions } from '../log/log.ts'
 import type { RemoteLogs } from '../log/operations/remote/remote-logs.ts'
@@ -11,7 +12,7 @@ import type { MetadataDelta } from '../metadata/delta.ts'
 import type { Partition } from '../replica/partition.ts'
 import { Counter, type Counters, type TieringContext } from './context.ts'
 import { DeletedTopics } from './deleted-topics.ts'
-import { forClient, isFailure, isLoss } from './failures.ts'
+import { forClient, isFailure, isLoss, unavailable } from './failures.ts'
 import { FollowerStart, type Leadership } from './follower-start.ts'
 import { Job } from './job.ts'
 import { uploadedEnd } from './metadata/lineage.ts'
@@ -27,7 +28,6 @@ import type { RestorePlan } from './restore/plan.ts'
 import { type RestoreOptions, restore } from './restore/restore.ts'
 import { StoreScrub } from './scrub/store-scrub.ts'
 import { type Limits, TieredReplica, type TieredStatus } from './tiered-replica.ts'
-import { ByteRate, Waits } from './waits.ts'
 
 const UPLOADS_AT_A_TIME = 4
 const DELETIONS_AT_A_TIME = 4
@@ -41,7 +41,6 @@ export class Tiering implements RemoteLogs {
   readonly #context: TieringContext
   readonly #reader: RemoteReader
   readonly #limits: Limits
-  readonly #tasks: PeriodicTasks
   readonly #deletedTopics: DeletedTopics
   readonly #clearing: Job
   readonly #claiming: Job
@@ -59,11 +58,10 @@ export class Tiering implements RemoteLogs {
       ...ports,
       metadata,
       ownership: new Ownership(ports, metadata),
-      waits: new Waits(timers),
+      scheduler: new Scheduler(timers, () => unavailable('the broker is stopping')),
       countersOf,
     }
     this.#reader = new RemoteReader(this.#context)
-    this.#tasks = new PeriodicTasks(timers)
     this.#deletedTopics = new DeletedTopics(this.#context)
     this.#clearing = new Job(this.#context, 'cannot remove deleted topics from tiered storage')
     this.#claiming = new Job(this.#context, 'cannot renew the lease on tiered storage')
@@ -76,9 +74,10 @@ export class Tiering implements RemoteLogs {
   }
 
   start(): void {
-    this.#tasks.after(0, () => void this.runRound())
-    this.#tasks.every(this.#context.config['remote.log.manager.task.interval.ms'], () => void this.runRound(false))
-    this.#tasks.every(IDLE_CHECK_MS, () => this.#reader.dropIdle())
+    const { scheduler, config } = this.#context
+    scheduler.after(0, () => void this.runRound())
+    scheduler.every(config['remote.log.manager.task.interval.ms'], () => void this.runRound(false))
+    scheduler.every(IDLE_CHECK_MS, () => this.#reader.dropIdle())
   }
 
   /** Resolves when the leaders on this broker serve, or after a moment. */
@@ -109,7 +108,7 @@ export class Tiering implements RemoteLogs {
   }
 
   async #briefly(work: Promise<unknown>): Promise<void> {
-    await this.#context.waits.atMost(BRIEF_MS, work).catch((error: unknown) => this.#ignoreFailure(error))
+    await this.#context.scheduler.atMost(BRIEF_MS, work).catch((error: unknown) => this.#ignoreFailure(error))
   }
 
   #ignoreFailure(error: unknown): void {
@@ -117,9 +116,8 @@ export class Tiering implements RemoteLogs {
   }
 
   close(): void {
-    const { waits, store, cluster } = this.#context
-    this.#tasks.stop()
-    waits.close()
+    const { scheduler, store, cluster } = this.#context
+    scheduler.stop()
     store.close()
     cluster.close()
   }
@@ -128,11 +126,11 @@ export class Tiering implements RemoteLogs {
   apply({ topics }: MetadataDelta): void {
     const isUnderWay = isRehearsalUnderWay(this.#context.cluster.image())
     // The transactions that a rehearsal has left open end now.
-    if (this.#wasUnderWay && !isUnderWay) this.#tasks.after(0, () => void this.runRound())
+    if (this.#wasUnderWay && !isUnderWay) this.#context.scheduler.after(0, () => void this.runRound())
     this.#wasUnderWay = isUnderWay
     if (topics.deleted.size === 0) return
     for (const topic of topics.deleted.values()) this.#deletedTopics.add(topic)
-    this.#tasks.after(0, () => void Promise.all([this.#claim(), this.#clearDeletedTopics()]))
+    this.#context.scheduler.after(0, () => void Promise.all([this.#claim(), this.#clearDeletedTopics()]))
   }
 
   /** Expires, uploads and deletes what is due, and by default joins such work that is under way. It never rejects. */
@@ -190,9 +188,9 @@ export class Tiering implements RemoteLogs {
   }
 
   compareEnd(log: Log): boolean {
-    const { replicas, waits } = this.#context
-    const admission = waits
-      .atMost(0)
+    const { replicas, scheduler } = this.#context
+    const admission = scheduler
+      .pause(0)
       .then(() => {
         const partition = replicas.partition(log.topic, log.partition)
         return partition && this.#replicaOf(partition).admit()

@@ -1,12 +1,12 @@
 import t from 'tap'
+import { Scheduler } from '../../src/base/scheduling/scheduler.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { ReadSlots } from '../../src/tiered/read/read-slots.ts'
-import { Waits } from '../../src/tiered/waits.ts'
 
 /** Returns slots whose reads take 500 ms. `ask` resolves with the result, if that is there in time. */
 function slowStore() {
   const time = new ManualTime()
-  const slots = new ReadSlots<{ key: string }>(time, new Waits(time))
+  const slots = new ReadSlots<{ key: string }>(time, new Scheduler(time))
   const started: string[] = []
   const read = (key: string) => {
     started.push(key)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
+import { ByteRate } from '../../src/base/scheduling/byte-rate.ts'
 import { MetadataTopic } from '../../src/tiered/metadata/metadata-topic.ts'
-import { ByteRate } from '../../src/tiered/waits.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
 
 const KEPT = { 'local.retention.bytes': '-2' }

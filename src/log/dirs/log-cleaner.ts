@@ -2,7 +2,7 @@ import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
-import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
 import { listed } from '../../base/words.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
@@ -79,7 +79,7 @@ export class LogCleaner {
     options.environment.memory.meter('compactionKeys', () => this.#keysBytes)
   }
 
-  start(tasks: PeriodicTasks): void {
+  start(tasks: Scheduler): void {
     const { config } = this.#options
     const initialDelayMs = config['log.initial.task.delay.ms']
     tasks.everyAsync(config['log.retention.check.interval.ms'], () => this.#removeOldSegments(false), initialDelayMs)

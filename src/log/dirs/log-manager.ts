@@ -5,7 +5,7 @@ import { fileIn } from '../../base/file-in.ts'
 import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
-import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { partitionDirName } from '../file-names.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { Log, LogOptions } from '../log.ts'
@@ -76,7 +76,7 @@ export class LogManager {
   readonly moves: LogMoves
   readonly found: FoundLogs
   readonly #dirFailureListeners: ((dir: string, error: DiskError) => void)[] = []
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   readonly #retired: RetiredLogs
   readonly checkpoints: Checkpoints
   readonly cleaner: LogCleaner
@@ -127,7 +127,7 @@ export class LogManager {
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.strays = new StrayLogs(this.environment.disk, () => this.#dirs.online)
-    this.#tasks = new PeriodicTasks(this.environment.timers)
+    this.#tasks = new Scheduler(this.environment.timers)
     this.#retired = new RetiredLogs({
       environment: this.environment,
       tasks: this.#tasks,

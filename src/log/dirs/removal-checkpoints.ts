@@ -1,4 +1,4 @@
-import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timers } from '../../base/time.ts'
 import type { Checkpoints } from './checkpoints.ts'
 
@@ -16,12 +16,12 @@ const PAUSE_MS = 1000
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints
   readonly #timers: Timers
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   #hasRemovals = false
   #isPlanned = false
   #isPausing = false
 
-  constructor(checkpoints: Checkpoints, timers: Timers, tasks: PeriodicTasks) {
+  constructor(checkpoints: Checkpoints, timers: Timers, tasks: Scheduler) {
     this.#checkpoints = checkpoints
     this.#timers = timers
     this.#tasks = tasks

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { DiskError, isBusy } from '../../base/disk.ts'
-import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { pause } from '../../base/time.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import { type DiskWork, removeTree } from '../files/disk-work.ts'
@@ -21,7 +21,7 @@ export type Retirement = 'delete' | 'moved' | 'stray'
 
 export interface RetiredLogsOptions {
   readonly environment: LogEnvironment
-  readonly tasks: PeriodicTasks
+  readonly tasks: Scheduler
   /** Returns `log.segment.delete.delay.ms`. */
   deleteDelayMs(): number
   onFailure(dir: string, error: DiskError): void

@@ -2,7 +2,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
-import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { PARTITION_METADATA_FILE, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import { TopicIdFile } from '../state/side-files/topic-id-file.ts'
@@ -15,7 +15,7 @@ const NEW_TOPIC_IDS_MS = 100
 
 interface TopicIdRepairOptions {
   readonly logger: Logger
-  readonly tasks: PeriodicTasks
+  readonly tasks: Scheduler
   readonly checkpoints: { writeIfRoom(kind: 'topicId'): Promise<unknown> }
   /** Visits the logs of the directories that are online. */
   forEachLog(visit: (log: Log, dir: LogDir) => void): void

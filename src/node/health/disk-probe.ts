@@ -2,7 +2,7 @@ import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
-import type { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { SLOW_DISK_MS } from '../../controller/step-back/diagnosis.ts'
 import type { Volume } from '../../log/shared/space/volume.ts'
 
@@ -16,7 +16,7 @@ const QUIET_POLLS = 5
 
 export interface DiskProbeOptions {
   readonly system: Pick<System, 'clock' | 'disk'>
-  readonly tasks: PeriodicTasks
+  readonly tasks: Scheduler
   readonly logger: Logger
   /** Samples count for this long, and a sync that takes this long is stuck. */
   readonly windowMs: number

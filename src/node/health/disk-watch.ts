@@ -1,5 +1,5 @@
 import type { DiskEvidence } from '../../../protocol/observations.ts'
-import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { setUrgent } from '../../base/system/spare-thread.ts'
 import type { Volume } from '../../log/shared/space/volume.ts'
 import type { NodeResources } from '../node-resources.ts'
@@ -14,13 +14,13 @@ const PROBES = { interval: 1 / 3, window: 3 }
 /** Watches the free space and the speed of a node's data directories. */
 export class DiskWatch {
   readonly #resources: NodeResources
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   readonly #probes: readonly DiskProbe[]
 
   constructor(resources: NodeResources) {
     const { system, live, logs } = resources
     this.#resources = resources
-    this.#tasks = new PeriodicTasks(system.timers)
+    this.#tasks = new Scheduler(system.timers)
     const windowMs = PROBES.window * live.values['odradek.step.back.delay.ms']
     const options = { system, tasks: this.#tasks, logger: logs.environment.logger, windowMs }
     this.#probes = logs.environment.volumes.all.map((volume) => new DiskProbe(volume, options))

@@ -1,7 +1,7 @@
 import type { BrokerHealth, SteppedBack } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { stepBackCause } from '../../../protocol/observations.ts'
 import type { Logger } from '../../base/logger.ts'
-import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { brokerAddress } from '../broker/broker-client.ts'
 import type { ClientReferral } from '../broker/client-referral.ts'
@@ -29,7 +29,7 @@ export class HealthReporter {
   readonly #parts: Parts
   readonly #nodeId: number
   readonly #logger: Logger
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   #isReporting = false
   /** The result of the last connection to an unreachable broker. */
   #contact: { readonly brokerId: number; readonly isReached: boolean } | undefined
@@ -41,7 +41,7 @@ export class HealthReporter {
     this.#parts = parts
     this.#nodeId = resources.live.values['node.id']
     this.#logger = resources.logger.child({}, 'odradek.broker')
-    this.#tasks = new PeriodicTasks(resources.system.timers)
+    this.#tasks = new Scheduler(resources.system.timers)
   }
 
   /** Call it when the broker serves: until then its followers cannot reach it. */

@@ -1,6 +1,6 @@
 import { type EventLoopUtilization, performance } from 'node:perf_hooks'
 import { gauge, type Metric } from '../../base/metrics.ts'
-import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timers } from '../../base/time.ts'
 
 const SAMPLE_MS = 5000
@@ -11,14 +11,14 @@ type LoopTimes = Pick<EventLoopUtilization, 'idle' | 'active'>
 
 /** Measures the idle share of the event loop, which stands for both thread pools of Apache Kafka. */
 export class EventLoopIdle {
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   readonly #read: () => LoopTimes
   readonly #samples: LoopTimes[]
 
   constructor(timers: Timers, read: () => LoopTimes = () => performance.eventLoopUtilization()) {
     this.#read = read
     this.#samples = [read()]
-    this.#tasks = new PeriodicTasks(timers)
+    this.#tasks = new Scheduler(timers)
     this.#tasks.every(SAMPLE_MS, () => {
       if (this.#samples.push(read()) > SAMPLES + 1) this.#samples.shift()
     })

@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError } from '../../base/disk.ts'
-import { PeriodicTasks } from '../../base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timers } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
 import type { Segment } from '../../log/segment/segment.ts'
@@ -9,11 +9,11 @@ const RETRY_MS = 60_000
 
 /** Writes segments with wrong indexes anew. What fails, as on a full disk, must not wait a week for the next round. */
 export class Rewrites {
-  readonly #tasks: PeriodicTasks
+  readonly #tasks: Scheduler
   readonly #waiting = new WeakSet<Segment>()
 
   constructor(timers: Timers) {
-    this.#tasks = new PeriodicTasks(timers)
+    this.#tasks = new Scheduler(timers)
   }
 
   /** Rejects if the first attempt fails. `onLateEnd` is then called once the segment has left its log. */

@@ -1,3 +1,4 @@
+import type { ByteRate } from '../../base/scheduling/byte-rate.ts'
 import { ageMs, type Clock } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
 import { AbortChecks } from '../../log/state/damage/abort-checks.ts'
@@ -6,7 +7,6 @@ import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { uploadedEnd } from '../metadata/lineage.ts'
 import { isRehearsal } from '../owner/notes.ts'
-import type { ByteRate } from '../waits.ts'
 import { type Candidate, Upload } from './upload.ts'
 
 /** Uploads the segments of a partition that this broker leads, oldest first. */

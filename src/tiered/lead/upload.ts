@@ -3,6 +3,7 @@ import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import { assert } from '../../base/assert.ts'
 import { isUnreadable } from '../../base/disk.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
+import type { ByteRate } from '../../base/scheduling/byte-rate.ts'
 import { release } from '../../base/slabs.ts'
 import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
@@ -20,7 +21,6 @@ import { epochsIn } from '../metadata/lineage.ts'
 import { isRehearsal } from '../owner/notes.ts'
 import { fitsTxnIndex, newSegmentId } from '../segment-ids.ts'
 import { damaged, readVerified } from '../verified-batches.ts'
-import type { ByteRate } from '../waits.ts'
 
 const { COPY_STARTED, COPY_FINISHED } = SEGMENT_STATE
 const READ_BYTES = 1024 * 1024
@@ -57,7 +57,8 @@ export class Upload {
   get isCurrent(): boolean {
     const { isLeader } = this.#partition
     const log = this.#log
-    const isWanted = isLeader && log.isTiered && !log.config['remote.log.copy.disable'] && !this.#context.waits.isClosed
+    const isWanted =
+      isLeader && log.isTiered && !log.config['remote.log.copy.disable'] && !this.#context.scheduler.isStopped
     return isWanted && !this.#partition.log.wasCutSince(this.#mark) && !log.isClosed && !this.segment.isRemoved
   }
 
@@ -177,14 +178,14 @@ export class Upload {
 
   /** Checks the very bytes that the store gets. An error cancels the upload. */
   async *#verified(remote: RemoteSegment, checks: IndexChecks, rate: ByteRate): AsyncGenerator<Buffer> {
-    const { environment, waits } = this.#context
+    const { environment, scheduler } = this.#context
     const source = async (position: number, length: number): Promise<Buffer> => {
       this.#ensureCurrent()
       const into = environment.slabs.take(length)
       return into.subarray(0, await this.segment.readInto(position, into))
     }
     for (let at = { offset: remote.startOffset, position: 0 }; at.position < remote.sizeBytes; ) {
-      while (rate.delayMs() > 0 && this.isCurrent) await waits.atMost(rate.delayMs())
+      while (rate.delayMs() > 0 && this.isCurrent) await scheduler.pause(rate.delayMs())
       const { bytes, batches, next } = await readVerified(source, remote, at, READ_BYTES)
       this.#ensureCurrent()
       for (const batch of batches) checks.compare(batch, at.position + batch.start)

@@ -1,5 +1,5 @@
+import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Clock } from '../../base/time.ts'
-import type { Waits } from '../waits.ts'
 
 /** Each read holds one block and one result, so this bounds their memory. */
 const MAX_READS = 20
@@ -21,12 +21,12 @@ interface Slot<T> {
  */
 export class ReadSlots<T extends object> {
   readonly #clock: Clock
-  readonly #waits: Waits
+  readonly #scheduler: Scheduler
   readonly #slots = new Map<string, Slot<T>>()
 
-  constructor(clock: Clock, waits: Waits) {
+  constructor(clock: Clock, scheduler: Scheduler) {
     this.#clock = clock
-    this.#waits = waits
+    this.#scheduler = scheduler
   }
 
   get size(): number {
@@ -40,10 +40,10 @@ export class ReadSlots<T extends object> {
       const slot = this.#slots.get(key) ?? this.#maybeStart(key, read, leftMs > 0 ? MAX_READS : MAX_UNAWAITED_READS)
       if (slot === undefined) {
         if (leftMs <= 0) return undefined
-        await this.#waits.atMost(RETRY_MS)
+        await this.#scheduler.pause(RETRY_MS)
         continue
       }
-      if ((await this.#waits.atMost(leftMs, Promise.allSettled([slot.result]))) === undefined) return undefined
+      if ((await this.#scheduler.atMost(leftMs, Promise.allSettled([slot.result]))) === undefined) return undefined
       if (this.#slots.get(key) !== slot) continue
       this.#slots.delete(key)
       return slot.result

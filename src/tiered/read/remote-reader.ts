@@ -4,6 +4,7 @@ import { type BatchView, batches as batchesIn } from '../../../protocol/records/
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import { assert } from '../../base/assert.ts'
 import { RecentMap } from '../../base/budgets/recent-map.ts'
+import { ByteRate } from '../../base/scheduling/byte-rate.ts'
 import { giveBack, lend, release } from '../../base/slabs.ts'
 import type { ReadStep } from '../../log/files/disk-reader.ts'
 import type { Log } from '../../log/log.ts'
@@ -11,7 +12,6 @@ import type { AbortedTransaction, FetchSlice, FoundRecord, ReadOptions } from '.
 import type { TieringContext } from '../context.ts'
 import { forClient, isFailure, unavailable } from '../failures.ts'
 import { type Piece, pieceAt } from '../metadata/lineage.ts'
-import { ByteRate } from '../waits.ts'
 import { abortedIn } from './aborted.ts'
 import { AHEAD_SHARE } from './block-cache.ts'
 import { BLOCK_BYTES, CachedStore } from './cached-store.ts'
@@ -62,12 +62,12 @@ export class RemoteReader {
   readonly #marks = new RecentMap<string, Mark>(MAX_MARKS)
 
   constructor(context: TieringContext) {
-    const { clock, waits, config } = context
+    const { clock, scheduler, config } = context
     this.#context = context
     this.#store = new CachedStore(context)
     this.#store.meter()
-    this.#reads = new ReadSlots(clock, waits)
-    this.#searches = new ReadSlots(clock, waits)
+    this.#reads = new ReadSlots(clock, scheduler)
+    this.#searches = new ReadSlots(clock, scheduler)
     this.#rate = new ByteRate(clock, () => config['remote.log.manager.fetch.max.bytes.per.second'])
   }
 
@@ -146,16 +146,16 @@ export class RemoteReader {
   }
 
   #reported({ topic, partition, isClosed }: Log, error: unknown): unknown {
-    const { logger, waits } = this.#context
-    if (isFailure(error) && !isClosed && !waits.isClosed)
+    const { logger, scheduler } = this.#context
+    if (isFailure(error) && !isClosed && !scheduler.isStopped)
       logger.warn('cannot read from tiered storage', { topic, partition, reason: error.message })
     return forClient(error)
   }
 
   async #fetch(log: Log, options: ReadOptions): Promise<Fetched> {
-    const { metadata, waits } = this.#context
+    const { metadata, scheduler } = this.#context
     const maxBytes = Math.min(options.maxBytes, BLOCK_BYTES)
-    while (this.#rate.delayMs() > 0) await waits.atMost(this.#rate.delayMs())
+    while (this.#rate.delayMs() > 0) await scheduler.pause(this.#rate.delayMs())
     let { offset } = options
     // A segment may end in a gap, which compaction or the load of a dump has left.
     do {

@@ -6,8 +6,8 @@ const RETRY_FOR_MS = 60_000
 const RETRY_MS = 50
 
 /** Outlasts elections, brokers that are still starting, and a store that restarts. A refusal ends it at once. */
-export async function repeated<T>({ clock, waits }: TieringContext, step: () => Promise<T>): Promise<T> {
-  for (const endMs = clock.monotonicMs() + RETRY_FOR_MS; ; await waits.atMost(RETRY_MS)) {
+export async function repeated<T>({ clock, scheduler }: TieringContext, step: () => Promise<T>): Promise<T> {
+  for (const endMs = clock.monotonicMs() + RETRY_FOR_MS; ; await scheduler.pause(RETRY_MS)) {
     try {
       return await step()
     } catch (error) {

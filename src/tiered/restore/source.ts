@@ -99,7 +99,7 @@ export const patienceMs = ({ ownership }: TieringContext, { content }: Source): 
 
 /** Resolves when the owner has let the time for its next claim pass. */
 export async function ensureAbandoned(context: TieringContext, source: ChosenSource): Promise<void> {
-  const { store, clock, waits, logger } = context
+  const { store, clock, scheduler, logger } = context
   const { content, flaw } = source
   const limitMs = flaw === undefined && content!.renewalMs === 0 ? 0 : patienceMs(context, source)
   const waitMs = flaw === undefined ? Math.min(limitMs, content!.atMs + limitMs - clock.wallMs()) : limitMs
@@ -108,7 +108,7 @@ export async function ensureAbandoned(context: TieringContext, source: ChosenSou
   for (
     const endMs = clock.monotonicMs() + waitMs;
     ;
-    await waits.atMost(Math.min(LOOK_MS, endMs - clock.monotonicMs()))
+    await scheduler.pause(Math.min(LOOK_MS, endMs - clock.monotonicMs()))
   ) {
     const isOver = clock.monotonicMs() >= endMs
     await ensureNoNewClaim(context, source)

@@ -73,13 +73,13 @@ export class StoreScrub {
 
   /** Returns the segments of the log that are lost or damaged, with the reasons. */
   async #findFlaws({ log }: Partition): Promise<Map<RemoteSegment, string>> {
-    const { metadata, store, waits } = this.#context
+    const { metadata, store, scheduler } = this.#context
     const catalog = await metadata.current(log)
     const retained = catalog.finished.filter(({ endOffset }) => endOffset >= log.logStartOffset)
     const listed = new Map((await store.list(log)).map((one) => [one.segmentId, one]))
     const flaws = new Map<RemoteSegment, string>()
     for (const segment of retained) {
-      if (waits.isClosed) throw unavailable('the broker is stopping')
+      if (scheduler.isStopped) throw unavailable('the broker is stopping')
       const problem = problemOfListed(store, segment, listed.get(segment.segmentId))
       if (problem !== undefined) {
         catalog.losses.set(segment, 'missing')

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PeriodicTasks } from '../../../src/base/scheduling/periodic-tasks.ts'
+import { Scheduler } from '../../../src/base/scheduling/scheduler.ts'
 import type { Checkpoints } from '../../../src/log/dirs/checkpoints.ts'
 import { RemovalCheckpoints } from '../../../src/log/dirs/removal-checkpoints.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
@@ -10,7 +10,7 @@ t.test('deleting many logs rewrites the checkpoint files at most once a second',
   const writeIfRoom = async (name: string) => {
     if (name === 'logStart') writes++
   }
-  const removals = new RemovalCheckpoints({ writeIfRoom } as unknown as Checkpoints, time, new PeriodicTasks(time))
+  const removals = new RemovalCheckpoints({ writeIfRoom } as unknown as Checkpoints, time, new Scheduler(time))
   for (let turn = 0; turn < 500; turn++) {
     removals.logRemoved()
     time.advance(1)
