@@ -17,6 +17,7 @@ import type { LedTieredPartition, StoreEvidence, StoreTask } from '../../../prot
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { ClientConnection } from '../../base/request.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { Presence } from '../../clients/presence.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
@@ -92,10 +93,11 @@ export class Observer implements Facts {
    */
   #sampler: Timer | undefined
   #clearedDirs: ReadonlySet<string> = new Set()
-  #isClosed = false
+  readonly #scheduler: Scheduler
 
   constructor(options: ObserverOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.timers)
     this.#clients = new ClientHistories(options.clock)
     this.#refusalLog = new RefusalLog(options.logger)
     this.#trends = new OffsetTrends(options.trends)
@@ -126,7 +128,7 @@ export class Observer implements Facts {
     )
       client.refusals.add(apiName(apiKey), { error: errorName(error) }, nowMs)
     if (error === ErrorCode.NONE && !client.refusals.isEmpty) this.#succeeded(client, apiKey, request, response)
-    if (this.#sampler === undefined) this.#scheduleSample()
+    if (this.#sampler === undefined) this.#startSampling()
     if (apiKey !== API_KEY.PRODUCE) return
     client.topics.produced(link.connection, nowMs)
     if ((request as ProduceRequest).acks === 1)
@@ -235,7 +237,7 @@ export class Observer implements Facts {
   }
 
   close(): void {
-    this.#isClosed = true
+    this.#scheduler.stop()
     this.#trends.close()
     this.#transactors.close()
     this.clear()
@@ -286,18 +288,17 @@ export class Observer implements Facts {
     return [...this.#options.replicas().partitions()].filter(({ isLeader }) => isLeader)
   }
 
-  #scheduleSample(): void {
-    if (this.#isClosed) return
-    const { clock, timers } = this.#options
-    const dueMs = clock.wallMs() + SAMPLE_MS
-    this.#sampler = timers.after(SAMPLE_MS, () => {
+  #startSampling(): void {
+    const { clock } = this.#options
+    let dueMs = clock.wallMs() + SAMPLE_MS
+    this.#sampler = this.#scheduler.every(SAMPLE_MS, () => {
       // If a test has just moved the clock forward, the offsets sampled here date from before the jump. So stamp them
       // with the time at which the timer was due, not the current time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)
       this.#groups.sample(atMs)
-      this.#scheduleSample()
+      dueMs = clock.wallMs() + SAMPLE_MS
     })
   }
 }
