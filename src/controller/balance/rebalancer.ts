@@ -8,7 +8,7 @@ import { ErrorCode, errorName, ProtocolError } from '../../../protocol/errors.ts
 import type { Logger } from '../../base/logger.ts'
 import { weaklyMemoized } from '../../base/memoized.ts'
 import type { System } from '../../base/ports.ts'
-import type { Timer } from '../../base/time.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { MetadataImage, PartitionImage, TopicsImage } from '../../metadata/image.ts'
 import type { ControllerConfig } from '../config.ts'
 import { isReassigning } from '../reassign-partitions.ts'
@@ -65,27 +65,21 @@ export class Rebalancer {
   readonly #running = new Map<string, Move>()
   /** Reassignments that the controller refused. They are not retried until brokers join or leave. */
   readonly #refused = new Set<string>()
-  #timer: Timer | undefined
-  #stopped = false
+  readonly #scheduler: Scheduler
   #observed = false
 
   constructor(options: RebalancerOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.system.timers)
     this.#presence = new Presence(options.config['odradek.rebalance.delay.ms'])
   }
 
   start(): void {
-    if (this.#stopped) return
-    this.#timer = this.#options.system.timers.after(CHECK_MS, () => {
-      this.#step()
-        .catch((error: unknown) => this.#failed(error))
-        .finally(() => this.start())
-    })
+    this.#scheduler.everyAsync(CHECK_MS, () => this.#step().catch((error: unknown) => this.#failed(error)))
   }
 
   stop(): void {
-    this.#stopped = true
-    this.#timer?.cancel()
+    this.#scheduler.stop()
   }
 
   async #step(): Promise<void> {
