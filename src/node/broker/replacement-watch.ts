@@ -1,5 +1,6 @@
 import type { MetadataResponse } from '../../../protocol/api/03-metadata.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { BrokerClient } from './broker-client.ts'
@@ -35,36 +36,33 @@ export class ReplacementWatch {
   readonly #asking = new Set<number>()
   /** The topics take turns, since some may have found no other leader. */
   #unasked: { name: string }[] = []
+  readonly #scheduler: Scheduler
   #timer: Timer | undefined
-  #isClosed = false
 
   constructor(options: ReplacementWatchOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.timers)
   }
 
   contactChanged(hasController: boolean): void {
     this.#timer?.cancel()
     this.#unasked = []
-    if (!hasController && !this.#isClosed) this.#askLater()
+    if (!hasController) this.#timer = this.#scheduler.every(ASK_EVERY_MS, () => this.#askOthers())
   }
 
   close(): void {
-    this.#isClosed = true
-    this.#timer?.cancel()
+    this.#scheduler.stop()
     this.#options.client.close()
   }
 
-  #askLater(): void {
-    const { timers, image, nodeId, referral } = this.#options
-    this.#timer = timers.after(ASK_EVERY_MS, () => {
-      this.#askLater()
-      if (referral.isActive) return
-      if (this.#unasked.length === 0) this.#unasked = replaceableTopics(image(), nodeId)
-      const topics = this.#unasked.splice(0, ASKED_TOPICS)
-      if (topics.length === 0) return
-      for (const id of image().cluster.brokers.keys())
-        if (id !== nodeId && !this.#asking.has(id)) void this.#ask(id, topics)
-    })
+  #askOthers(): void {
+    const { image, nodeId, referral } = this.#options
+    if (referral.isActive) return
+    if (this.#unasked.length === 0) this.#unasked = replaceableTopics(image(), nodeId)
+    const topics = this.#unasked.splice(0, ASKED_TOPICS)
+    if (topics.length === 0) return
+    for (const id of image().cluster.brokers.keys())
+      if (id !== nodeId && !this.#asking.has(id)) void this.#ask(id, topics)
   }
 
   async #ask(brokerId: number, topics: { name: string }[]): Promise<void> {
@@ -76,7 +74,7 @@ export class ReplacementWatch {
       .catch(() => undefined)
     this.#asking.delete(brokerId)
     const proof = response && this.#proofIn(response)
-    if (proof === undefined || this.#isClosed || referral.isActive) return
+    if (proof === undefined || this.#scheduler.isStopped || referral.isActive) return
     const cause = `broker ${brokerId} reports that it is fenced and replaced; check the network to the controllers`
     referral.referWhile(() => this.#isUnknown(proof), cause, brokerId)
   }
