@@ -5,8 +5,8 @@ import type { CertificateEvidence } from '../../protocol/observations.ts'
 import type { Logger } from '../base/logger.ts'
 import { NetworkError, type PeerCheck, type TlsClient, type TlsContext, type TlsServer } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import { secureContextOf, serveHttps } from '../base/system/tls.ts'
-import type { Timer } from '../base/time.ts'
 import type { ListenerTls } from '../net/server.ts'
 import { ANONYMOUS, type Principal, userPrincipal } from '../security/principal.ts'
 import { certificateName, peerCheck, problemOfSameNames, weaknessIn } from '../security/tls/certificate-problems.ts'
@@ -81,11 +81,12 @@ export class NodeTls {
    */
   readonly #validFromMs = new Map<string, number>()
   #dynamic: Texts = new Map()
-  #timer: Timer | undefined
+  readonly #scheduler: Scheduler
 
   /** Loads the key stores and trust stores of all TLS listeners. Throws a ConfigError if one cannot be used. */
   constructor(options: NodeTlsOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.system.timers)
     this.#reader = new StoreReader(options.system.disk)
     for (const use of options.uses) {
       const loaded = orConfigError(`Listener ${use.name}: `, () => {
@@ -98,7 +99,7 @@ export class NodeTls {
       if (problem !== undefined) options.logger.warn(`listener ${use.name}: ${problem}`)
       this.#warnOfStores(use, loaded)
     }
-    this.#watch()
+    this.#scheduler.every(WATCH_MS, () => this.#reloadChanged())
   }
 
   get certificates(): CertificateEvidence[] {
@@ -205,18 +206,15 @@ export class NodeTls {
   }
 
   close(): void {
-    this.#timer?.cancel()
+    this.#scheduler.stop()
   }
 
-  #watch(): void {
-    this.#timer = this.#options.system.timers.after(WATCH_MS, () => {
-      for (const use of this.#options.uses) {
-        const { config } = this.#loaded.get(use.name)!
-        const isDue = this.#options.system.clock.wallMs() >= (this.#validFromMs.get(use.name) ?? Number.NaN)
-        if (isDue || this.#reader.stamp(config) !== this.#stamps.get(use.name)) this.#reload(use, false)
-      }
-      this.#watch()
-    })
+  #reloadChanged(): void {
+    for (const use of this.#options.uses) {
+      const { config } = this.#loaded.get(use.name)!
+      const isDue = this.#options.system.clock.wallMs() >= (this.#validFromMs.get(use.name) ?? Number.NaN)
+      if (isDue || this.#reader.stamp(config) !== this.#stamps.get(use.name)) this.#reload(use, false)
+    }
   }
 
   #reload(use: TlsUse, isStarting: boolean): void {
