@@ -1,4 +1,4 @@
-import type { Timer } from '../base/time.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import type { LogEnvironment } from '../log/shared/environment.ts'
 import type { SnapshotId } from '../raft/types.ts'
 import type { CommittedBatches } from './committed-batches.ts'
@@ -22,25 +22,26 @@ interface CleanerOptions {
 /** Once a minute, removes old snapshots and the log segments below the oldest remaining snapshot. */
 export class LogCleaner {
   readonly #options: CleanerOptions
-  #timer: Timer | undefined
+  readonly #scheduler: Scheduler
 
   constructor(options: CleanerOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.environment.timers)
   }
 
   start(): void {
-    this.#timer = this.#options.environment.timers.after(INTERVAL_MS, () => {
+    this.#scheduler.every(INTERVAL_MS, () => {
       try {
         this.#clean()
-        this.start()
       } catch (cause) {
+        this.close()
         this.#options.onFailure(cause)
       }
     })
   }
 
   close(): void {
-    this.#timer?.cancel()
+    this.#scheduler.stop()
   }
 
   #clean(): void {
