@@ -1,6 +1,7 @@
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { Timer, Timers } from '../../base/time.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
+import type { Timers } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicationPorts } from '../ports.ts'
 import { AlterPartitionManager, RETRY_MS } from './alter-partition-manager.ts'
@@ -38,13 +39,10 @@ export class IsrUpdates {
   readonly #brokerId: number
   readonly #ports: ReplicationPorts
   readonly #manager: AlterPartitionManager
-  readonly #timers: Timers
+  readonly #scheduler: Scheduler
   readonly #logger: Logger
-  readonly #checkMs: number
   readonly #partitions: () => Iterable<Partition>
   readonly #changed: (partition: Partition) => void
-  #check: Timer | undefined
-  #closed = false
 
   constructor(options: {
     brokerId: number
@@ -61,13 +59,12 @@ export class IsrUpdates {
   }) {
     this.#brokerId = options.brokerId
     this.#ports = options.ports
-    this.#timers = options.timers
+    this.#scheduler = new Scheduler(options.timers)
     this.#logger = options.logger
-    this.#checkMs = options.maxLagMs / 2
     this.#partitions = options.partitions
     this.#changed = options.changed
     this.#manager = new AlterPartitionManager(options)
-    this.#scheduleCheck()
+    this.#scheduler.every(Math.max(1, options.maxLagMs / 2), () => this.#check())
   }
 
   /** Called when a follower fetches. If the follower qualifies for the ISR, this method proposes adding it. */
@@ -119,17 +116,13 @@ export class IsrUpdates {
   }
 
   close(): void {
-    this.#closed = true
-    this.#check?.cancel()
+    this.#scheduler.stop()
     this.#manager.close()
   }
 
-  #scheduleCheck(): void {
-    this.#check = this.#timers.after(this.#checkMs, () => {
-      for (const partition of this.#partitions()) this.maybeShrink(partition)
-      this.advanceHighWatermarks()
-      this.#scheduleCheck()
-    })
+  #check(): void {
+    for (const partition of this.#partitions()) this.maybeShrink(partition)
+    this.advanceHighWatermarks()
   }
 
   #submit(partition: Partition, proposal: IsrProposal): void {
@@ -187,8 +180,8 @@ export class IsrUpdates {
   }
 
   #retryLater(partition: Partition, proposal: IsrProposal): void {
-    this.#timers.after(RETRY_MS, () => {
-      if (!this.#closed && partition.leaderState?.proposal === proposal) this.#submit(partition, proposal)
+    this.#scheduler.after(RETRY_MS, () => {
+      if (partition.leaderState?.proposal === proposal) this.#submit(partition, proposal)
     })
   }
 }
