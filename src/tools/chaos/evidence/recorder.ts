@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import { OrderedTasks } from '../../../base/scheduling/ordered-tasks.ts'
-import type { Timer } from '../../../base/time.ts'
+import { Scheduler } from '../../../base/scheduling/scheduler.ts'
 import type { AppendListener } from '../../../replica/types.ts'
 import type { ChaosTimeline } from '../../instruments/chaos-timeline.ts'
 import type { ObservedCluster, Recording } from '../../instruments/observed-cluster.ts'
@@ -79,8 +79,7 @@ export class Recorder implements Recording {
    * The timeline of the chaos run, as computed by the most recent call of `judge`. The web console shows this timeline.
    */
   #judgedTimeline: ChaosTimeline | undefined
-  #timer: Timer | undefined
-  #isStopped = false
+  readonly #scheduler: Scheduler
 
   /** Starts recording the cluster's activity. If the cluster already has a recorder, that recorder is stopped. */
   constructor(cluster: ObservedCluster, options: RecorderOptions = {}) {
@@ -89,6 +88,7 @@ export class Recorder implements Recording {
     this.#learnGroups = readerGroups(history, cluster.journals)
     const witness = new RequestWitness(history, this.#learnGroups)
     this.#cluster = cluster
+    this.#scheduler = new Scheduler(cluster.system.timers)
     this.history = history
     this.#rules = { expect: [], exactlyOnce: false, allow: [], fed: [], stallMs: DEFAULT_STALL_MS, ...rules }
     this.#catchUp = new CatchUp(history, this.#rules)
@@ -236,8 +236,7 @@ export class Recorder implements Recording {
    * console.
    */
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#scheduler.stop()
     if (this.#cluster.recording !== this) return
     this.#cluster.recording = undefined
     this.#cluster.timeline = constant(this.#judgedTimeline)
@@ -247,7 +246,7 @@ export class Recorder implements Recording {
     this.#followLeaders()
     this.#replicas.take()
     void this.#sample(this.history.healedMs !== undefined).then(() => {
-      if (!this.#isStopped) this.#timer = this.#cluster.system.timers.after(SAMPLE_MS, () => this.#sampleRegularly())
+      this.#scheduler.after(SAMPLE_MS, () => this.#sampleRegularly())
     })
   }
 
@@ -305,9 +304,7 @@ export class Recorder implements Recording {
    * round of sampling tries again.
    */
   #whileNodesRun<Result>(read: Promise<Result>): Promise<Result | undefined> {
-    return new Promise((resolve) => {
-      const timer = this.#cluster.system.timers.after(LEADERS_MS, () => resolve(undefined))
-      read.then(resolve, () => resolve(undefined)).finally(() => timer.cancel())
-    })
+    const answer = read.catch(() => undefined)
+    return new Scheduler(this.#cluster.system.timers).atMost(LEADERS_MS, answer)
   }
 }
