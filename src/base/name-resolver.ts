@@ -1,5 +1,6 @@
 import { RecentMap } from './budgets/recent-map.ts'
 import { type LookupListener, NetworkError } from './network.ts'
+import { Scheduler } from './scheduling/scheduler.ts'
 import type { Timer, Timers } from './time.ts'
 
 /** A look-up gets this long before the last addresses serve in its place. */
@@ -103,13 +104,13 @@ export class NameResolver {
 
   /** Looks a name up again and again, and calls `onMoved` once it has none of these addresses. */
   watch(host: string, addresses: readonly string[], onMoved: () => void): Timer {
-    const check = () => {
-      if (this.#names.get(host)?.addresses?.every((address) => !addresses.includes(address))) return onMoved()
-      if (!this.#lookups.has(host)) this.#begin(host)
-      timer = this.#options.timers.after(PATIENCE_MS, check)
-    }
-    let timer = this.#options.timers.after(PATIENCE_MS, check)
-    return { cancel: () => timer.cancel() }
+    const watch = new Scheduler(this.#options.timers).every(PATIENCE_MS, () => {
+      if (this.#names.get(host)?.addresses?.every((address) => !addresses.includes(address))) {
+        watch.cancel()
+        onMoved()
+      } else if (!this.#lookups.has(host)) this.#begin(host)
+    })
+    return watch
   }
 
   #begin(host: string): Lookup {
