@@ -1,4 +1,5 @@
 import { DiskError } from '../../base/disk.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Log } from '../log.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 
@@ -25,11 +26,9 @@ export async function closeLogs(
       progress.flushed++
     }
   }
-  const tell = () => {
-    logger.warn('still flushing logs to disk', { flushed: progress.flushed, of: logs.length })
-    waiting = timers.after(STILL_FLUSHING_MS, tell)
-  }
-  let waiting = timers.after(STILL_FLUSHING_MS, tell)
+  const waiting = new Scheduler(timers).every(STILL_FLUSHING_MS, () =>
+    logger.warn('still flushing logs to disk', { flushed: progress.flushed, of: logs.length }),
+  )
   await Promise.all(Array.from({ length: CLOSING_AT_A_TIME }, closeSome))
   waiting.cancel()
 }
