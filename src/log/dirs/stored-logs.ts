@@ -1,6 +1,7 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
 import { Log, type LogOptions } from '../log.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -83,11 +84,9 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
       loaded++
     }
   }
-  const tell = () => {
-    logger.info('still loading logs', { loaded, of: count })
-    waiting = timers.after(STILL_LOADING_MS, tell)
-  }
-  let waiting = timers.after(STILL_LOADING_MS, tell)
+  const waiting = new Scheduler(timers).every(STILL_LOADING_MS, () =>
+    logger.info('still loading logs', { loaded, of: count }),
+  )
   const length = options.logsAtATime
   await Promise.all(stored.flatMap(({ dir, logs }) => Array.from({ length }, () => loadSome(dir, logs))))
   waiting.cancel()
