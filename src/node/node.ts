@@ -6,6 +6,7 @@ import type { Logger } from '../base/logger.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import type { Dispatch } from '../base/request.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import type { Timer } from '../base/time.ts'
 import { freshFeatureRecords } from '../controller/features.ts'
 import { LogManager } from '../log/dirs/log-manager.ts'
@@ -373,8 +374,8 @@ export class Node {
    */
   async #catchUp(quorum: MetadataQuorum, peers: NodeQuorumPeers): Promise<void> {
     const { values } = this.#setup.config
-    const warn = () => {
-      if (this.#stopping) return
+    const waiting = new Scheduler(this.#system.timers).every(STILL_WAITING_MS, () => {
+      if (this.#stopping) return waiting.cancel()
       const { answeringLeaderId: id, epoch } = quorum
       const unreachable = peers.failures().join(' | ')
       const problem =
@@ -386,9 +387,7 @@ export class Node {
         ...(unreachable ? { unreachable } : {}),
         ...(quorum.mayHaveForgotten ? { reason: quorum.mayHaveForgotten, remedy: quorum.abstentionRemedy } : {}),
       })
-      waiting = this.#system.timers.after(STILL_WAITING_MS, warn)
-    }
-    let waiting = this.#system.timers.after(STILL_WAITING_MS, warn)
+    })
     await quorum.caughtUp()
     waiting.cancel()
   }
