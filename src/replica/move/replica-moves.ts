@@ -2,7 +2,8 @@ import path from 'node:path'
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isBusy } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { Clock, Timer, Timers } from '../../base/time.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
+import type { Clock, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
 import type { Log } from '../../log/log.ts'
@@ -58,11 +59,11 @@ export class ReplicaMoves {
   /** All unfinished moves by partition, both those that are running and those that are waiting to run. */
   readonly #moves = new Map<Partition, FutureReplica>()
   readonly #running = new Set<FutureReplica>()
-  readonly #pauses = new Set<Timer>()
-  #closed = false
+  readonly #scheduler: Scheduler
 
   constructor(options: ReplicaMovesOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.timers)
     this.#quota = new MoveQuota(options)
     options.logs.onDirFailure(() => this.#dirFailed())
   }
@@ -110,8 +111,7 @@ export class ReplicaMoves {
   }
 
   close(): void {
-    this.#closed = true
-    for (const pause of this.#pauses) pause.cancel()
+    this.#scheduler.stop()
     for (const move of this.#moves.values()) move.end()
     this.#moves.clear()
   }
@@ -160,7 +160,7 @@ export class ReplicaMoves {
       this.#failed(move, error)
     }
     this.#running.delete(move)
-    if (!this.#closed) this.#startNext()
+    if (!this.#scheduler.isStopped) this.#startNext()
   }
 
   async #copyOnce(move: FutureReplica): Promise<void> {
@@ -168,7 +168,7 @@ export class ReplicaMoves {
     await endOfTurn(timers)
     if (move.hasEnded) return
     if (this.#quota.isExceeded || move.log.volume?.admits('producer', config['replica.fetch.max.bytes']) === false) {
-      await this.#pause(config['replica.fetch.backoff.ms'])
+      await this.#scheduler.pause(config['replica.fetch.backoff.ms'])
       return
     }
     // Write the buffered appends to the log file now, because only written records can be copied to the new log
@@ -193,16 +193,6 @@ export class ReplicaMoves {
       )
   }
 
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#options.timers.after(ms, () => {
-        this.#pauses.delete(timer)
-        resolve()
-      })
-      this.#pauses.add(timer)
-    })
-  }
-
   /**
    * Returns whether the controller has agreed to a replica's move, by assigning the replica to the target directory. No
    * agreement is needed if the controller does not track log directories.
@@ -225,7 +215,7 @@ export class ReplicaMoves {
       this.#replaceLog(move)
     } catch (error) {
       if (!isBusy(error) || ++move.busyAttempts > MAX_BUSY_ATTEMPTS) throw error
-      await this.#pause(BUSY_PAUSE_MS)
+      await this.#scheduler.pause(BUSY_PAUSE_MS)
     }
   }
 
