@@ -1,5 +1,6 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Faults } from '../../api/faults/fault.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import type { RunningNode } from '../instruments/controls.ts'
 import { brokersOf, memberOf } from '../instruments/members.ts'
@@ -44,15 +45,14 @@ export class DisruptedCluster {
   readonly faults: Faults
   readonly nodes: readonly RunningNode[]
   readonly #target: ChaosTarget
-  /** Holds a wake-up function for each sleep that is in progress, so that the sleeps can be ended early. */
-  readonly #pauses = new Set<() => void>()
-  #isClosed = false
+  readonly #scheduler: Scheduler
 
   constructor(target: ChaosTarget) {
     const { length } = brokersOf(target.nodes)
     if (length < 3) throw new RangeError(`chaos needs at least 3 brokers to survive the loss of a node, got ${length}`)
     this.#target = target
     const { view, system } = target.observed
+    this.#scheduler = new Scheduler(system.timers, () => new ChaosError('the cluster was stopped during the chaos run'))
     // The waits of a test are too short for elections on a busy machine, and would log a warning in each outage.
     this.view = new ClusterView(view.nodes, new Waits(system.timers, () => {}, RECOVERY_MS))
     this.faults = target.faults
@@ -73,23 +73,12 @@ export class DisruptedCluster {
    * Aborts the chaos run when the cluster stops. All pending and future waits in the run then reject with a ChaosError.
    */
   close(): void {
-    this.#isClosed = true
-    for (const end of this.#pauses) end()
+    this.#scheduler.stop()
     this.view.waits.abort()
   }
 
-  async pause(ms: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const end = () => {
-        timer.cancel()
-        this.#pauses.delete(end)
-        resolve()
-      }
-      const timer = this.#target.observed.system.timers.after(ms, end)
-      this.#pauses.add(end)
-      if (this.#isClosed) end()
-    })
-    if (this.#isClosed) throw new ChaosError('the cluster was stopped during the chaos run')
+  pause(ms: number): Promise<void> {
+    return this.#scheduler.pause(ms)
   }
 
   /**
