@@ -1,4 +1,5 @@
-import type { Clock, Timer, Timers } from '../../../base/time.ts'
+import { Scheduler } from '../../../base/scheduling/scheduler.ts'
+import type { Clock, Timers } from '../../../base/time.ts'
 
 export class RoundCancelled extends Error {
   override name = 'RoundCancelled'
@@ -30,12 +31,12 @@ export class Pace {
   readonly #system: { readonly clock: Clock; readonly timers: Timers }
   readonly #schedule: Schedule | undefined
   #dueMs: number
-  #sleep: { readonly timer: Timer; wake(): void } | undefined
-  #isCancelled = false
+  readonly #scheduler: Scheduler
 
   /** Without a schedule, the round reads as fast as it can. */
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, schedule?: Schedule) {
     this.#system = system
+    this.#scheduler = new Scheduler(system.timers, () => new RoundCancelled())
     this.#schedule = schedule
     this.#dueMs = system.clock.monotonicMs()
     this.readBytes = schedule === undefined ? URGENT_READ_BYTES : PACED_READ_BYTES
@@ -61,20 +62,15 @@ export class Pace {
 
   /** @throws RoundCancelled */
   async pause(delayMs: number): Promise<void> {
-    this.ensureRunning()
-    await new Promise<void>((wake) => {
-      this.#sleep = { timer: this.#system.timers.after(delayMs, wake), wake }
-    })
+    await this.#scheduler.pause(delayMs)
     this.ensureRunning()
   }
 
   ensureRunning(): void {
-    if (this.#isCancelled) throw new RoundCancelled()
+    if (this.#scheduler.isStopped) throw new RoundCancelled()
   }
 
   cancel(): void {
-    this.#isCancelled = true
-    this.#sleep?.timer.cancel()
-    this.#sleep?.wake()
+    this.#scheduler.stop()
   }
 }
