@@ -3,6 +3,7 @@ import { encodeMetadataRecord, type MetadataRecord } from '../../protocol/metada
 import type { Offset } from '../base/brand.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
+import { Scheduler } from '../base/scheduling/scheduler.ts'
 import { MetadataDelta } from '../metadata/delta.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ControllerCounters } from './metrics.ts'
@@ -163,19 +164,15 @@ export class DecisionLog {
    * Limits the wait for an operation. If the operation has not finished after `timeoutMs`, the returned promise
    * resolves with a REQUEST_TIMED_OUT response. The operation itself continues.
    */
-  withTimeout<Response>(
+  async withTimeout<Response extends object>(
     timeoutMs: number,
     response: Promise<Response>,
     refuse: (errorCode: ErrorCode) => Response,
   ): Promise<Response> {
-    return new Promise((resolve, reject) => {
-      const expired = () => {
-        this.#options.counters.operationsTimedOut++
-        resolve(refuse(ErrorCode.REQUEST_TIMED_OUT))
-      }
-      const timer = this.#options.system.timers.after(Math.max(0, timeoutMs), expired)
-      response.then(resolve, reject).finally(() => timer.cancel())
-    })
+    const inTime = await new Scheduler(this.#options.system.timers).atMost(timeoutMs, response)
+    if (inTime !== undefined) return inTime
+    this.#options.counters.operationsTimedOut++
+    return refuse(ErrorCode.REQUEST_TIMED_OUT)
   }
 }
 
