@@ -2,6 +2,7 @@ import { API_KEY } from '../../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { groupByTopic } from '../../../api/topics.ts'
 import { groupBy } from '../../../base/group-by.ts'
+import { Scheduler } from '../../../base/scheduling/scheduler.ts'
 import { endOfTurn, type Timers } from '../../../base/time.ts'
 import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import { type MetadataImage, NO_LEADER } from '../../../metadata/image.ts'
@@ -40,13 +41,7 @@ export async function highWatermarks(
       await endOfTurn(timers)
     }
   })
-  await new Promise<void>((resolve) => {
-    const timer = timers.after(DEADLINE_MS, resolve)
-    void Promise.allSettled(asking).then(() => {
-      timer.cancel()
-      resolve()
-    })
-  })
+  await new Scheduler(timers).atMost(DEADLINE_MS, Promise.allSettled(asking))
   return new Map(found)
 }
 
