@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts'
 import { type ReadUrl, urlForLog } from '../../base/read-url.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 
@@ -53,13 +54,10 @@ export class KeySource<Keys> {
     const { clock, timers } = this.#ports
     if (clock.monotonicMs() >= this.#nextReadMs) {
       const reading = this.#read()
-      await new Promise<void>((resolve) => {
-        // If the last refresh of the keys failed, this one may fail too. So let the login use the cached keys instead
-        // of waiting.
-        const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
-        const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
-        void reading.then(resolve).then(() => timer?.cancel())
-      })
+      // If the last refresh of the keys failed, this one may fail too. So let the login use the cached keys instead
+      // of waiting.
+      const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
+      await (this.#keys === undefined ? reading : new Scheduler(timers).atMost(waitMs, reading))
     }
     if (this.#keys === undefined) throw new Error(this.#problem)
     return this.#keys
