@@ -6,6 +6,7 @@ import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timer } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
 import type { LogEnd } from '../../controller/most-complete.ts'
@@ -190,30 +191,26 @@ export class BrokerLifecycle {
     const mayStop = new Promise<void>((resolve) => {
       this.#onMayStop = resolve
     })
-    const timeout = this.#options.system.timers.after(timeoutMs, () => this.#onMayStop?.())
-    this.#endUnlessAnswered()
+    const scheduler = new Scheduler(this.#options.system.timers)
+    const ended = scheduler.atMost(timeoutMs, mayStop)
+    this.#isAnswered = false
+    this.#answerCheck = scheduler.every(NO_CONTROLLER_MS, () => this.#endUnlessAnswered())
     // Clearing `#isReady` makes the next heartbeat ask the controller to fence this broker.
     if (atOnce) this.#isReady = false
     void this.#report()
-    await mayStop
-    timeout.cancel()
+    await ended
     this.stop()
   }
 
   /**
-   * Starts a periodic check that abandons the controlled shutdown if no controller answers. Without a controller,
+   * Abandons the controlled shutdown if no controller has answered since the last check. Without a controller,
    * leadership cannot move to other brokers, so waiting is pointless.
    */
   #endUnlessAnswered(): void {
-    this.#isAnswered = false
-    this.#answerCheck = this.#options.system.timers.after(NO_CONTROLLER_MS, () => {
-      if (!this.#isAnswered) {
-        this.#onMayStop?.()
-        return
-      }
+    if (this.#isAnswered)
       this.#options.logger.info('still stopping: other brokers take over partitions that this one leads')
-      this.#endUnlessAnswered()
-    })
+    else this.#onMayStop?.()
+    this.#isAnswered = false
   }
 
   /** Ends the heartbeats. */
