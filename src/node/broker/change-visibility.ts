@@ -2,6 +2,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import type { Offset } from '../../base/brand.ts'
 import type { System } from '../../base/ports.ts'
 import { NODE_SOFTWARE_NAME } from '../../base/request.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { pause } from '../../base/time.ts'
 import type { MetadataQuorum } from '../../quorum/metadata-quorum.ts'
 import type { BrokerClient } from './broker-client.ts'
@@ -57,11 +58,11 @@ export class ChangeVisibility {
   readonly #options: ChangeVisibilityOptions
   readonly #own = new Progress(() => this.#readOwn())
   readonly #others = new Map<number, Progress>()
-  readonly #waits = new Set<() => void>()
-  #isClosed = false
+  readonly #scheduler: Scheduler
 
   constructor(options: ChangeVisibilityOptions) {
     this.#options = options
+    this.#scheduler = new Scheduler(options.system.timers)
   }
 
   /**
@@ -85,9 +86,8 @@ export class ChangeVisibility {
   }
 
   close(): void {
-    this.#isClosed = true
+    this.#scheduler.stop()
     this.#options.peers.close()
-    for (const end of this.#waits) end()
   }
 
   async #reach(progress: Progress, offset: Offset, deadlineMs: number): Promise<boolean> {
@@ -108,19 +108,12 @@ export class ChangeVisibility {
   }
 
   /** Resolves when the work is done, the deadline has come, or the broker stops. */
-  #until(deadlineMs: number, work: (isOver: () => boolean) => Promise<void>): Promise<void> {
-    if (this.#isClosed) return Promise.resolve()
-    const { clock, timers } = this.#options.system
-    return new Promise((resolve) => {
-      const end = () => {
-        this.#waits.delete(end)
-        timer.cancel()
-        resolve()
-      }
-      const timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), end)
-      this.#waits.add(end)
-      work(() => !this.#waits.has(end)).then(end, end)
-    })
+  async #until(deadlineMs: number, work: (isOver: () => boolean) => Promise<void>): Promise<void> {
+    if (this.#scheduler.isStopped) return
+    let isOver = false
+    const done = work(() => isOver).catch(() => {})
+    await this.#scheduler.atMost(deadlineMs - this.#options.system.clock.monotonicMs(), done)
+    isOver = true
   }
 
   async #readOwn(): Promise<Offset> {
