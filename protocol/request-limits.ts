@@ -56,9 +56,4 @@ export const BROKER_LIMITS = {
    * later iteration.
    */
   turnBytes: 16 * MIB,
-  /**
-   * Once batch validation has taken this long in one iteration of the event loop, further batches wait for a later
-   * iteration.
-   */
-  turnMs: 25,
 } as const

@@ -1,11 +1,6 @@
 import type { System } from '../base/ports.ts'
+import { SHARED_MS } from '../base/scheduling/turn-times.ts'
 
-/** Clients' work begins only in this much of each turn of the event loop. */
-export const CLIENTS_MS = 10
-/** Node accepts one connection in each turn. So turns are shorter while connections arrive, among them those of nodes. */
-const ACCEPTING_MS = 1
-/** Beside other long work, such as a test in the same process, waiting clients get as much time, up to this. */
-const MAX_MATCHED_MS = 50
 /**
  * Most of a request's work runs in promise reactions. After a task has begun, this many rounds of them pass before the
  * clock is read. A longer chain overlaps with the next task, and counts a little later.
@@ -34,7 +29,7 @@ export class ClientTurns {
   readonly #lanes = new Map<number, Lane>()
   /** When clients' work began in this turn. */
   #startMs: number | undefined
-  #limitMs = CLIENTS_MS
+  #limitMs: number = SHARED_MS.clients
   /** Since when the queue has stood still. */
   #waitingSinceMs = 0
   #woken = 0
@@ -109,7 +104,8 @@ export class ClientTurns {
     this.#startMs = undefined
     this.#woken = 0
     this.#lastRequests = 0
-    this.#limitMs = Math.max(this.#hasAccepted ? ACCEPTING_MS : CLIENTS_MS, Math.min(othersMs, MAX_MATCHED_MS))
+    const leastMs = this.#hasAccepted ? SHARED_MS.clientsWhileAccepting : SHARED_MS.clients
+    this.#limitMs = Math.max(leastMs, Math.min(othersMs, SHARED_MS.clientsBesideLongWork))
     this.#hasAccepted = false
     if (this.#lanes.size > 0 && !this.#isDraining) void this.#drain()
   }

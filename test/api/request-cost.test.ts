@@ -12,6 +12,7 @@ import { withElementBudget } from '../../src/api/dispatch/large-requests.ts'
 import type { DecodedRequest } from '../../src/api/dispatch/respond.ts'
 import { CloseConnection } from '../../src/api/handler.ts'
 import type { Services } from '../../src/api/services.ts'
+import { SHARED_MS } from '../../src/base/scheduling/turn-times.ts'
 import type { RequestUsage } from '../../src/quota/request-usage.ts'
 import { arraysOf, extremeRequest } from './extreme-requests.ts'
 import { rawRequest, requestBytes, SERVED, TestBroker } from './harness.ts'
@@ -89,6 +90,7 @@ t.test('docs/limits.md and ADR 13 document every limit on requests', async (t) =
   const units = (bytes: number) => (bytes >= 2 ** 30 ? `${bytes / 2 ** 30} GiB` : `${bytes / 2 ** 20} MiB`)
   for (const [name, value] of [...Object.entries(REQUEST_LIMITS), ...Object.entries(BROKER_LIMITS)])
     t.ok(page.includes(` ${name.endsWith('Bytes') ? units(value) : value.toLocaleString('en-US')} `), name)
+  t.ok(page.includes(` ${SHARED_MS.validation} ms `), 'the time for validation')
 })
 
 t.test(

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { SHARED_MS } from '../../src/base/scheduling/turn-times.ts'
 import { loopTurn } from '../../src/base/system/time.ts'
-import { CLIENTS_MS, ClientTurns } from '../../src/net/client-turns.ts'
+import { ClientTurns } from '../../src/net/client-turns.ts'
 import { memoryServer, replyTo, smallRequest } from './harness.ts'
 
 const { METADATA, HEARTBEAT, FETCH, LEAVE_GROUP } = API_KEY
@@ -33,11 +34,11 @@ function loop(isLimited = true) {
 
 t.test('a turn begins requests only for its time, and a cheap API passes an expensive one', async (t) => {
   const { turns, work, turn } = loop()
-  for (let i = 0; i < 7; i++) turns.wait(METADATA, work(`m${i}`, 0.4 * CLIENTS_MS))
+  for (let i = 0; i < 7; i++) turns.wait(METADATA, work(`m${i}`, 0.4 * SHARED_MS.clients))
   t.same(await turn(), ['m0', 'm1', 'm2'])
   t.notOk(turns.admits())
   for (const name of ['h0', 'h1']) turns.wait(HEARTBEAT, work(name, 0.01))
-  turns.resume(METADATA, work('begun', 0.4 * CLIENTS_MS))
+  turns.resume(METADATA, work('begun', 0.4 * SHARED_MS.clients))
   t.same(await turn(), ['begun', 'h0', 'h1', 'm3', 'm4'])
   turns.noteAccepted()
   t.same(await turn(), ['m5'], 'a turn is short while connections arrive')
@@ -49,7 +50,7 @@ t.test('without turns, a request begins however long the turn has lasted', async
   for (const isLimited of [true, false]) {
     const { turns, work } = loop(isLimited)
     turns.admits()
-    await work('long', 2 * CLIENTS_MS)()
+    await work('long', 2 * SHARED_MS.clients)()
     t.equal(turns.admits(), !isLimited)
   }
 })
@@ -62,7 +63,7 @@ t.test('waiting clients get as much time as other work has taken, up to a limit'
     await work('other', othersMs)()
     served.push((await turn()).length - 1)
   }
-  t.same(served, [30, 50, CLIENTS_MS])
+  t.same(served, [30, 50, SHARED_MS.clients])
 })
 
 t.test('of many requests that one event wakes, most wait for their turn, and a close runs them', async (t) => {
@@ -88,7 +89,7 @@ t.test('a node goes before waiting clients, and a waiting request runs although 
   // Each request uses up the clients' time, and the turn lasts until the test ends it.
   const ends: (() => void)[] = []
   const soon = s.time.soon.bind(s.time)
-  s.time.monotonicMs = () => started.length * CLIENTS_MS
+  s.time.monotonicMs = () => started.length * SHARED_MS.clients
   s.time.soon = (task) => (task.name.endsWith('endTurn') ? void ends.push(task) : soon(task))
   const keys = [METADATA, FETCH, LEAVE_GROUP, FETCH]
   for (const [id, client] of [first, consumer, leaving, node].entries()) {

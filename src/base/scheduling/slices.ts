@@ -1,8 +1,8 @@
 import type { ClientConnection } from '../request.ts'
 import type { Clock, Timers } from '../time.ts'
 import { endOfTurn, pause } from '../time.ts'
+import { SLICE_MS } from './turn-times.ts'
 
-const DEFAULT_SLICE_MS = 2
 /**
  * If one iteration of the event loop takes longer than this, the loop is assumed to have other work, such as client
  * requests.
@@ -28,7 +28,7 @@ export class Slices {
   /** The last time that the event loop was found busy with other work. */
   #othersMs = Number.NEGATIVE_INFINITY
 
-  constructor(system: { readonly clock: Clock; readonly timers: Timers }, sliceMs = DEFAULT_SLICE_MS) {
+  constructor(system: { readonly clock: Clock; readonly timers: Timers }, sliceMs: number = SLICE_MS.usual) {
     this.#clock = system.clock
     this.#timers = system.timers
     this.#sliceMs = sliceMs

@@ -1,7 +1,7 @@
 import type { System } from '../ports.ts'
 import { pause } from '../time.ts'
+import { SHARED_MS } from './turn-times.ts'
 
-const SLICE_MS = 2
 const LONGEST_PAUSE_MS = 50
 
 /**
@@ -25,7 +25,7 @@ export class TimeSlicer {
       return step()
     } finally {
       this.#usedMs += clock.monotonicMs() - startMs
-      if (this.#usedMs >= SLICE_MS) this.#pause()
+      if (this.#usedMs >= SHARED_MS.registry) this.#pause()
     }
   }
 
@@ -34,7 +34,7 @@ export class TimeSlicer {
    * exceeded its time slice, the longer the pause, up to LONGEST_PAUSE_MS.
    */
   #pause(): void {
-    const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)
+    const ms = Math.min(Math.ceil(this.#usedMs - SHARED_MS.registry), LONGEST_PAUSE_MS)
     this.#usedMs = 0
     this.#paused = pause(this.#system.timers, ms).then(() => {
       this.#paused = undefined

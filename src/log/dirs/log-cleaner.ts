@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
+import { SLICE_MS } from '../../base/scheduling/turn-times.ts'
 import { listed } from '../../base/words.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
@@ -14,11 +15,6 @@ import { SuspectedDamage } from '../segment/suspected-damage.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 import { isCompacted, segmentBytes } from '../topic-config.ts'
 
-/**
- * How long the cleaner normally works before it yields to the event loop. The time is kept short, because incoming
- * requests have to wait meanwhile. The cleaner works longer when it has a backlog.
- */
-const SLICE_MS = 0.25
 /** The number of segments that retention removes between pauses. Each removal takes about half a millisecond. */
 const SEGMENTS_AT_A_TIME = 8
 /** A compaction that did not fit fills the disk at each attempt. It waits this long, or for that much more room. */
@@ -199,7 +195,7 @@ export class LogCleaner {
     const untouchedBytes = bytesFrom(log, plan.to)
     try {
       await log.compaction.run(plan, {
-        slices: new Slices(environment, SLICE_MS),
+        slices: new Slices(environment, SLICE_MS.compaction),
         maxKeyBytes: Math.floor(
           config['log.cleaner.dedupe.buffer.size'] * environment.memory.scaleOf('compactionKeys'),
         ),

@@ -3,13 +3,12 @@
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { TaskQueue } from '../../base/scheduling/task-queue.ts'
+import { SHARED_MS } from '../../base/scheduling/turn-times.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import { bufferFor, type FilesReading } from './disk-reader.ts'
 import type { OpenFiles } from './open-files.ts'
 
-/** All work of a node shares one slice in each turn of the event loop. */
-const SLICE_MS = 2
 const FILES_PER_STEP = 8
 /** Work that reads this much at once holds such buffers until it ends, so only a few run side by side. */
 const BULK_BYTES = 256 * 1024
@@ -144,7 +143,7 @@ export class DiskWorker {
       })
     }
     this.#isStepping = true
-    while (this.#ready.length > 0 && this.#usedMs < SLICE_MS) {
+    while (this.#ready.length > 0 && this.#usedMs < SHARED_MS.diskWork) {
       const startMs = this.#clock.monotonicMs()
       this.#step(this.#ready.shift()!)
       this.#usedMs += this.#clock.monotonicMs() - startMs

@@ -1,5 +1,6 @@
 import type { Offset } from '../../base/brand.ts'
 import type { System } from '../../base/ports.ts'
+import { SHARED_MS } from '../../base/scheduling/turn-times.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
@@ -9,8 +10,6 @@ import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
  * 10 ms.
  */
 const SLICE_PARTITIONS = 16
-/** After applying metadata for this long, the broker yields to the event loop, so that requests are served. */
-const TURN_MS = 10
 /**
  * While applying metadata, the broker normally pauses from time to time to serve requests. If more than this many
  * metadata images are queued, the broker skips those pauses in order to catch up.
@@ -109,7 +108,7 @@ export class BrokerMetadataPublisher {
         return
       }
       this.#applySlice(next)
-      if (this.#waiting.length > MAX_WAITING || clock.monotonicMs() - startMs < TURN_MS) continue
+      if (this.#waiting.length > MAX_WAITING || clock.monotonicMs() - startMs < SHARED_MS.metadata) continue
       timers.soon(() => this.#continue())
       return
     }

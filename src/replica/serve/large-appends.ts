@@ -5,6 +5,7 @@ import { BROKER_LIMITS, REQUEST_LIMITS } from '../../../protocol/request-limits.
 import type { Steps } from '../../../protocol/steps.ts'
 import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
+import { SHARED_MS } from '../../base/scheduling/turn-times.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
 import type { CheckedRecords } from '../../log/operations/append/record-checks.ts'
@@ -16,7 +17,9 @@ type Check = Steps<CheckedRecords>
  * A batch that is too large to validate in one go is validated in slices, one slice per turn of the event loop. These
  * limits keep each slice short, so that other clients are served in between.
  */
-const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
+const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: SHARED_MS.largeBatch }
+/** The limits on all validation in one turn. */
+const TURN: typeof SLICE = { turnBytes: BROKER_LIMITS.turnBytes, turnMs: SHARED_MS.validation }
 
 /** The cost of validating the batches of one Produce request, in bytes and in time. */
 export class RequestWork {
@@ -106,7 +109,7 @@ export class LargeAppends {
 
   #isTurnOver(): boolean {
     const turn = this.#turn
-    return turn !== undefined && (turn.bytes >= BROKER_LIMITS.turnBytes || turn.ms >= BROKER_LIMITS.turnMs)
+    return turn !== undefined && (turn.bytes >= TURN.turnBytes || turn.ms >= TURN.turnMs)
   }
 
   #nextTurn(): Promise<void> {
@@ -148,7 +151,7 @@ export class LargeAppends {
     const startMs = this.#clock.monotonicMs()
     const check = start()
     try {
-      return this.#advance(check, request, BROKER_LIMITS)
+      return this.#advance(check, request, TURN)
     } finally {
       this.#turn.bytes += request.bytes - startBytes
       this.#turn.ms += this.#clock.monotonicMs() - startMs

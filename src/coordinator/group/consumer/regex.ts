@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import { compilePattern, isLargePattern } from '../../../base/patterns/pattern.ts'
+import { SLICE_MS } from '../../../base/scheduling/turn-times.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { type Refusal, refusal } from '../modern/refusal.ts'
@@ -8,8 +9,6 @@ import { GroupChange } from './change.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 
-/** How long a search for matching topics may run before it pauses to let the broker serve other clients. */
-const SLICE_MS = 2
 /**
  * Limits how often a group searches all topics for those that match its regexes. After each search, the group pauses
  * for the search's duration multiplied by this factor: a 5 ms search means a 500 ms pause. The pause is capped at 10
@@ -67,7 +66,7 @@ export function maybeSearchTopics(
     }
     const startMs = env.nowMs()
     let step = search.next()
-    while (!step.done && Math.abs(env.nowMs() - startMs) < SLICE_MS) step = search.next()
+    while (!step.done && Math.abs(env.nowMs() - startMs) < SLICE_MS.regexSearch) step = search.next()
     tookMs += Math.abs(env.nowMs() - startMs)
     if (!step.done) env.timers.schedule(timer, 0, slice)
     else if (isLarge) env.largeSearches.finish()

@@ -1,6 +1,7 @@
 import { gauge, type Metric } from '../../../base/metrics.ts'
 import type { System } from '../../../base/ports.ts'
 import { Slices } from '../../../base/scheduling/slices.ts'
+import { SLICE_MS } from '../../../base/scheduling/turn-times.ts'
 import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import { formatHostPort } from '../../../net/listener.ts'
 import type { NodeComponents } from '../../node-components.ts'
@@ -9,8 +10,6 @@ import { groupPartitionRows, groupTotalRows, uncommittedRows } from './group-row
 import { highWatermarks, type TopicPartition } from './high-watermarks.ts'
 import { LimitedSeries } from './series.ts'
 import { topicRows } from './topic-rows.ts'
-
-const SLICE_MS = 5
 
 /**
  * Returns this broker's share of what kafka_exporter reports for a cluster: the groups that it coordinates, and the
@@ -25,7 +24,7 @@ export async function exporterMetrics(
   const { nodeId, groups, server, offsetsClient: client } = broker
   // Other brokers may have taken over from one that is cut off, and its old values would be added to theirs.
   if (quorum.contact.isLost || isFenced(nodeId, image)) return []
-  const slices = new Slices(time, SLICE_MS)
+  const slices = new Slices(time, SLICE_MS.exporter)
   const each = async <Item>(items: Iterable<Item>, visit: (item: Item) => void) => {
     for (const item of items) {
       visit(item)

@@ -1,5 +1,6 @@
 import type { System } from '../../../base/ports.ts'
 import { Slices } from '../../../base/scheduling/slices.ts'
+import { SLICE_MS } from '../../../base/scheduling/turn-times.ts'
 
 /** The number of records or headers that a loop processes before it calls `rest` to let the event loop run. */
 export const RECORDS_PER_STEP = 256
@@ -15,11 +16,11 @@ export interface Pace {
 }
 
 /**
- * Returns a Pace, which tells a long loop when to yield to the event loop. The loop yields after 0.2 ms if a broker
- * serves its clients on the same event loop (`isOnBrokerLoop`), and otherwise after 10 ms.
+ * Returns a Pace, which tells a long loop when to yield to the event loop. The loop yields sooner if a broker
+ * serves its clients on the same event loop (`isOnBrokerLoop`).
  */
 export function paceOf(system: System, isOnBrokerLoop: boolean): Pace {
-  const slices = new Slices(system, isOnBrokerLoop ? 0.2 : 10)
+  const slices = new Slices(system, isOnBrokerLoop ? SLICE_MS.scanBesideBroker : SLICE_MS.scanElsewhere)
   return {
     get isDue() {
       return slices.isOver
