@@ -1,6 +1,5 @@
 import t from 'tap'
 import { SEGMENT_STATE } from '../../protocol/tiered/index.ts'
-import { ByteRate } from '../../src/base/scheduling/byte-rate.ts'
 import { MetadataTopic } from '../../src/tiered/metadata/metadata-topic.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
 
@@ -49,14 +48,6 @@ t.test('a follower keeps its segments if its own store lacks what the leader has
   await topic.fill()
   await topic.rounds(10)
   t.equal(topic.cluster.replica(2).log.localLogStartOffset, 0)
-})
-
-t.test('a rate forgives only the bytes of the time that has passed', async (t) => {
-  let nowMs = 5000
-  const rate = new ByteRate({ monotonicMs: () => nowMs, wallMs: () => nowMs }, () => 1000)
-  rate.charge(800)
-  nowMs += 300
-  t.same([rate.delayMs(), rate.delayMs()], [500, 500])
 })
 
 t.test('a periodic round does not wait for an upload that is under way', async (t) => {

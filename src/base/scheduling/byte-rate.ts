@@ -4,23 +4,36 @@ import type { Clock } from '../time.ts'
 export class ByteRate {
   readonly #clock: Clock
   readonly #perSecond: () => number
+  /** The debt at `#sinceMs`. It is negative if `charge` has left a credit. */
   #owedBytes = 0
-  #sinceMs = 0
+  #sinceMs: number
 
+  /** @param perSecond may return infinity */
   constructor(clock: Clock, perSecond: () => number) {
     this.#clock = clock
-    this.#perSecond = perSecond
+    this.#perSecond = () => Math.min(perSecond(), Number.MAX_SAFE_INTEGER)
+    this.#sinceMs = clock.monotonicMs()
   }
 
-  charge(bytes: number): void {
+  /** @param creditMs how much of the time that has passed without a debt may pay for these bytes */
+  charge(bytes: number, creditMs = 0): void {
     const nowMs = this.#clock.monotonicMs()
-    this.#owedBytes = Math.max(0, this.#owedBytes - ((nowMs - this.#sinceMs) * this.#perSecond()) / 1000) + bytes
+    this.#owedBytes = Math.max((-creditMs * this.#perSecond()) / 1000, this.#owedAt(nowMs)) + bytes
     this.#sinceMs = nowMs
   }
 
-  /** Returns how long to wait before asking again, or 0 if more bytes may pass. */
+  /** Returns the whole milliseconds until more bytes may pass, at the present rate. */
+  owedMs(): number {
+    return Math.max(0, Math.floor((1000 * this.#owedAt(this.#clock.monotonicMs())) / this.#perSecond()))
+  }
+
+  /** For a rate that may change meanwhile: returns how long to wait before asking again, or 0 if more bytes may pass. */
   delayMs(): number {
     this.charge(0)
-    return Math.min(1000, Math.floor((1000 * this.#owedBytes) / this.#perSecond()))
+    return Math.min(1000, this.owedMs())
+  }
+
+  #owedAt(nowMs: number): number {
+    return this.#owedBytes - ((nowMs - this.#sinceMs) * this.#perSecond()) / 1000
   }
 }

@@ -1,5 +1,6 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { Steps } from '../../../../protocol/steps.ts'
+import { ByteRate } from '../../../base/scheduling/byte-rate.ts'
 import type { Slices } from '../../../base/scheduling/slices.ts'
 import { hold, release } from '../../../base/slabs.ts'
 import { headerAt, type Reading } from '../../files/disk-reader.ts'
@@ -45,14 +46,15 @@ export class BatchReader {
   readonly job: Job
   readonly #log: LogState
   readonly #pace: Pace
-  /** How much longer the cleaner must pause to stay below `log.cleaner.io.max.bytes.per.second`. */
-  #owedMs = 0
+  /** Keeps the cleaner below `log.cleaner.io.max.bytes.per.second`. */
+  readonly #rate: ByteRate
   readonly #examiner: Examiner
 
   constructor(log: LogState, job: Job, pace: Pace, examiner: Examiner) {
     this.#examiner = examiner
     this.#log = log
     this.#pace = pace
+    this.#rate = new ByteRate(log.environment.clock, () => pace.maxBytesPerSecond)
     this.job = job
     this.#adjustUrgency()
   }
@@ -115,7 +117,7 @@ export class BatchReader {
         if (bytes === undefined) return false
         at += bytes
         writtenBytes = write()
-        this.#owedMs += (1000 * (bytes + writtenBytes)) / this.#pace.maxBytesPerSecond
+        this.#rate.charge(bytes + writtenBytes)
       } finally {
         release(window)
       }
@@ -123,7 +125,7 @@ export class BatchReader {
       this.ensureUnchanged()
       // Normally (urgency 1), pause here to leave time for client requests. When compaction has fallen behind, pause
       // only to stay within the I/O rate limit.
-      if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
+      if (this.#pace.slices.urgency === 1 || this.#rate.owedMs() > 0) await this.#rest()
     }
     return true
   }
@@ -151,9 +153,8 @@ export class BatchReader {
 
   async #rest(): Promise<void> {
     const { slices } = this.#pace
-    const owedMs = this.#owedMs
-    if (owedMs >= 1) this.#owedMs = 0
-    await (owedMs >= 1 ? slices.pause(owedMs) : slices.rest())
+    const owedMs = this.#rate.owedMs()
+    await (owedMs > 0 ? slices.pause(owedMs) : slices.rest())
     this.ensureUnchanged()
   }
 }

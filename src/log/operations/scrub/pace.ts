@@ -1,3 +1,4 @@
+import { ByteRate } from '../../../base/scheduling/byte-rate.ts'
 import { Scheduler } from '../../../base/scheduling/scheduler.ts'
 import type { Clock, Timers } from '../../../base/time.ts'
 
@@ -29,16 +30,14 @@ export class Pace {
   totalBytes = 0
   readonly readBytes: number
   readonly #system: { readonly clock: Clock; readonly timers: Timers }
-  readonly #schedule: Schedule | undefined
-  #dueMs: number
+  readonly #rate: ByteRate | undefined
   readonly #scheduler: Scheduler
 
   /** Without a schedule, the round reads as fast as it can. */
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, schedule?: Schedule) {
     this.#system = system
     this.#scheduler = new Scheduler(system.timers, () => new RoundCancelled())
-    this.#schedule = schedule
-    this.#dueMs = system.clock.monotonicMs()
+    this.#rate = schedule && new ByteRate(system.clock, () => 1000 * this.#bytesPerMs(schedule))
     this.readBytes = schedule === undefined ? URGENT_READ_BYTES : PACED_READ_BYTES
   }
 
@@ -46,10 +45,9 @@ export class Pace {
   async advance(bytes: number): Promise<void> {
     this.ensureRunning()
     this.checkedBytes += bytes
-    if (this.#schedule === undefined) return
-    const nowMs = this.#system.clock.monotonicMs()
-    this.#dueMs = Math.max(this.#dueMs, nowMs - MAX_BURST_MS) + bytes / this.#bytesPerMs(this.#schedule)
-    if (this.#dueMs - nowMs >= 1) await this.pause(Math.floor(this.#dueMs - nowMs))
+    this.#rate?.charge(bytes, MAX_BURST_MS)
+    const owedMs = this.#rate?.owedMs()
+    if (owedMs) await this.pause(owedMs)
   }
 
   #bytesPerMs({ startedMs, intervalMs, isResumed }: Schedule): number {

@@ -2,6 +2,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { groupBy } from '../../../base/group-by.ts'
+import { ByteRate } from '../../../base/scheduling/byte-rate.ts'
 import { hold, release } from '../../../base/slabs.ts'
 import { type Client, check } from '../../client/client.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
@@ -89,12 +90,12 @@ class Fetcher {
   readonly #client: Client
   readonly #bytesPerSecond: number
   readonly #onProgress: () => void
-  /** The earliest time at which the next Fetch may be sent without exceeding the rate limit. */
-  #nextFetchMs = 0
+  readonly #rate: ByteRate
 
   constructor(client: Client, bytesPerSecond: number, onProgress: () => void) {
     this.#client = client
     this.#bytesPerSecond = bytesPerSecond
+    this.#rate = new ByteRate(client.system.clock, () => bytesPerSecond)
     this.#onProgress = onProgress
   }
 
@@ -208,8 +209,8 @@ class Fetcher {
    */
   async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
     const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
-    this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#bytesPerSecond
-    const waitMs = Math.max(this.#nextFetchMs - this.#client.system.clock.monotonicMs(), throttleTimeMs)
+    this.#rate.charge(bytes, this.#client.system.clock.monotonicMs() - sentMs)
+    const waitMs = Math.max(this.#rate.owedMs(), throttleTimeMs)
     if (waitMs > 0) await this.#client.pause(waitMs)
   }
 }
