@@ -9,7 +9,7 @@ import type { Clock, Timers } from '../base/time.ts'
 import type { LogManager } from '../log/dirs/log-manager.ts'
 import type { Log } from '../log/log.ts'
 import type { Digest } from '../log/operations/scrub/digest.ts'
-import type { Pace } from '../log/operations/scrub/pace.ts'
+import type { ScrubPace } from '../log/operations/scrub/pace.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import type { TopicImage } from '../metadata/image.ts'
@@ -356,7 +356,7 @@ export class ReplicaManager {
   }
 
   /** Compares a log with its other replicas; see repair/compare.ts. */
-  async compare(log: Log, pace: Pace): Promise<void> {
+  async compare(log: Log, pace: ScrubPace): Promise<void> {
     const partition = this.#hosted.get(log.topic, log.partition)
     if (partition?.log === log && this.#peers !== undefined) await compareReplicas(partition, this.#peers, pace)
   }

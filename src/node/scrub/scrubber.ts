@@ -5,7 +5,7 @@ import type { Timer } from '../../base/time.ts'
 import { partitionDirName, type TopicPartition } from '../../log/file-names.ts'
 import type { Log } from '../../log/log.ts'
 import { scrubLog } from '../../log/operations/scrub/log-scrub.ts'
-import { Pace, RoundCancelled } from '../../log/operations/scrub/pace.ts'
+import { RoundCancelled, ScrubPace } from '../../log/operations/scrub/pace.ts'
 import type { Flaw } from '../../log/operations/scrub/segment-scrub.ts'
 import type { Segment } from '../../log/segment/segment.ts'
 import type { NodeResources } from '../node-resources.ts'
@@ -32,7 +32,7 @@ function intervalOf({ setup: { config, dataDirs }, live }: Resources): number {
 /** Reads all logs of a node once in each interval, to find damage while other replicas can still repair it. */
 export class Scrubber {
   /** Compares a log with its other replicas. Only a broker has any. */
-  compare: ((log: Log, pace: Pace) => Promise<void>) | undefined
+  compare: ((log: Log, pace: ScrubPace) => Promise<void>) | undefined
   readonly #resources: Resources
   #intervalMs: number
   readonly #sinceMs: number
@@ -42,7 +42,7 @@ export class Scrubber {
   #checkpoint: ScrubCheckpoint | undefined
   #savedMs = 0
   #timer: Timer | undefined
-  #round: { readonly pace: Pace; readonly startedMs: number; readonly isRequested: boolean } | undefined
+  #round: { readonly pace: ScrubPace; readonly startedMs: number; readonly isRequested: boolean } | undefined
   #ended = Promise.resolve()
   #flaws: ScrubFlaw[] = []
   #repairedFiles = 0
@@ -142,7 +142,7 @@ export class Scrubber {
     const { system, onFatal } = this.#resources
     const cursor = resumed ?? { startedMs: system.clock.wallMs(), bytes: 0, log: '', offset: 0 }
     const { startedMs } = cursor
-    const pace = new Pace(
+    const pace = new ScrubPace(
       system,
       isRequested ? undefined : { startedMs, intervalMs: this.#intervalMs, isResumed: startedMs < this.#sinceMs },
     )
@@ -158,7 +158,7 @@ export class Scrubber {
       })
   }
 
-  async #run(pace: Pace, cursor: Cursor): Promise<void> {
+  async #run(pace: ScrubPace, cursor: Cursor): Promise<void> {
     const { system, logs, quorum } = this.#resources
     const { startedMs } = cursor
     const all = new Map(Array.from(logs.all(), (log) => [partitionDirName(log), log]))

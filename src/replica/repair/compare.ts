@@ -12,7 +12,7 @@ import {
   fingerprintOf,
   type StoredFingerprint,
 } from '../../log/operations/scrub/digest.ts'
-import type { Pace } from '../../log/operations/scrub/pace.ts'
+import type { ScrubPace } from '../../log/operations/scrub/pace.ts'
 import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Stretch } from '../../log/segment/scan-segment.ts'
 import type { Segment } from '../../log/segment/segment.ts'
@@ -33,7 +33,7 @@ const UNSETTLED = 'ranges that were damaged or changing'
 const NOT_IN_SYNC = 'replicas outside the ISR'
 
 /** Has the batches repaired that a majority contradicts, and notes in `log.damage` what stays open. */
-export async function compareReplicas(partition: Partition, peers: PeerReader, pace: Pace): Promise<void> {
+export async function compareReplicas(partition: Partition, peers: PeerReader, pace: ScrubPace): Promise<void> {
   const { log } = partition
   const comparison = new ReplicaComparison(partition, peers)
   if (partition.replicas.length > 1) await comparison.run(pace)
@@ -58,7 +58,7 @@ class ReplicaComparison {
     this.#peers = peers
   }
 
-  async run(pace: Pace): Promise<void> {
+  async run(pace: ScrubPace): Promise<void> {
     const log = this.#log
     const start = Math.max(log.localLogStartOffset, log.compactedTo ?? 0)
     if (start > log.localLogStartOffset) this.omissions.add(COMPACTED)
@@ -86,7 +86,7 @@ class ReplicaComparison {
   }
 
   /** A replica may be the last to learn that it has joined the ISR. Returns false if it stays outside. */
-  async #awaitIsr(pace: Pace, pauses: number[]): Promise<boolean> {
+  async #awaitIsr(pace: ScrubPace, pauses: number[]): Promise<boolean> {
     const partition = this.#partition
     await waitFor(() => partition.isInSync || partition.leader === NO_LEADER, pace, pauses)
     if (!partition.isInSync) this.omissions.add(NOT_IN_SYNC)
@@ -100,7 +100,7 @@ class ReplicaComparison {
   }
 
   /** Returns false if damage, a repair, or a change of the leader or the ISR was in the way. */
-  async #trySegment(segment: Segment, range: Offsets, pace: Pace): Promise<boolean> {
+  async #trySegment(segment: Segment, range: Offsets, pace: ScrubPace): Promise<boolean> {
     if (!this.#partition.isInSync) return false
     this.#isSettled = true
     try {
@@ -112,7 +112,7 @@ class ReplicaComparison {
     return this.#isSettled
   }
 
-  async #compareSegment(segment: Segment, { start, end }: Offsets, pace: Pace): Promise<void> {
+  async #compareSegment(segment: Segment, { start, end }: Offsets, pace: ScrubPace): Promise<void> {
     const { leaderEpoch } = this.#partition
     const mark = takeMark()
     const odd: Stretch[] = []
@@ -203,7 +203,7 @@ class ReplicaComparison {
 }
 
 /** Uses up `pauses` until the condition holds, and returns whether it does. */
-async function waitFor(holds: () => boolean, pace: Pace, pauses: number[]): Promise<boolean> {
+async function waitFor(holds: () => boolean, pace: ScrubPace, pauses: number[]): Promise<boolean> {
   while (!holds() && pauses.length > 0) await pace.pause(pauses.shift()!)
   return holds()
 }

@@ -7,7 +7,7 @@ import type { ByteRate } from '../../base/scheduling/byte-rate.ts'
 import { release } from '../../base/slabs.ts'
 import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
-import { Pace } from '../../log/operations/scrub/pace.ts'
+import { ScrubPace } from '../../log/operations/scrub/pace.ts'
 import { SegmentChanged } from '../../log/operations/scrub/segment-scrub.ts'
 import type { Segment } from '../../log/segment/segment.ts'
 import { AbortChecks } from '../../log/state/damage/abort-checks.ts'
@@ -123,7 +123,7 @@ export class Upload {
   }
 
   async #scrub(): Promise<void> {
-    await this.#log.repair.scrub(this.segment, new Pace(this.#context), new AbortChecks())
+    await this.#log.repair.scrub(this.segment, new ScrubPace(this.#context), new AbortChecks())
     this.#ensureIntact()
   }
 

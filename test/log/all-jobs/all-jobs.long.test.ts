@@ -8,7 +8,7 @@ import { takeMark } from '../../../src/log/changes.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { CompactionCancelled } from '../../../src/log/operations/compact/batch-reader.ts'
 import { scrubLog } from '../../../src/log/operations/scrub/log-scrub.ts'
-import { Pace } from '../../../src/log/operations/scrub/pace.ts'
+import { ScrubPace } from '../../../src/log/operations/scrub/pace.ts'
 import { isCompacted } from '../../../src/log/topic-config.ts'
 import { FutureReplica } from '../../../src/replica/move/future-replica.ts'
 import { seedsFor } from '../../property-seed.ts'
@@ -58,7 +58,7 @@ async function compact({ log, partition, environment }: BusyLog): Promise<void> 
 
 const scrub: Job = ({ log, environment, hasWrongIndex }) =>
   scrubLog(log, 0, {
-    pace: new Pace(environment),
+    pace: new ScrubPace(environment),
     mend: (segment) => log.repair.rewrite(segment),
     onFlaw: (flaw) => assert(hasWrongIndex, `the scrubber reports ${JSON.stringify(flaw)}`),
     onProgress() {},

@@ -9,7 +9,7 @@ import { listen, type Stage } from './attend.ts'
 import { EventLines, isStart } from './event-lines.ts'
 import { FindingLines } from './finding-lines.ts'
 import { lull, SAMPLE_MS } from './lull.ts'
-import { Pace } from './pace.ts'
+import { CpuPace } from './pace.ts'
 import { clientOf } from './stage-client.ts'
 
 const ROUND_MS = 500
@@ -28,7 +28,7 @@ export class Narrator {
   readonly findings = new FindingLines()
   readonly #stage: Stage
   readonly #events: EventLines
-  readonly #paces = { read: new Pace(), examine: new Pace(), urgent: new Pace(URGENT.share) }
+  readonly #paces = { read: new CpuPace(), examine: new CpuPace(), urgent: new CpuPace(URGENT.share) }
   #source: { readonly client: Client; readonly chronicle: Chronicle } | undefined
   #hasNews = true
   #newsMs = performance.now()
@@ -113,7 +113,7 @@ export class Narrator {
     return Math.max(this.#examinedMs + pauseMs, this.#examinePace.dueMs)
   }
 
-  get #examinePace(): Pace {
+  get #examinePace(): CpuPace {
     return this.#urgentLeft > 0 ? this.#paces.urgent : this.#paces.examine
   }
 

@@ -5,7 +5,7 @@ const CREDIT_MS = 400
 const MAX_WAIT_MS = 120_000
 
 /** Spaces the runs of a task by their cost. The cost includes what the broker does meanwhile, so load slows the pace. */
-export class Pace {
+export class CpuPace {
   /** The time at which the cost of all runs is made up for. */
   #evenMs = 0
   readonly #share: number

@@ -16,7 +16,7 @@ export class CompactionCancelled extends Error {
   override name = 'CompactionCancelled'
 }
 
-export interface Pace {
+export interface CompactionPace {
   readonly slices: Slices
   readonly maxBytesPerSecond: number
   /**
@@ -45,12 +45,12 @@ const MAX_URGENCY = 64
 export class BatchReader {
   readonly job: Job
   readonly #log: LogState
-  readonly #pace: Pace
+  readonly #pace: CompactionPace
   /** Keeps the cleaner below `log.cleaner.io.max.bytes.per.second`. */
   readonly #rate: ByteRate
   readonly #examiner: Examiner
 
-  constructor(log: LogState, job: Job, pace: Pace, examiner: Examiner) {
+  constructor(log: LogState, job: Job, pace: CompactionPace, examiner: Examiner) {
     this.#examiner = examiner
     this.#log = log
     this.#pace = pace

@@ -19,7 +19,7 @@ import { DamagedTxnIndex, type TxnIndexReader } from '../read/txn-index-reader.t
 import type { Examiner } from '../repair/examiner.ts'
 import type { LogTruncator } from '../truncate/log-truncator.ts'
 import { type FilterOptions, filterBatch } from './batch-filter.ts'
-import { BatchReader, CompactionCancelled, type Pace } from './batch-reader.ts'
+import { BatchReader, CompactionCancelled, type CompactionPace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
 
@@ -40,7 +40,7 @@ export interface CompactionPlan {
   readonly isOverdue: boolean
 }
 
-export interface CompactionResources extends Pace {
+export interface CompactionResources extends CompactionPace {
   /**
    * The size limit, in bytes, of the table that maps keys to their newest offsets. Once the table is full, the rest of
    * the log is left for the next compaction.

@@ -13,7 +13,7 @@ import type { CopySource } from '../../state/damage/copies.ts'
 import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
 import type { Job } from '../../state/job-slot.ts'
 import type { LogReader } from '../read/log-reader.ts'
-import type { Pace } from '../scrub/pace.ts'
+import type { ScrubPace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
 import type { Retention } from '../truncate/retention.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
@@ -97,7 +97,7 @@ export class Repair {
     log.damageChanged()
   }
 
-  scrub(segment: Segment, pace: Pace, aborts: AbortChecks): Promise<Flaw | undefined> {
+  scrub(segment: Segment, pace: ScrubPace, aborts: AbortChecks): Promise<Flaw | undefined> {
     return new SegmentScrub(this.#parts.log, segment, pace, aborts).run(this.#parts.examiner)
   }
 

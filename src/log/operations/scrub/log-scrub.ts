@@ -3,11 +3,11 @@ import { DiskError } from '../../../base/disk.ts'
 import type { Log } from '../../log.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { AbortChecks } from '../../state/damage/abort-checks.ts'
-import type { Pace } from './pace.ts'
+import type { ScrubPace } from './pace.ts'
 import { type Flaw, SegmentChanged } from './segment-scrub.ts'
 
 export interface LogScrubOptions {
-  readonly pace: Pace
+  readonly pace: ScrubPace
   /** Replaces the files of a segment. It throws a DiskError or a ProtocolError if it cannot. */
   mend(segment: Segment, flaw: Flaw): Promise<void>
   onFlaw(flaw: Flaw): void

@@ -25,7 +25,7 @@ interface Schedule {
 }
 
 /** Counts the bytes of one round, and spreads them over its interval. */
-export class Pace {
+export class ScrubPace {
   checkedBytes = 0
   totalBytes = 0
   readonly readBytes: number

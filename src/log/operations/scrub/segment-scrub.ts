@@ -12,7 +12,7 @@ import type { LogState } from '../../state/log-state.ts'
 import { intactSnapshot } from '../../state/producers/intact-snapshot.ts'
 import { ReadChecks } from '../read/read-checks.ts'
 import type { Examiner } from '../repair/examiner.ts'
-import type { Pace } from './pace.ts'
+import type { ScrubPace } from './pace.ts'
 import { reread } from './reread.ts'
 
 /** Something wrong with a file that costs no records, so that no other replica is needed. */
@@ -42,13 +42,13 @@ const HOT_BYTES = 16 * 1024 * 1024
 export class SegmentScrub {
   readonly #log: LogState
   readonly #segment: Segment
-  readonly #pace: Pace
+  readonly #pace: ScrubPace
   readonly #aborts: AbortChecks
   readonly #mark = takeMark()
   #flaw: Flaw | undefined
   #countedBytes = 0
 
-  constructor(log: LogState, segment: Segment, pace: Pace, aborts: AbortChecks) {
+  constructor(log: LogState, segment: Segment, pace: ScrubPace, aborts: AbortChecks) {
     this.#log = log
     this.#segment = segment
     this.#pace = pace

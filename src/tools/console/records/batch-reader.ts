@@ -1,7 +1,7 @@
 import { tooLarge } from '../../../../protocol/compression/failures.ts'
 import { codecName, decompressInPieces, MAX_DECOMPRESSED_BYTES } from '../../../../protocol/compression/index.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
-import type { Pace } from './pace.ts'
+import type { ScanPace } from './pace.ts'
 
 /**
  * The decompressed size above which a batch counts as large. To limit memory use, only one HTTP request at a time may
@@ -20,17 +20,17 @@ let largeBatchesDone: Promise<unknown> = Promise.resolve()
  * the reader decompresses in small steps and lets the event loop run between them.
  */
 export class BatchReader {
-  readonly pace: Pace
+  readonly pace: ScanPace
   readonly #ended: Promise<void>
   #permit: Promise<unknown> | undefined
 
-  private constructor(pace: Pace, ended: Promise<void>) {
+  private constructor(pace: ScanPace, ended: Promise<void>) {
     this.pace = pace
     this.#ended = ended
   }
 
   /** Calls `read` with a new reader. The decompressed records must not be kept after `read` has ended. */
-  static async use<T>(pace: Pace, read: (reader: BatchReader) => Promise<T>): Promise<T> {
+  static async use<T>(pace: ScanPace, read: (reader: BatchReader) => Promise<T>): Promise<T> {
     let end = () => {}
     const ended = new Promise<void>((resolve) => {
       end = resolve

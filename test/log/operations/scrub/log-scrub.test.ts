@@ -3,7 +3,7 @@ import t from 'tap'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import { scrubLog } from '../../../../src/log/operations/scrub/log-scrub.ts'
-import { Pace } from '../../../../src/log/operations/scrub/pace.ts'
+import { ScrubPace } from '../../../../src/log/operations/scrub/pace.ts'
 import type { Flaw } from '../../../../src/log/operations/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
@@ -31,7 +31,7 @@ async function filled(): Promise<LogWorld> {
 async function scrub({ log, environment }: LogWorld): Promise<Flaw[]> {
   const flaws: Flaw[] = []
   await scrubLog(log, 0, {
-    pace: new Pace(environment),
+    pace: new ScrubPace(environment),
     mend: (segment) => log.repair.rewrite(segment),
     onFlaw: (flaw) => flaws.push(flaw),
     onProgress() {},
