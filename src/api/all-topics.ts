@@ -1,6 +1,6 @@
 import { MetadataResponse } from '../../protocol/api/03-metadata.ts'
 import { EncodedArray } from '../../protocol/schema/encoded-array.ts'
-import { RecentMap } from '../base/budgets/recent-map.ts'
+import { RecentMap } from '../base/bounded.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { EVERYTHING, type Right } from './authorize.ts'
 import type { RequestContext } from './handler.ts'

@@ -1,4 +1,4 @@
-import { RecentMap } from './budgets/recent-map.ts'
+import { RecentMap } from './bounded.ts'
 import { type LookupListener, NetworkError } from './network.ts'
 import { Scheduler } from './scheduling/scheduler.ts'
 import type { Timer, Timers } from './time.ts'

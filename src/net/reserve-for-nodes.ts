@@ -1,4 +1,4 @@
-import { RecentMap } from '../base/budgets/recent-map.ts'
+import { RecentMap } from '../base/bounded.ts'
 import type { Timer, Timers } from '../base/time.ts'
 import type { Connection } from './connection.ts'
 

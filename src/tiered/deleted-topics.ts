@@ -1,4 +1,4 @@
-import { RecentMap } from '../base/budgets/recent-map.ts'
+import { RecentMap } from '../base/bounded.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { TieringContext } from './context.ts'
 import { isFailure } from './failures.ts'

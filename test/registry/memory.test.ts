@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import t from 'tap'
-import { memoryOf, SizedCache } from '../../src/registry/memory.ts'
+import { memoryOf } from '../../src/registry/memory.ts'
 import { startRegistry } from './setup.ts'
 
 const LIMIT = 'odradek.schema.registry.max.bytes'
@@ -35,15 +35,3 @@ t.test(
     t.equal(memoryOf('€'.padEnd(1000)) - memoryOf('ä'.padEnd(1000)), 1000)
   },
 )
-
-t.test('a cache evicts the least recently used entries until their total size is within its capacity', async (t) => {
-  const cache = new SizedCache<string, number>(10)
-  const kept = () => [...'abcd'].filter((key) => cache.get(key) !== undefined).join('')
-  cache.set('a', 1, 4)
-  cache.set('b', 2, 4)
-  cache.get('a')
-  cache.set('c', 3, 4)
-  t.equal(kept(), 'ac')
-  cache.set('d', 4, 11)
-  t.equal(kept(), 'd')
-})

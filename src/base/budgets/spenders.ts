@@ -1,4 +1,4 @@
-import { RecentMap } from './recent-map.ts'
+import { RecentMap } from '../bounded.ts'
 
 const MAX_NAME_LENGTH = 200
 const MAX_ACCOUNTS = 500

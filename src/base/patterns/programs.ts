@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import type * as Re2 from 're2js'
-import { fitCache, meterInProcess } from '../system/memory.ts'
+import type { SizedCache } from '../bounded.ts'
+import { fitCache, meteredCache } from '../system/memory.ts'
 
 /** The limit on the total memory that compiled patterns may use in one thread. */
 const MAX_BYTES = 32 * 1024 * 1024
@@ -10,12 +11,6 @@ const PROGRAM_BYTES = 4096
  * estimate includes the buffers that RE2 keeps after a match.
  */
 const BYTES_PER_COST = 250
-
-interface Entry {
-  readonly program: Re2.RE2JS
-  readonly fixedBytes: number
-  bytes: number
-}
 
 let library: typeof Re2 | undefined
 
@@ -31,18 +26,16 @@ export function re2(): typeof Re2 {
  * pattern is compiled again when it is needed.
  */
 export class Programs {
-  /** The compiled programs, with the least recently used first. */
-  readonly #entries = new Map<string, Entry>()
-  #maxBytes: number | undefined
-  #bytes = 0
+  readonly #maxBytes: number | undefined
+  /** Created at the first use, when the memory of the process is known. */
+  #cache: SizedCache<string, Re2.RE2JS> | undefined
 
   constructor(maxBytes?: number) {
     this.#maxBytes = maxBytes
-    meterInProcess('caches', this)
   }
 
   get heldBytes(): number {
-    return this.#bytes
+    return this.#cache?.heldBytes ?? 0
   }
 
   /**
@@ -50,31 +43,14 @@ export class Programs {
    * error if the pattern is invalid.
    */
   run<T>(source: string, cost: number, use: (program: Re2.RE2JS) => T): T {
-    const entry = this.#entries.get(source) ?? {
-      program: re2().RE2JS.compile(source),
-      fixedBytes: PROGRAM_BYTES + cost * BYTES_PER_COST,
-      bytes: 0,
-    }
-    const result = use(entry.program)
-    this.#keep(source, entry)
-    return result
-  }
-
-  #keep(source: string, entry: Entry): void {
+    this.#cache ??= meteredCache(this.#maxBytes ?? fitCache(MAX_BYTES))
+    const program = this.#cache.get(source) ?? re2().RE2JS.compile(source)
+    const result = use(program)
     // The memory of a compiled pattern is measured again after use, because RE2 caches up to 8 MiB of automaton states
     // while it matches.
-    const automaton = entry.program.re2().lazyDFA
-    const bytes = entry.fixedBytes + (automaton ? automaton.stateBudget - automaton.memBudget : 0)
-    this.#bytes += bytes - entry.bytes
-    entry.bytes = bytes
-    this.#entries.delete(source)
-    this.#entries.set(source, entry)
-    this.#maxBytes ??= fitCache(MAX_BYTES)
-    if (this.#bytes <= this.#maxBytes) return
-    for (const [oldSource, old] of this.#entries) {
-      if (this.#bytes <= this.#maxBytes || old === entry) break
-      this.#entries.delete(oldSource)
-      this.#bytes -= old.bytes
-    }
+    const automaton = program.re2().lazyDFA
+    const stateBytes = automaton ? automaton.stateBudget - automaton.memBudget : 0
+    this.#cache.set(source, program, PROGRAM_BYTES + cost * BYTES_PER_COST + stateBytes)
+    return result
   }
 }

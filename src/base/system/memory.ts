@@ -1,4 +1,5 @@
 import { totalmem } from 'node:os'
+import { SizedCache } from '../bounded.ts'
 import { NodeMemory } from '../budgets/node-memory.ts'
 import type { Budget } from '../budgets/table.ts'
 import { cgroupLimitBytes } from './cgroup.ts'
@@ -47,3 +48,10 @@ export function meterInProcess(name: Budget, holder: Holder): void {
 
 export const heldInProcess = (name: Budget): number =>
   [...holders].reduce((sum, entry) => sum + ((entry.name === name && entry.holder.deref()?.heldBytes) || 0), 0)
+
+/** Returns a new cache whose size counts among the caches of the process. */
+export function meteredCache<Key, Value>(maxSize: number): SizedCache<Key, Value> {
+  const cache = new SizedCache<Key, Value>(maxSize)
+  meterInProcess('caches', cache)
+  return cache
+}

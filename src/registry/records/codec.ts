@@ -1,13 +1,13 @@
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/record.ts'
 import type { PlacedRecord } from '../../base/json/record-file.ts'
-import { fitCache } from '../../base/system/memory.ts'
+import { fitCache, meteredCache } from '../../base/system/memory.ts'
 import { type Json, parseJson, printBounded, withNumbers } from '../formats/json.ts'
 import { MAX_REFERENCES } from '../formats/limits.ts'
 import { forJavaScript } from '../formats/numbers.ts'
 import { memoryWhenParsed, parseTexts, textsOf } from '../formats/parse.ts'
 import { type Schema, SchemaError, type SchemaSource, type SchemaType, ValueError } from '../formats/schema.ts'
-import { memoryOf, SizedCache } from '../memory.ts'
+import { memoryOf } from '../memory.ts'
 import { describeName, frame, type RecordPart, type SchemaName, schemaHeader, unframe } from './framing.ts'
 import type { RegisteredSchema, SchemaLookup, StoredSchema } from './lookup.ts'
 
@@ -49,7 +49,7 @@ export class RecordCodec {
    * Caches parsed schemas, keyed by the object that the schema lookup has returned. The schema id cannot be the key,
    * because ids are reused after a test resets the broker.
    */
-  readonly #parsed = new SizedCache<SchemaSource, Schema | SchemaError>(fitCache(MAX_PARSED_BYTES))
+  readonly #parsed = meteredCache<SchemaSource, Schema | SchemaError>(fitCache(MAX_PARSED_BYTES))
 
   /** @param options `timesAsText` decodes Avro's dates, times and timestamps to ISO 8601 text */
   constructor(lookup: SchemaLookup, { timesAsText = false } = {}) {

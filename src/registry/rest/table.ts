@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.ts'
 import type { TimeSlicer } from '../../base/scheduling/time-slicer.ts'
-import { fitCache } from '../../base/system/memory.ts'
+import { fitCache, meteredCache } from '../../base/system/memory.ts'
 import { BodyTooLarge } from '../../http/body.ts'
 import { allOf, basicLogin, localHost, sameOrigin } from '../../http/guards.ts'
 import { type Guard, HttpError, type HttpRequest, type Reply, type RouteTable } from '../../http/routes.ts'
@@ -8,7 +8,6 @@ import { isSameSecret } from '../../security/secrets.ts'
 import { parseLogins, type RegistryConfig } from '../config.ts'
 import { CODE, RegistryError } from '../errors.ts'
 import type { JobRunner } from '../jobs/runner.ts'
-import { SizedCache } from '../memory.ts'
 import type { Store } from '../store.ts'
 import { type Call, ENDPOINTS, type Endpoint } from './endpoints.ts'
 
@@ -32,7 +31,7 @@ export interface RestOptions {
 
 /** Returns the REST API that the clients of Confluent's Schema Registry use. */
 export function restTable({ store, slicer, jobs, config, logger, guard }: RestOptions): RouteTable {
-  const descriptors: Call['descriptors'] = new SizedCache(fitCache(MAX_DESCRIPTOR_BYTES))
+  const descriptors: Call['descriptors'] = meteredCache(fitCache(MAX_DESCRIPTOR_BYTES))
   const answer = async (endpoint: Endpoint, request: HttpRequest, path: Call['path']): Promise<Reply> => {
     const hasBody = endpoint.method === 'POST' || endpoint.method === 'PUT'
     const body = hasBody ? await request.json(MAX_BODY_BYTES) : {}

@@ -1,6 +1,6 @@
 import type { BudgetUse } from '../../../protocol/observations.ts'
 import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
-import { RecentMap } from '../../base/budgets/recent-map.ts'
+import { RecentMap } from '../../base/bounded.ts'
 import { type Account, Accounts, type Spender } from '../../base/budgets/spenders.ts'
 import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
 import type { Logger } from '../../base/logger.ts'

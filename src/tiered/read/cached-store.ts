@@ -1,4 +1,4 @@
-import { RecentMap } from '../../base/budgets/recent-map.ts'
+import { RecentMap } from '../../base/bounded.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
 import type { OffsetPosition } from '../../log/segment/indexes/offset-index.ts'

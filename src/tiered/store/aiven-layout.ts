@@ -1,4 +1,4 @@
-import { RecentMap } from '../../base/budgets/recent-map.ts'
+import { RecentMap } from '../../base/bounded.ts'
 import type { ObjectContent, ObjectStore } from '../../base/object-store.ts'
 import {
   decodeDescription,

@@ -1,5 +1,5 @@
 import type { PacingEvidence } from '../../../../protocol/observations.ts'
-import { RecentMap } from '../../../base/budgets/recent-map.ts'
+import { RecentMap } from '../../../base/bounded.ts'
 import type { Clock } from '../../../base/time.ts'
 
 /** The backlog at which a burst is held, in the disk's time. */

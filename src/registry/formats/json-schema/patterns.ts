@@ -1,5 +1,5 @@
 import { compileSearch, type Search } from '../../../base/patterns/pattern.ts'
-import { SizedCache } from '../../memory.ts'
+import { meteredCache } from '../../../base/system/memory.ts'
 import { shown } from '../json.ts'
 import type { Budget } from '../limits.ts'
 import { ValueError } from '../schema.ts'
@@ -34,7 +34,7 @@ const SPACES: Readonly<Record<string, string>> = {
 
 type Matcher = (text: string, budget: Budget) => boolean
 
-const matchers = new SizedCache<string, Matcher>(MAX_COMPILED_SIZE)
+const matchers = meteredCache<string, Matcher>(MAX_COMPILED_SIZE)
 
 /**
  * Returns whether a pattern matches anywhere in a text. The work of matching counts against the limit in `budget`.
