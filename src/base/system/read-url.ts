@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { ReadUrl } from '../read-url.ts'
 import { followingNames, repeatIfMoved } from './http-by-name.ts'
+import { readStream } from './read-stream.ts'
 import { systemTimers } from './time.ts'
 
 const DOCUMENT_LIMITS = { timeoutMs: 5000, maxBytes: 1024 * 1024 }
@@ -27,10 +27,10 @@ export interface HttpExchange {
 export const readUrl: ReadUrl = (url, post) =>
   withinTime(DOCUMENT_LIMITS.timeoutMs, async (signal) => {
     const { maxBytes } = DOCUMENT_LIMITS
-    if (url.protocol === 'file:') return bytesOf(createReadStream(fileURLToPath(url), { signal }), maxBytes)
+    if (url.protocol === 'file:') return readStream(createReadStream(fileURLToPath(url), { signal }), maxBytes)
     const headers = { accept: 'application/json', ...post?.headers }
     const response = await send(url, { method: post ? 'POST' : 'GET', headers, body: post?.body }, signal)
-    if (response.statusCode === 200) return bytesOf(response, maxBytes)
+    if (response.statusCode === 200) return readStream(response, maxBytes)
     response.destroy()
     throw new Error(`the server answered with HTTP status ${response.statusCode}`)
   })
@@ -42,7 +42,7 @@ export const readUrl: ReadUrl = (url, post) =>
 export const exchangeHttp = (url: URL, exchange: HttpExchange): Promise<{ status: number; body: Buffer }> =>
   withinTime(exchange.timeoutMs, async (signal) => {
     const response = await send(url, exchange, signal)
-    return { status: response.statusCode!, body: await bytesOf(response, exchange.maxBytes) }
+    return { status: response.statusCode!, body: await readStream(response, exchange.maxBytes) }
   })
 
 async function withinTime<T>(timeoutMs: number, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
@@ -78,15 +78,4 @@ async function send(
         http.request(url, options, resolve).on('error', reject).end(body)
       }),
   )
-}
-
-async function bytesOf(stream: Readable, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of stream) {
-    bytes += chunk.length
-    if (bytes > maxBytes) throw new Error(`it has more than ${maxBytes} bytes`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks)
 }

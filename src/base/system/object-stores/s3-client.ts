@@ -3,6 +3,7 @@ import https from 'node:https'
 import { AwsV4Signer } from 'aws4fetch'
 import { type BucketLocation, type Credentials, ObjectStoreError, STORE_CLOSED } from '../../object-store.ts'
 import { followingNames, repeatIfMoved } from '../http-by-name.ts'
+import { readStream } from '../read-stream.ts'
 import { readCredentials } from './credentials-file.ts'
 import { errorOfResponse, notS3, reasonOf } from './s3-errors.ts'
 
@@ -148,13 +149,5 @@ export class S3Client {
 const encoded = (text: string): string =>
   encodeURIComponent(text).replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`)
 
-export async function bodyOf(response: IncomingMessage, maxBytes = MAX_DOCUMENT_BYTES): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of response) {
-    bytes += chunk.length
-    if (bytes > maxBytes) throw new ObjectStoreError('damaged', `it has more than ${maxBytes} bytes`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks)
-}
+export const bodyOf = (response: IncomingMessage, maxBytes = MAX_DOCUMENT_BYTES): Promise<Buffer> =>
+  readStream(response, maxBytes, (reason) => new ObjectStoreError('damaged', reason))
