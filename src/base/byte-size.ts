@@ -1,3 +1,5 @@
+export const MIB: number = 1024 * 1024
+
 /** Formats a size in decimal units, such as `41.2 GB`. */
 export function byteSize(bytes: number): string {
   const power = [4, 3, 2, 1].find((each) => bytes >= 0.9995 * 1000 ** each)

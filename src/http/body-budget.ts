@@ -1,7 +1,6 @@
+import { MIB } from '../base/byte-size.ts'
 import { meterInProcess, processMemory } from '../base/system/memory.ts'
 import { HttpError } from './routes.ts'
-
-const MIB = 1024 * 1024
 
 /**
  * Caps the total size of the request bodies in progress. All HTTP servers in the process share the cap, since they

@@ -1,3 +1,4 @@
+import { MIB } from '../byte-size.ts'
 import type { Logger } from '../logger.ts'
 import {
   BUDGETS,
@@ -10,7 +11,6 @@ import {
   splitOf,
 } from './table.ts'
 
-const MIB = 1024 * 1024
 export const MEMORY_KEY = 'odradek.memory.max.bytes'
 /** A lower value of the key is a mistake of the unit. */
 export const LEAST_MEMORY_BYTES: number = 64 * MIB

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import { totalmem } from 'node:os'
+import { MIB } from '../byte-size.ts'
 
-const MIB = 1024 * 1024
 /** V8 reserves three semi-spaces for the young generation. */
 const SEMI_SPACES = 3
 /** The young generation that V8 chooses by itself is at most this large, and at most this part of the heap. */

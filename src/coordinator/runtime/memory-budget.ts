@@ -1,12 +1,12 @@
 import type { BudgetUse } from '../../../protocol/observations.ts'
 import { Accounts, namePattern, type Spender } from '../../base/budgets/spenders.ts'
 import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
+import { MIB } from '../../base/byte-size.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
 import { LOAD_CLIENT_ID } from '../../clients/identity.ts'
 import { type Holder, type Holdings, largeHolders } from './large-holders.ts'
 
-const MIB = 1024 * 1024
 /**
  * The fill level up to which a request may add memory. The narrowest description of a careless application has the
  * lowest level. A wider one, which may also fit a bystander, is reached only if the narrower ones did not stop the

@@ -1,4 +1,5 @@
 import { RecentMap } from '../../base/bounded.ts'
+import { MIB } from '../../base/byte-size.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { release } from '../../base/slabs.ts'
 import type { OffsetPosition } from '../../log/segment/indexes/offset-index.ts'
@@ -11,7 +12,6 @@ import { fitsTxnIndex, isOwnId } from '../segment-ids.ts'
 import { damaged, readVerified, type VerifiedBatches } from '../verified-batches.ts'
 import { BlockCache } from './block-cache.ts'
 
-const MIB = 1024 * 1024
 /** The least size of the budget `tieredRecords` is six blocks. Less would drop them before their readers use them. */
 export const BLOCK_BYTES = 2 * MIB
 const MIN_BLOCK_BYTES = 64 * 1024

@@ -1,8 +1,7 @@
+import { MIB } from '../../base/byte-size.ts'
 import { boolean, type ConfigOf, configTable, int, parseConfig, password, string } from '../../base/config.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { DEFAULT_CHUNK_BYTES } from './aiven-layout.ts'
-
-const MIB = 1024 * 1024
 
 /** The keys of LocalTieredStorage and of Aiven's plugin that have an effect, without their prefix `rsm.config.`. */
 export const storeSettings = configTable({

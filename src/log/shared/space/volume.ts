@@ -1,3 +1,4 @@
+import { MIB } from '../../../base/byte-size.ts'
 import { DiskError, knownSpace } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
@@ -5,7 +6,6 @@ import type { LogConfig } from '../../log-config.ts'
 import { ReserveFile } from './reserve-file.ts'
 import type { WriteBack } from './write-back.ts'
 
-const MIB = 1024 * 1024
 const SMALL_RESERVE_BYTES = 3 * MIB
 const LARGE_RESERVE_BYTES = 256 * MIB
 const MAX_FILE_BYTES = 16 * MIB

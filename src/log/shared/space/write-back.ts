@@ -1,3 +1,4 @@
+import { MIB } from '../../../base/byte-size.ts'
 import { DiskError } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
@@ -6,8 +7,6 @@ import type { Segment } from '../../segment/segment.ts'
 import { DiskSpeed } from './disk-speed.ts'
 import { Pacer } from './pacer.ts'
 import { PacingSwitch } from './pacing-switch.ts'
-
-const MIB = 1024 * 1024
 
 /** In MiB, or in `WorkLimits.pacingUnitBytes`. */
 const SIZES = {

@@ -1,17 +1,13 @@
 import { groupBy } from '../../../base/group-by.ts'
+import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration } from '../words.ts'
 
-/**
- * The client id of the `odradek` command. The check below warns about clients that create a new producer for each send.
- * This client is exempt, because each run of `odradek produce` has to create its own producer.
- */
-const COMMAND_LINE = 'odradek-cli'
-
 /** Finds clients that open a new connection for each Produce request. */
 export function singleUseProducers({ clients, nowMs }: Survey): Finding[] {
-  const found = clients.filter(({ singleUse, clientId }) => singleUse && clientId !== COMMAND_LINE)
+  // Each run of `odradek produce` has to create its own producer.
+  const found = clients.filter(({ singleUse, clientId }) => singleUse && clientId !== CLI_CLIENT_ID)
   return Array.from(
     groupBy(found, ({ clientId }) => clientId),
     ([clientId, [client]]) => {
