@@ -20,6 +20,13 @@ export function nearestName(
   return best
 }
 
+/** Returns the one of `names`, in any case, that looks like a misspelling of `name`. */
+export function lookAlike(names: readonly string[], name: string): string | undefined {
+  const others = names.filter((other) => other !== name)
+  const lowered = others.map((other) => other.toLowerCase())
+  return others[lowered.indexOf(nearestName(lowered, name)!)]
+}
+
 /**
  * Returns the edit distance between `a` and `b`, capped at `limit`. Inserting, deleting or replacing a character counts
  * as one edit, and so does swapping two adjacent characters.

@@ -1,7 +1,7 @@
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { LOGIN } from '../../../protocol/observations.ts'
 import { isInternalTopic } from '../../api/internal-topics.ts'
-import { nearestName } from '../../base/nearest-name.ts'
+import { lookAlike } from '../../base/nearest-name.ts'
 import type { TransactionDescription } from '../../coordinator/transaction/ports.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
@@ -107,8 +107,7 @@ export class ClusterView {
   /** Returns the error message for an unknown topic, with a "did you mean" hint or a list of the existing topics. */
   describeMissing(name: string): string {
     const names = this.#topicNames
-    const lowered = names.map((one) => one.toLowerCase())
-    const nearest = names[lowered.indexOf(nearestName(lowered, String(name))!)]
+    const nearest = lookAlike(names, String(name))
     const hint = nearest === undefined ? `the topics are ${names.join(', ')}` : `did you mean ${nearest}?`
     return `there is no topic ${name}${names.length === 0 ? '' : `; ${hint}`}`
   }

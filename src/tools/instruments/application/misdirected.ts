@@ -1,15 +1,8 @@
 // Finds the topic names that the test and its application do not agree on.
 import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
-import { nearestName } from '../../../base/nearest-name.ts'
+import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
 import type { KnownGroups } from './known-groups.ts'
-
-/** Returns the one of `names` that looks like a misspelling of `name`. */
-export function lookAlike(names: readonly string[], name: string): string | undefined {
-  const others = names.filter((other) => other !== name)
-  const lowered = others.map((other) => other.toLowerCase())
-  return others[lowered.indexOf(nearestName(lowered, name)!)]
-}
 
 /** Says where clients have written instead, for a topic that none has written to in this test. */
 export function writtenElsewhere(coming: ComingWrites, topic: string): string | undefined {

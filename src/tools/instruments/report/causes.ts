@@ -1,9 +1,11 @@
 // The part of the report that names what may have failed the test, the most telling first.
+
+import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import { wordsOf } from '../../local-cluster/waits.ts'
 import { GroupProgress } from '../application/group-progress.ts'
-import { lookAlike, readElsewhere } from '../application/misdirected.ts'
+import { readElsewhere } from '../application/misdirected.ts'
 import { goneServices, goneText } from '../application/services.ts'
 import type { SeenEvent } from '../controls.ts'
 import { heldBack } from '../message-waits.ts'
