@@ -35,8 +35,6 @@ export class IdleWarnings implements Facts {
   readonly #known: KnownGroups
   readonly #clock: Clock
   readonly #logger: Pick<Logger, 'warn'>
-  /** The topics that `produce` has written. */
-  readonly #ofTest = new BoundedMap<string, true>(MAX_TRACKED)
   /** The topics that were written since the last wait, each with whether `produce` did so. */
   #written = new BoundedMap<string, boolean>(MAX_TRACKED)
   readonly #toldInTest = new BoundedMap<string, true>(MAX_TRACKED)
@@ -50,7 +48,6 @@ export class IdleWarnings implements Facts {
   }
 
   testWrote(topic: string): void {
-    this.#ofTest.set(topic, true)
     this.#written.set(topic, true)
     this.expectWrites()
   }
@@ -100,7 +97,7 @@ export class IdleWarnings implements Facts {
       sinceMs: this.#clock.monotonicMs(),
       busy,
       // A test with its own producer may write to any topic that is read.
-      isInput: (topic) => this.#ofTest.has(topic) || (!usesProduce && read.has(topic)),
+      isInput: (topic) => this.#known.wasEverWrittenByTest(topic) || (!usesProduce && read.has(topic)),
       isUnrelated: (topic) => ignored.has(topic) || (omits === 'producers' && written.has(topic) && !read.has(topic)),
     }
   }

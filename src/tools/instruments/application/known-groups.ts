@@ -66,8 +66,8 @@ export class KnownGroups implements Facts {
   /** The client id that has last asked for each unknown topic. */
   readonly #missing = new BoundedMap<string, string>(MAX_MISSING_TOPICS)
   readonly #services = new BoundedMap<string, true>(MAX_GROUPS)
-  /** The topics that have records of `produce`. */
-  readonly #ofTest = new BoundedMap<string, true>(MAX_TOPICS)
+  /** The topics that `produce` has written, each with whether it still has such records. */
+  readonly #ofTest = new BoundedMap<string, boolean>(MAX_TOPICS)
   #changes = 0
   #clearedAt = 0
 
@@ -145,10 +145,15 @@ export class KnownGroups implements Facts {
   }
 
   get topicsOfTest(): string[] {
-    return [...this.#ofTest.keys()]
+    return [...this.#ofTest.keys()].filter((topic) => this.isWrittenByTest(topic))
   }
 
   isWrittenByTest(topic: string): boolean {
+    return this.#ofTest.get(topic) === true
+  }
+
+  /** Unlike `isWrittenByTest`, this stays true after `clear()` and `reset()`. */
+  wasEverWrittenByTest(topic: string): boolean {
     return this.#ofTest.has(topic)
   }
 
@@ -158,12 +163,13 @@ export class KnownGroups implements Facts {
 
   cleared(topics: readonly string[]): void {
     this.#clearedAt = ++this.#changes
-    for (const topic of topics) this.#ofTest.delete(topic)
+    for (const topic of topics) if (this.#ofTest.has(topic)) this.#ofTest.set(topic, false)
   }
 
   /** To be called when all topics and groups are replaced. The names stay, since running services join again. */
   reset(): void {
-    for (const table of [this.#missing, this.#ofTest]) table.clear()
+    this.#missing.clear()
+    for (const topic of this.topicsOfTest) this.#ofTest.set(topic, false)
     for (const groupId of this.services) if (!this.lasting.includes(groupId)) this.#services.delete(groupId)
     for (const group of this.#groups.values()) {
       for (const table of [group.inputs, group.members]) table.clear()

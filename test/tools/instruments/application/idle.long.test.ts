@@ -43,6 +43,15 @@ t.test('a write after a wait causes one warning, unless new input explains it', 
   t.match(warnings(), /^waitForIdle may have resolved early: client kafkajs wrote to invoices .* group billing, .*$/)
 })
 
+t.test('a topic that produce() has written counts as input after clear() too', async (t) => {
+  const { broker, service, send, order, warnings } = await startShop(t)
+  await service('billing')
+  await order()
+  await broker.clear()
+  await send('orders', 'paid')
+  t.equal(warnings(), '')
+})
+
 t.test('a wait outlasts the retries of a write that the handler has not awaited', async (t) => {
   const { broker, service, send, order } = await startShop(t)
   const { faults } = broker
