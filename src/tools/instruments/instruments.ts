@@ -51,14 +51,13 @@ import type { ObservedCluster } from './observed-cluster.ts'
 import { waitForPartition } from './partition-waits.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
-import { type TestRun, testRuns } from './test-run.ts'
+import { createTestRun, testRuns } from './test-run.ts'
 import { typedTopic } from './typed-topic.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
 /** A follower that takes longer is worth a finding. */
 const FINDINGS_WAIT_MS = 3000
-const WRITTEN_WITHIN_MS = 2000
 const MAX_WARNINGS = 20
 
 export interface InstrumentsOptions {
@@ -166,7 +165,16 @@ export class Instruments {
       })
     }) as TestControls['topic']
     this.controls = { ...withCallSites(controls), topic }
-    testRuns.set(this.#faults, this.#createTestRun())
+    testRuns.set(
+      this.#faults,
+      createTestRun({
+        sources: this.#sources,
+        system,
+        logger,
+        isWriting: () => this.#writes > 0,
+        endDisruptions: () => this.#endDisruptions(),
+      }),
+    )
   }
 
   /**
@@ -237,36 +245,6 @@ export class Instruments {
     const { waitTimeoutMs } = this.#options
     if (waitTimeoutMs === undefined || !isObject(options as unknown)) return options
     return { ...options, timeoutMs: options.timeoutMs ?? waitTimeoutMs }
-  }
-
-  #createTestRun(): TestRun {
-    const { waits, faultyNodes } = this.#view
-    return {
-      limitWaits: (leftMs) => {
-        waits.leftMs = leftMs
-      },
-      keepServices: (groupIds) => {
-        this.#known.lasting = groupIds
-      },
-      reportPending: () => waits.reportPending(),
-      beginTest: () => {
-        const abort = waits.scope(' at the end of the test, which may lack an await')
-        return async () => {
-          await endOfTurn(this.#system.timers)
-          await waits.atMost(WRITTEN_WITHIN_MS, () => this.#writes === 0)
-          abort()
-        }
-      },
-      mend: async () => {
-        await this.#endDisruptions()
-        if (faultyNodes?.describe()) await faultyNodes.repair()
-      },
-      healthOf: async (...args) =>
-        (await import('./application/service-health.ts')).healthOf(this.#sources, this.#system, ...args),
-      within: (timeoutMs, work, text) => waits.for(work, () => text, { timeoutMs }),
-      warn: this.#logger.warn,
-      monotonicMs: () => this.#system.clock.monotonicMs(),
-    }
   }
 
   async #produce(name: string, given: unknown): Promise<ProducedRecord[]> {
