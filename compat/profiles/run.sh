@@ -7,10 +7,7 @@
 # Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
 set -euo pipefail
 cd "$(dirname "$0")"
-source ../lib/jars.sh
-(cd ../platformatic && source ../lib/install.sh)
-(cd ../python && source ../lib/venv.sh)
-(cd ../groups && download_jars target/streams-jars)
+source ../lib/clients.sh
 [[ " $* " != *" apache "* ]] || (cd ../apache && download_jars target/jars)
 ../lib/old-clients/install.sh
 javac -cp '../groups/target/streams-jars/*' -d target/classes Members.java
