@@ -71,7 +71,7 @@ export function problemOfBrokerValues(
     if (problem !== undefined) return `${name}=${raw}: ${problem}`
     after[name] = parsed.value
   }
-  return problemOfCombination(after)
+  return problemOfLocalRetention(after) ?? problemOfGroupBounds(after)
 }
 
 /**
@@ -91,11 +91,20 @@ function problemOfChange(
   current: Readonly<Record<string, unknown>>,
 ): string | undefined {
   if (THREAD_COUNTS.has(name)) return problemOfThreadCount(Number(wanted), Number(current[name]))
-  if (name !== CORDONED_LOG_DIRS) return undefined
-  const dirs = (current['log.dirs'] ?? current['log.dir'] ?? []) as readonly string[]
-  const known = new Set(['*', ...dirs].map((dir) => path.resolve(dir)))
-  const strange = (wanted as readonly string[]).find((dir) => !known.has(path.resolve(dir)))
-  return strange === undefined ? undefined : `${strange} is not a log directory of this broker (log.dirs).`
+  return name === CORDONED_LOG_DIRS ? problemOfCordonedDirs(wanted as readonly string[], current) : undefined
+}
+
+export function problemOfCordonedDirs(
+  cordoned: readonly string[],
+  values: Readonly<Record<string, unknown>>,
+): string | undefined {
+  if (cordoned.includes('*')) return cordoned.length > 1 ? `* must stand alone in ${CORDONED_LOG_DIRS}.` : undefined
+  const dirs = (values['log.dirs'] ?? values['log.dir'] ?? []) as readonly string[]
+  const known = new Set(dirs.map((dir) => path.resolve(dir)))
+  const strange = cordoned.find((dir) => !known.has(path.resolve(dir)))
+  return (
+    strange && `${strange} is not a log directory of this broker (log.dirs), so ${CORDONED_LOG_DIRS} cannot name it.`
+  )
 }
 
 function problemOfThreadCount(wanted: number, current: number): string | undefined {
@@ -104,18 +113,14 @@ function problemOfThreadCount(wanted: number, current: number): string | undefin
   return undefined
 }
 
-/**
- * Validates the broker configs that constrain each other, such as local and total retention. Returns an error message,
- * or undefined if they are consistent.
- */
-function problemOfCombination(values: Readonly<Record<string, unknown>>): string | undefined {
+/** Checks that the default of local retention does not exceed that of total retention. */
+export function problemOfLocalRetention(values: Readonly<Record<string, unknown>>): string | undefined {
   const value = (name: string) => Number(values[name])
   const retentionMinutes = values['log.retention.minutes'] ?? value('log.retention.hours') * 60
   const retentionMs = Number(values['log.retention.ms'] ?? Number(retentionMinutes) * 60_000)
   return (
-    problemOfLocalRetention('ms', value('log.local.retention.ms'), retentionMs) ??
-    problemOfLocalRetention('bytes', value('log.local.retention.bytes'), value('log.retention.bytes')) ??
-    problemOfGroupBounds(values)
+    problemOfLocalLimit('ms', value('log.local.retention.ms'), retentionMs) ??
+    problemOfLocalLimit('bytes', value('log.local.retention.bytes'), value('log.retention.bytes'))
   )
 }
 
@@ -135,7 +140,7 @@ export function problemOfGroupBounds(values: Readonly<Record<string, unknown>>):
   return undefined
 }
 
-function problemOfLocalRetention(unit: 'ms' | 'bytes', local: number, whole: number): string | undefined {
+function problemOfLocalLimit(unit: 'ms' | 'bytes', local: number, whole: number): string | undefined {
   if (local === SAME_AS_RETENTION || whole < 0 || (local >= 0 && local <= whole)) return undefined
   return `log.local.retention.${unit}=${local} is more than log.retention.${unit}, which is ${whole}.`
 }

@@ -137,7 +137,10 @@ t.test('ShareFetch waits for min_bytes, and returns only the batches of the acqu
 t.test(
   'the number of share sessions is limited, and a member that exceeds its quota acquires no records',
   async (t) => {
-    const { test, consumer, write } = await setUp(t, EARLIEST, { 'group.share.max.share.sessions': 2 })
+    const { test, consumer, write } = await setUp(t, EARLIEST, {
+      'group.share.max.share.sessions': 2,
+      'group.share.max.size': 2,
+    })
     const [a, b, c] = [await consumer('a'), await consumer('b'), await consumer('c')]
     await a.fetch(AT_ONCE)
     await b.fetch(AT_ONCE)

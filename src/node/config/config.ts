@@ -40,6 +40,7 @@ import { ConfigError, type ConfigSources, mergeSources } from './config-sources.
 import { consoleConfig } from './console.ts'
 import { withDefaultsFor } from './defaults.ts'
 import { jaasFileIn } from './jaas-file.ts'
+import { applyKeyRules } from './key-rules.ts'
 import { PROFILES } from './profiles.ts'
 import { providedValues, providersConfig } from './providers.ts'
 import { settingWarnings } from './setting-warnings.ts'
@@ -200,6 +201,7 @@ export function resolveConfig(sources: {
   // key's default, so the check could report a conflict with a value that the user never set.
   if (errors.length === 0) errors.push(...invalidCombinations(values))
   if (errors.length > 0) throw new ConfigError(errors.join('\n'))
+  const brokenRules = applyKeyRules(values, settings)
   const given = new Map([...settings].filter(([key]) => !unknown.includes(key) || accepted.includes(key)))
   const jaasFile = jaasFileIn(environment.KAFKA_OPTS)
   const ofStore = takeStoreSettings(settings, values['remote.log.storage.manager.impl.prefix'], environment)
@@ -210,6 +212,7 @@ export function resolveConfig(sources: {
   const ofRemoteMetadata = takeStoreSettings(settings, values['remote.log.metadata.manager.impl.prefix'], {}).settings
   const warnings = [
     ...settingWarnings(brokerConfig, settings, environment),
+    ...brokenRules,
     jaasFile?.problem,
     warningOfControls(values),
   ]

@@ -1,0 +1,80 @@
+// Apache Kafka refuses to start if one of these rules between two keys is broken. Earlier releases of Odradek have
+// started all the same, so a broken rule is a warning.
+import { problemOfCordonedDirs, problemOfLocalRetention } from '../../metadata/broker-values.ts'
+import type { BrokerConfig } from './config.ts'
+
+type NumberKey = { [Key in keyof BrokerConfig]: BrokerConfig[Key] extends number ? Key : never }[keyof BrokerConfig]
+type Settings = ReadonlyMap<string, string>
+
+const MIB = 1024 * 1024
+const REFUSED = 'Apache Kafka would not start with that'
+
+/** A key that is out of its bound gets the bound's value. */
+const BOUNDS: readonly [key: NumberKey, side: 'above' | 'below', bound: NumberKey][] = [
+  ['group.streams.num.standby.replicas', 'above', 'group.streams.max.standby.replicas'],
+  ['group.share.max.share.sessions', 'below', 'group.share.max.size'],
+]
+
+/** Either key of these pairs may be the mistaken one, so both keep their values. A negative second key is no limit. */
+const ORDERS: readonly [lower: NumberKey, relation: 'at most' | 'less than', upper: NumberKey][] = [
+  ['group.consumer.heartbeat.interval.ms', 'less than', 'group.consumer.session.timeout.ms'],
+  ['group.share.heartbeat.interval.ms', 'less than', 'group.share.session.timeout.ms'],
+  ['group.streams.heartbeat.interval.ms', 'less than', 'group.streams.session.timeout.ms'],
+  ['replica.fetch.wait.max.ms', 'at most', 'replica.socket.timeout.ms'],
+  ['replica.fetch.wait.max.ms', 'at most', 'replica.lag.time.max.ms'],
+  ['log.cleaner.min.compaction.lag.ms', 'at most', 'log.cleaner.max.compaction.lag.ms'],
+  ['connection.failed.authentication.delay.ms', 'less than', 'connections.max.idle.ms'],
+]
+
+/** Puts keys within their bounds, in `values` and in `settings`. Returns a warning for each broken rule. */
+export function applyKeyRules(values: BrokerConfig, settings: Map<string, string>): string[] {
+  const shown = (key: NumberKey): string => `${key}=${values[key]}`
+  const warnings: string[] = []
+  for (const [key, side, bound] of BOUNDS) {
+    if (side === 'above' ? values[key] <= values[bound] : values[key] >= values[bound]) continue
+    warnings.push(`${shown(key)} is ${side} ${shown(bound)}, so ${values[bound]} is used. ${REFUSED}`)
+    Object.assign(values, { [key]: values[bound] })
+    settings.set(key, String(values[bound]))
+  }
+  const disorders = ORDERS.filter(
+    ([lower, relation, upper]) =>
+      values[upper] >= 0 && (relation === 'at most' ? values[lower] > values[upper] : values[lower] >= values[upper]),
+  )
+  const problems = [
+    ...disorders.map(([lower, relation, upper]) => `${shown(lower)} should be ${relation} ${shown(upper)}`),
+    ...problemsOfSizes(values),
+    ...problemsOfListeners(values, settings),
+    problemOfCordonedDirs(values['cordoned.log.dirs'], values),
+    values['remote.log.storage.system.enable'] && problemOfLocalRetention(values),
+    settings.has('broker.id') &&
+      Number(settings.get('broker.id')) !== values['node.id'] &&
+      `broker.id should equal ${shown('node.id')}, which is used`,
+  ]
+  for (const problem of problems) if (problem) warnings.push(`${problem.replace(/\.$/, '')}. ${REFUSED}`)
+  return warnings
+}
+
+function* problemsOfSizes(values: BrokerConfig): Generator<string> {
+  const { 'queued.max.request.bytes': queued, 'socket.request.max.bytes': request } = values
+  if (queued > 0 && queued < request)
+    yield `queued.max.request.bytes=${queued} should be at least socket.request.max.bytes=${request}`
+  const { 'log.cleaner.dedupe.buffer.size': bytes, 'log.cleaner.threads': threads } = values
+  if (Math.floor(bytes / threads) <= MIB)
+    yield `log.cleaner.dedupe.buffer.size=${bytes} should exceed 1 MiB for each of log.cleaner.threads=${threads}`
+}
+
+function* problemsOfListeners(values: BrokerConfig, settings: Settings): Generator<string> {
+  const namesIn = (list: readonly string[]): string[] => list.map((item) => item.split(':')[0]!.trim().toUpperCase())
+  const interBroker = values['inter.broker.listener.name']?.toUpperCase()
+  const advertised = values['advertised.listeners']
+  if (interBroker !== undefined && settings.has('security.inter.broker.protocol'))
+    yield 'only one of inter.broker.listener.name and security.inter.broker.protocol should be set'
+  const isBroker = values['process.roles'].includes('broker')
+  if (isBroker && interBroker !== undefined && advertised?.length && !namesIn(advertised).includes(interBroker))
+    yield `advertised.listeners should include inter.broker.listener.name=${interBroker}`
+  // A node without a listener for its controller runs alone.
+  const controllers = namesIn(values['controller.listener.names']?.split(',') ?? [])
+  const missing = controllers.filter((name) => name !== '' && !namesIn(values.listeners).includes(name))
+  if (missing.length > 0 && missing.length < controllers.length)
+    yield `listeners should include ${missing.join(' and ')} of controller.listener.names`
+}

@@ -1,0 +1,58 @@
+import t from 'tap'
+import { resolveConfig } from '../../../src/node/config/config.ts'
+
+const brokenRules = (flags: Record<string, string>) =>
+  resolveConfig({ flags }).warnings.filter((warning) => warning.includes('Apache Kafka would not start'))
+
+t.test('the defaults of both profiles break no rule', async (t) => {
+  for (const profile of ['development', 'production']) t.same(brokenRules({ 'odradek.profile': profile }), [])
+})
+
+t.test('a key that is out of its bound gets the bound, also for DescribeConfigs', async (t) => {
+  for (const [key, value, bound] of [
+    ['group.streams.num.standby.replicas', '5', 2],
+    ['group.share.max.share.sessions', '1', 200],
+  ] as const) {
+    const { values, given, warnings } = resolveConfig({ flags: { [key]: value } })
+    t.same([values[key], given.get(key)], [bound, String(bound)])
+    t.match(warnings, [new RegExp(`^${key}=${value} is .*, so ${bound} is used`)])
+    t.same(brokenRules({ [key]: String(bound) }), [])
+  }
+})
+
+const TWO_LISTENERS = { listeners: 'A://:1,B://:2', 'listener.security.protocol.map': 'A:PLAINTEXT,B:PLAINTEXT' }
+const sessions = (kind: string) => ({
+  [`group.${kind}.min.session.timeout.ms`]: '1',
+  [`group.${kind}.heartbeat.interval.ms`]: '5000',
+})
+
+// The key, a value that breaks a rule, the nearest one that does not, and the other settings.
+const CASES: [string, string, string, Record<string, string>?][] = [
+  ['group.consumer.session.timeout.ms', '5000', '5001', sessions('consumer')],
+  ['group.share.session.timeout.ms', '5000', '5001', sessions('share')],
+  ['group.streams.session.timeout.ms', '5000', '5001', sessions('streams')],
+  ['replica.socket.timeout.ms', '499', '500'],
+  ['replica.lag.time.max.ms', '499', '500'],
+  ['log.cleaner.max.compaction.lag.ms', '9', '10', { 'log.cleaner.min.compaction.lag.ms': '10' }],
+  ['connections.max.idle.ms', '100', '101'],
+  ['connections.max.idle.ms', '1', '-1'],
+  ['queued.max.request.bytes', '104857599', '104857600'],
+  ['log.cleaner.dedupe.buffer.size', '2097152', '2097154', { 'log.cleaner.threads': '2' }],
+  ['cordoned.log.dirs', '/c', '/b', { 'log.dirs': '/a,/b' }],
+  ['cordoned.log.dirs', '*,/b', '*', { 'log.dirs': '/a,/b' }],
+  ['log.local.retention.ms', '11', '10', { 'log.retention.ms': '10', 'remote.log.storage.system.enable': 'true' }],
+  ['log.local.retention.bytes', '-1', '9', { 'log.retention.bytes': '9', 'remote.log.storage.system.enable': 'true' }],
+  ['broker.id', '2', '3', { 'node.id': '3' }],
+  ['advertised.listeners', 'A://h:1', 'B://h:2', { ...TWO_LISTENERS, 'inter.broker.listener.name': 'B' }],
+  ['controller.listener.names', 'B,C', 'B', TWO_LISTENERS],
+]
+
+t.test('a broken rule between two keys is a warning that names the key', async (t) => {
+  for (const [key, broken, kept, others] of CASES) {
+    const warnings = brokenRules({ ...others, [key]: broken })
+    t.ok(warnings.length === 1 && warnings[0]!.includes(key), `${key}=${broken}: ${warnings}`)
+    t.same(brokenRules({ ...others, [key]: kept }), [], `${key}=${kept}`)
+  }
+  const both = { 'inter.broker.listener.name': 'PLAINTEXT', 'security.inter.broker.protocol': 'PLAINTEXT' }
+  t.match(brokenRules(both), [/^only one of inter.broker.listener.name and/])
+})
