@@ -15,7 +15,7 @@ import { DeletedTopics } from './deleted-topics.ts'
 import { forClient, isFailure, isLoss, unavailable } from './failures.ts'
 import { FollowerStart, type Leadership } from './follower-start.ts'
 import { Job } from './job.ts'
-import { uploadedEnd } from './metadata/lineage.ts'
+import { lastUploaded, uploadedEnd } from './metadata/lineage.ts'
 import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { tieringMetrics } from './metrics.ts'
 import { otherOwners, topicsText } from './owner/claims.ts'
@@ -256,6 +256,10 @@ export class Tiering implements RemoteLogs {
 
   uploadedEnd(log: Log): number {
     return uploadedEnd(this.#context.metadata.known(log), log)
+  }
+
+  lastUploaded(log: Log): number {
+    return lastUploaded(this.#context.metadata.known(log), log)
   }
 
   async refresh(log: Log): Promise<void> {

@@ -33,6 +33,17 @@ t.test('records that have left the disk are read from any offset, and found by t
   })
 })
 
+t.test('ListOffsets names the last uploaded offset also after its record is deleted', async (t) => {
+  const topic = await tiered(t)
+  await topic.fill()
+  for (const start of [4, 9, 10]) {
+    await topic.truncate(start)
+    t.equal(await topic.offset(-5), 8, `from ${start} on`)
+    await topic.rounds()
+    t.equal(await topic.offset(-5), 8, 'and after the store is cleared')
+  }
+})
+
 t.test('a read that takes longer than remote.fetch.max.wait.ms serves a later Fetch', async (t) => {
   const topic = await tiered(t)
   await topic.fill()

@@ -151,8 +151,8 @@ const foundAt = ({ log }: Partition, offset: Offset): Found => ({
 async function uploadBoundary({ timestamp }: ListOffsetsEntry, partition: Partition): Promise<Found> {
   const { log } = partition
   await log.tiering.refresh()
-  const offset = log.tiering.uploadedEnd() - (timestamp === SPECIAL_TIMESTAMP.LATEST_TIERED ? 1 : 0)
-  return log.logStartOffset <= offset && offset < log.logEndOffset ? foundAt(partition, offset) : NOTHING
+  const offset = timestamp === SPECIAL_TIMESTAMP.LATEST_TIERED ? log.tiering.lastUploaded() : log.tiering.uploadedEnd()
+  return 0 <= offset && offset < log.logEndOffset ? foundAt(partition, offset) : NOTHING
 }
 
 async function search(request: ListOffsetsRequest, entry: ListOffsetsEntry, partition: Partition): Promise<Found> {

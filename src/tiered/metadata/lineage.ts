@@ -84,6 +84,14 @@ export function uploadedEnd(catalog: Catalog, log: Log): number {
   return offset
 }
 
+/** Returns the highest offset that was uploaded, or -1. As in Apache Kafka, it may lie below the log start offset. */
+export function lastUploaded(catalog: Catalog, log: Log): number {
+  const end = uploadedEnd(catalog, log)
+  if (end > log.logStartOffset) return end - 1
+  const lastExpired = catalog.finished.findLast(({ endOffset }) => endOffset < end)?.endOffset ?? -1
+  return Math.max(lastExpired, Math.min(catalog.deletedEnd, end) - 1)
+}
+
 /** A log that has lost its file of leader epochs finds only those of its local records. Adds the earlier ones. */
 export function restoreEpochs(catalog: Catalog, { epochs, logStartOffset, localLogStartOffset }: Log): void {
   for (;;) {

@@ -32,6 +32,10 @@ export class LogTiering {
     return this.#remote().uploadedEnd(this.#owner)
   }
 
+  lastUploaded(): number {
+    return this.#remote().lastUploaded(this.#owner)
+  }
+
   refresh(): Promise<void> {
     return this.#remote().refresh(this.#owner)
   }

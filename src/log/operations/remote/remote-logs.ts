@@ -9,6 +9,8 @@ import type { RemoteHistory } from './remote-part.ts'
 export interface RemoteLogs {
   /** Returns the offset up to which the store is known to have all local records of the log. */
   uploadedEnd(log: Log): number
+  /** The highest offset that was uploaded, even if it is deleted by now, or -1. */
+  lastUploaded(log: Log): number
   /** Resolves when the uploads of other brokers are known. */
   refresh(log: Log): Promise<void>
   read(log: Log, options: ReadOptions): Promise<FetchSlice>
@@ -29,6 +31,7 @@ const refuse = () => Promise.reject(new ProtocolError(ErrorCode.KAFKA_STORAGE_ER
 /** A broker without a store keeps the start of a tiered log and its local segments, and fails reads below those. */
 export const NO_REMOTE_LOGS: RemoteLogs = {
   uploadedEnd: (log) => log.localLogStartOffset,
+  lastUploaded: (log) => log.localLogStartOffset - 1,
   refresh: refuse,
   read: refuse,
   offsetForTimestamp: refuse,
