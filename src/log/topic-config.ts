@@ -106,7 +106,7 @@ export const topicConfig = configTable({
     min: 0,
     synonyms: ['log.index.interval.bytes'],
     update: 'cluster-wide',
-    doc: 'Bytes of log between two entries of the offset and time indexes.',
+    doc: 'Bytes of log between two entries of the offset and time indexes. Indexes that a start rebuilds get the default of the broker.',
   }),
   'internal.segment.bytes': int({
     default: null,

@@ -3,6 +3,7 @@ import { batches } from '../../protocol/records/batch.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import type { FetchSlice, Log } from '../../src/log/log.ts'
+import { rollJitterMs } from '../../src/log/state/roll.ts'
 import { batch, batchOf, configWith, cutAtOnce, DIR, LogWorld, NOW_MS, TOPIC_ID } from './world.ts'
 
 const DAY = 86_400_000
@@ -191,12 +192,12 @@ t.test(
 
 t.test('segment.jitter.ms shortens the time until a roll', async (t) => {
   const w = new LogWorld({ 'segment.ms': DAY, 'segment.jitter.ms': DAY })
-  const { rollJitterMs } = w.log.segments[0]!
-  t.ok(rollJitterMs > 0 && rollJitterMs < DAY)
+  const jitterMs = rollJitterMs(w.log.segments[0]!, DAY)
+  t.ok(jitterMs > 0 && jitterMs < DAY)
   w.append(batch({ timestamp: NOW_MS - DAY }))
-  w.append(batch({ timestamp: NOW_MS - rollJitterMs }))
+  w.append(batch({ timestamp: NOW_MS - jitterMs }))
   t.equal(w.log.segments.length, 1)
-  w.append(batch({ timestamp: NOW_MS - rollJitterMs + 1 }))
+  w.append(batch({ timestamp: NOW_MS - jitterMs + 1 }))
   t.equal(w.log.segments.length, 2)
 })
 

@@ -6,7 +6,6 @@ import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-sn
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { defaultsOf } from '../../base/config.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
@@ -38,7 +37,6 @@ import { nameOf } from '../state/load/log-files.ts'
 import { MAX_SNAPSHOT_BYTES } from '../state/producers/producer-snapshots.ts'
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
 import { isUnsyncedMark } from '../state/side-files/unsynced-marks.ts'
-import { topicConfig } from '../topic-config.ts'
 import { CLEAN_SHUTDOWN_FILE } from './log-dir.ts'
 import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from './stored-dir.ts'
 import { KAFKA_TIERING_DIR, readFacts } from './stored-logs.ts'
@@ -71,7 +69,7 @@ export function* findProblems(environment: LogEnvironment, dir: string): Generat
   const aborts = new AbortChecks()
   const found: Problem[] = []
   try {
-    const options = { environment, dir, config: defaultsOf(topicConfig), ...factsOf(disk, dir) }
+    const options = { environment, dir, ...factsOf(disk, dir) }
     yield* problemsIn(
       examineLog(options, (segment, isActive) => watchSegment(disk, segment, { aborts, isActive, found })),
     )

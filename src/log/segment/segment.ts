@@ -40,7 +40,6 @@ export interface SegmentOptions {
   files: OpenFiles
   dir: string
   baseOffset: number
-  maxIndexBytes: number
   createdMs: number
   /** True if the segment's files do not exist yet, or if their content must be ignored. */
   fresh: boolean
@@ -89,11 +88,6 @@ export class Segment {
   /** Settles after all steps of the write-back so far, and rejects if one has failed. */
   #writtenBack: Promise<void> | undefined
   createdMs: number
-  /**
-   * A random duration of up to segment.jitter.ms. This duration is subtracted from segment.ms, so that segments do not
-   * all roll at the same time.
-   */
-  rollJitterMs = 0
   readonly #disk: Disk
   readonly #files: OpenFiles
   #dir: string
@@ -101,7 +95,6 @@ export class Segment {
   #max: TimestampOffset | undefined
   readonly age = new SegmentAge()
   #firstTimestamp: number | undefined
-  #bytesSinceIndexEntry = 0
   readonly readMarks = new ReadMarks()
   readonly verified: VerifiedBytes
   readonly damage = new SegmentDamage()
@@ -132,7 +125,7 @@ export class Segment {
   isUnreadable = false
 
   constructor(options: SegmentOptions) {
-    const { disk, dir, baseOffset, maxIndexBytes, fresh } = options
+    const { disk, dir, baseOffset, fresh } = options
     this.#disk = disk
     this.#files = options.files
     this.#dir = dir
@@ -141,8 +134,8 @@ export class Segment {
     this.createdMs = options.createdMs
     this.verified = new VerifiedBytes(options.createdMs)
     this.path = this.#file(LOG_SUFFIX)
-    this.offsetIndex = new OffsetIndex(disk, this.#file(OFFSET_INDEX_SUFFIX), baseOffset, maxIndexBytes, fresh)
-    this.timeIndex = new TimeIndex(disk, this.#file(TIME_INDEX_SUFFIX), baseOffset, maxIndexBytes, fresh)
+    this.offsetIndex = new OffsetIndex(disk, this.#file(OFFSET_INDEX_SUFFIX), baseOffset, fresh)
+    this.timeIndex = new TimeIndex(disk, this.#file(TIME_INDEX_SUFFIX), baseOffset, fresh)
     this.txnIndex = new TxnIndex(disk, this.#file(TXN_INDEX_SUFFIX), fresh)
     if (fresh) {
       this.#max = { timestamp: -1, offset: baseOffset }
@@ -284,12 +277,10 @@ export class Segment {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
       this.age.isMaxConfirmed = true
     }
-    if (this.#bytesSinceIndexEntry > indexIntervalBytes) {
+    if (position - this.offsetIndex.lastPosition > indexIntervalBytes) {
       this.offsetIndex.append(batch.lastOffset, position)
       this.timeIndex.maybeAppend(this.maxTimestamp)
-      this.#bytesSinceIndexEntry = 0
     }
-    this.#bytesSinceIndexEntry += batch.sizeInBytes
   }
 
   /**
@@ -304,7 +295,6 @@ export class Segment {
     this.#clearIndexes()
     this.#max = { timestamp: -1, offset: this.baseOffset }
     this.#firstTimestamp = undefined
-    this.#bytesSinceIndexEntry = 0
     this.readMarks.clear()
     this.verified.clear()
   }
@@ -385,7 +375,7 @@ export class Segment {
     if (this.#preallocated) this.#files.use(this.path, (file) => file.truncate(this.sizeBytes))
     this.#preallocated = false
     if (this.#indexesTrimmed) return false
-    this.timeIndex.maybeAppend(this.maxTimestamp, true)
+    this.timeIndex.maybeAppend(this.maxTimestamp)
     this.timeIndex.trim()
     this.txnIndex.persist()
     // Write the offset index last. If the broker crashes before this point, the missing file makes the next startup
@@ -587,7 +577,6 @@ export class Segment {
     else this.txnIndex.truncateTo(offset)
     this.readMarks.clear()
     this.verified.clear()
-    this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
       if (copy === undefined) this.#files.use(this.path, (file) => file.truncate(position))
       else this.#replaceFile(copy)

@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
+import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import { assert } from '../../base/assert.ts'
 import { DiskError } from '../../base/disk.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
@@ -43,8 +44,8 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
     (active.sizeBytes > 0 &&
       (active.sizeBytes > segmentBytes(config) - bytes || isOld(active, maxTimestamp, config, nowMs))) ||
     active.endsInSentRange ||
-    active.offsetIndex.isFull ||
-    active.timeIndex.isFull ||
+    active.offsetIndex.isFull(config['segment.index.bytes']) ||
+    active.timeIndex.isFull(config['segment.index.bytes']) ||
     !active.holdsOffset(batches.at(-1)!.lastOffset)
   )
 }
@@ -59,36 +60,30 @@ function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs
   const limit = Math.min(config['segment.ms'], compaction)
   const first = active.firstTimestamp()
   const waited = first >= 0 ? maxTimestamp - first : nowMs - active.createdMs
-  return waited > limit - active.rollJitterMs
+  const maxJitterMs = Math.min(config['segment.jitter.ms'], config['segment.ms'], 2 ** 31 - 1)
+  return waited > limit - maxJitterMs && waited > limit - rollJitterMs(active, maxJitterMs)
 }
 
 /**
- * Returns a Segment object with the topic's settings. If `fresh` is true, the segment ignores the content of any
- * existing files.
+ * Keeps segments that were created at the same time from all rolling at the same time. It follows from the segment's
+ * path, so a restart does not change it.
+ */
+export function rollJitterMs({ path }: Segment, maxJitterMs: number): number {
+  return Math.floor(((murmur2(Buffer.from(path)) >>> 0) / 2 ** 32) * maxJitterMs)
+}
+
+/**
+ * Returns a Segment object. It keeps no topic config, since a log is loaded before its topic's config is known. If
+ * `fresh` is true, the segment ignores the content of any existing files.
  */
 export function segmentOf(
-  environment: LogEnvironment,
+  { disk, files, clock }: LogEnvironment,
   dir: string,
   baseOffset: number,
-  config: TopicConfig,
   fresh: boolean,
   suffix = '',
 ): Segment {
-  const { disk, files, clock, random } = environment
-  const jitter = Math.min(config['segment.jitter.ms'], config['segment.ms'], 2 ** 31 - 1)
-  const segment = new Segment({
-    disk,
-    files,
-    dir,
-    baseOffset,
-    maxIndexBytes: config['segment.index.bytes'],
-    createdMs: clock.wallMs(),
-    fresh,
-    suffix,
-  })
-  // A random jitter keeps segments that were created at the same time from all rolling at the same time.
-  if (jitter > 0) segment.rollJitterMs = random.below(jitter)
-  return segment
+  return new Segment({ disk, files, dir, baseOffset, createdMs: clock.wallMs(), fresh, suffix })
 }
 
 /** Rolls a log: closes its active segment and begins a new one. */
@@ -167,7 +162,7 @@ export class Roller {
 
   addSegment(baseOffset: number): void {
     const { environment, dir, config, segments } = this.#log
-    const segment = segmentOf(environment, dir, baseOffset, config, true)
+    const segment = segmentOf(environment, dir, baseOffset, true)
     segment.removeLeftovers()
     segment.create(preallocatedBytes(environment, dir, config))
     segments.add(segment)

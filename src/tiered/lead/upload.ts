@@ -9,6 +9,7 @@ import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
 import { ScrubPace } from '../../log/operations/scrub/pace.ts'
 import { SegmentChanged } from '../../log/operations/scrub/segment-scrub.ts'
+import { hasRoomForLastTime } from '../../log/segment/indexes/time-index.ts'
 import type { Segment } from '../../log/segment/segment.ts'
 import { AbortChecks } from '../../log/state/damage/abort-checks.ts'
 import { IndexChecks, type Indexes, storedIndexes } from '../../log/state/damage/index-checks.ts'
@@ -172,7 +173,7 @@ export class Upload {
     const report = (suffix: string, problem: string): never => {
       throw damaged(remote, `has a wrong ${suffix} file on this broker: ${problem}`)
     }
-    const hasLastTime = this.segment.timeIndex.maxEntries > 0
+    const hasLastTime = hasRoomForLastTime(this.#log.config['segment.index.bytes'])
     return new IndexChecks(stored, { aborts, hasAllAborts: true, hasLastTime, allowsLaterOffsets: true, report })
   }
 

@@ -201,7 +201,7 @@ t.test('the list does not count after another program has had the log', async (t
   w.disk.tamper(FILE, before)
   w.disk.replaceFile('/data/recovery-point-offset-checkpoint', '0\n1\nt 0 12\n')
   t.same([...findProblems(w.environment, DIR)], [])
-  t.same(examineLog({ environment: w.environment, dir: DIR, config: w.config, lastWriter: 'others' }).ranges, [])
+  t.same(examineLog({ environment: w.environment, dir: DIR, lastWriter: 'others' }).ranges, [])
   w.open({ clean: true, lastWriter: 'others' })
   t.same([await read(w, 4), SIDE_FILES.truncations.name in w.files()], [before, false])
 })

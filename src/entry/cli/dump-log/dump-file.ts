@@ -86,13 +86,13 @@ function writeRecords(path: string, batch: BatchView, write: DumpOptions['write'
 }
 
 function dumpOffsetIndex(file: string, { disk, write }: DumpOptions): void {
-  const index = new OffsetIndex(disk, file, baseOffsetOf(file), disk.stat(file)?.size ?? 0, false)
+  const index = new OffsetIndex(disk, file, baseOffsetOf(file), false)
   if (index.count === 0) write(`${file} is empty.\n`)
   for (let i = 0; i < index.count; i++) write(`${fieldsLine(index.entry(i))}\n`)
 }
 
 function dumpTimeIndex(file: string, { disk, write }: DumpOptions): void {
-  const index = new TimeIndex(disk, file, baseOffsetOf(file), disk.stat(file)?.size ?? 0, false)
+  const index = new TimeIndex(disk, file, baseOffsetOf(file), false)
   if (index.count === 0) write(`${file} is empty.\n`)
   for (let i = 0; i < index.count; i++) write(`${fieldsLine(index.entry(i))}\n`)
 }

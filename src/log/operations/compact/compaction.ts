@@ -236,7 +236,7 @@ export class Compaction {
       },
     }
     for (const group of this.#groups(old, end)) {
-      target = segmentOf(environment, this.#log.dir, group[0]!.baseOffset, config, true, CLEANED_SUFFIX)
+      target = segmentOf(environment, this.#log.dir, group[0]!.baseOffset, true, CLEANED_SUFFIX)
       try {
         await this.#copyGroup(reader, group, target, filter)
         reader.ensureUnchanged()

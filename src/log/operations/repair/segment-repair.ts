@@ -65,14 +65,14 @@ export class SegmentRepair {
   #hasReferenceGaps = false
 
   constructor(parts: RepairParts, old: Segment, source: CopySource, job: Job) {
-    const { environment, dir, config } = parts.log
+    const { environment, dir } = parts.log
     this.#parts = parts
     this.#log = parts.log
     this.#old = old
     this.#source = source
     this.#job = job
     this.#endOffset = old.baseOffset
-    this.#target = segmentOf(environment, dir, old.baseOffset, config, true, CLEANED_SUFFIX)
+    this.#target = segmentOf(environment, dir, old.baseOffset, true, CLEANED_SUFFIX)
   }
 
   /** Returns a new, empty segment for the rest of a hole that is too large for one segment. */
@@ -278,8 +278,8 @@ export class SegmentRepair {
   }
 
   #addSegmentForRest(end: number, producers: ProducerState): Segment {
-    const { environment, dir, config, segments } = this.#log
-    const rest = segmentOf(environment, dir, this.#endOffset, config, true)
+    const { environment, dir, segments } = this.#log
+    const rest = segmentOf(environment, dir, this.#endOffset, true)
     rest.removeLeftovers()
     rest.create()
     rest.close()

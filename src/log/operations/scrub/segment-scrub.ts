@@ -4,6 +4,7 @@ import { release } from '../../../base/slabs.ts'
 import { takeMark } from '../../changes.ts'
 import { segmentFile } from '../../file-names.ts'
 import { eachBatch, headerAt, type Reading, type ReadStep } from '../../files/disk-reader.ts'
+import { hasRoomForLastTime } from '../../segment/indexes/time-index.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
 import type { AbortChecks } from '../../state/damage/abort-checks.ts'
@@ -154,7 +155,7 @@ export class SegmentScrub {
     try {
       if (stored && !log.environment.disk.exists(stored.offsetIndex.path))
         this.#flaw ??= { file: stored.offsetIndex.path, reason: 'it is missing' }
-      const hasLastTime = stored !== undefined && segment.timeIndex.maxEntries > 0
+      const hasLastTime = stored !== undefined && hasRoomForLastTime(log.config['segment.index.bytes'])
       const options = { aborts: this.#aborts, hasAllAborts: true, hasLastTime, allowsLaterOffsets: true, report }
       return new IndexChecks(stored ?? segment, options)
     } catch (error) {

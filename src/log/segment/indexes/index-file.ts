@@ -16,7 +16,6 @@ export abstract class IndexFile implements Releasable {
   readonly baseOffset: number
   protected readonly disk: Disk
   readonly #entryBytes: number
-  readonly #maxBytes: number
   #count: number | undefined
   /** The first `#persisted` entries in memory are already in the index file. */
   #persisted = 0
@@ -25,12 +24,11 @@ export abstract class IndexFile implements Releasable {
   #isStored = false
 
   /** Creates the index object. With `fresh`, the index starts empty and any existing file content is ignored. */
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, entryBytes: number, fresh: boolean) {
+  constructor(disk: Disk, path: string, baseOffset: number, entryBytes: number, fresh: boolean) {
     this.disk = disk
     this.path = path
     this.baseOffset = baseOffset
     this.#entryBytes = entryBytes
-    this.#maxBytes = Math.floor(maxBytes / entryBytes) * entryBytes
     if (fresh) this.#count = 0
   }
 
@@ -51,10 +49,6 @@ export abstract class IndexFile implements Releasable {
    */
   get count(): number {
     return this.#count ?? this.#load()
-  }
-
-  get maxEntries(): number {
-    return this.#maxBytes / this.#entryBytes
   }
 
   /** The size in bytes of a closed segment's index file. Getting the size does not load the entries. */

@@ -25,12 +25,18 @@ export interface OffsetPosition {
 export class OffsetIndex extends IndexFile {
   #entries = new Int32Array(0)
 
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, fresh: boolean) {
-    super(disk, path, baseOffset, maxBytes, OFFSET_ENTRY_BYTES, fresh)
+  constructor(disk: Disk, path: string, baseOffset: number, fresh: boolean) {
+    super(disk, path, baseOffset, OFFSET_ENTRY_BYTES, fresh)
   }
 
-  get isFull(): boolean {
-    return this.count >= this.maxEntries
+  isFull(maxBytes: number): boolean {
+    return (this.count + 1) * OFFSET_ENTRY_BYTES > maxBytes
+  }
+
+  /** The position of the last entry's batch, or 0. */
+  get lastPosition(): number {
+    const { count } = this
+    return count === 0 ? 0 : this.#entries[2 * count - 1]!
   }
 
   append(offset: number, position: number): void {

@@ -5,6 +5,9 @@ import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
 
 export const TIME_ENTRY_BYTES = 12
 
+/** Apache Kafka and earlier releases leave the time index empty if `segment.index.bytes` has no room for one entry. */
+export const hasRoomForLastTime = (maxBytes: number): boolean => maxBytes >= TIME_ENTRY_BYTES
+
 /**
  * A time index entry. `timestamp` is the largest timestamp in the segment so far. `offset` is the last offset of the
  * batch in which that timestamp first appeared.
@@ -22,26 +25,23 @@ export class TimeIndex extends IndexFile {
   #timestamps = new Float64Array(0)
   #offsets = new Int32Array(0)
 
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, fresh: boolean) {
-    super(disk, path, baseOffset, maxBytes, TIME_ENTRY_BYTES, fresh)
+  constructor(disk: Disk, path: string, baseOffset: number, fresh: boolean) {
+    super(disk, path, baseOffset, TIME_ENTRY_BYTES, fresh)
   }
 
   /** Whether the index is full. One slot stays reserved for the entry that is added when the segment is closed. */
-  get isFull(): boolean {
-    return this.count >= this.maxEntries - 1
+  isFull(maxBytes: number): boolean {
+    return (this.count + 2) * TIME_ENTRY_BYTES > maxBytes
   }
 
   /**
    * Adds an entry if its timestamp is higher than the last entry's. If the records have no timestamps, the index stays
    * empty.
-   * @param closing true for the final entry, written when the segment is closed. The index reserves its last slot for
-   *   that entry.
    */
-  maybeAppend({ timestamp, offset }: TimestampOffset, closing = false): void {
+  maybeAppend({ timestamp, offset }: TimestampOffset): void {
     const last = this.last()
-    if (timestamp <= last.timestamp || (!closing && this.isFull)) return
+    if (timestamp <= last.timestamp) return
     assert(this.count === 0 || offset >= last.offset, () => `${this.path}: offset ${offset} is below ${last.offset}`)
-    if (this.count >= this.maxEntries) return
     const entry = this.grow()
     this.#timestamps[entry] = timestamp
     this.#offsets[entry] = offset - this.baseOffset

@@ -14,8 +14,8 @@ export interface Indexes {
 
 /** Returns the indexes of a segment as its files have them, for reading only. */
 export const storedIndexes = (disk: Disk, dir: string, base: number): Indexes => ({
-  offsetIndex: new OffsetIndex(disk, segmentFile(dir, base, OFFSET_INDEX_SUFFIX), base, 0, false),
-  timeIndex: new TimeIndex(disk, segmentFile(dir, base, TIME_INDEX_SUFFIX), base, 0, false),
+  offsetIndex: new OffsetIndex(disk, segmentFile(dir, base, OFFSET_INDEX_SUFFIX), base, false),
+  timeIndex: new TimeIndex(disk, segmentFile(dir, base, TIME_INDEX_SUFFIX), base, false),
   txnIndex: new TxnIndex(disk, segmentFile(dir, base, TXN_INDEX_SUFFIX), false),
 })
 

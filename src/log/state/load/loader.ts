@@ -8,6 +8,7 @@ import type { TruncatedBatches } from '../../segment/truncated-batches.ts'
 import type { LogEnvironment } from '../../shared/environment.ts'
 import type { OwnSegments } from '../../shared/own-segments.ts'
 import { preallocatedBytes } from '../../shared/space/volumes.ts'
+import type { TopicConfig } from '../../topic-config.ts'
 import type { LogDamage } from '../damage/log-damage.ts'
 import { SnapshotFiles } from '../producers/producer-snapshots.ts'
 import { ProducerState } from '../producers/producer-state.ts'
@@ -26,6 +27,7 @@ import { Recovery, snapshotIfRoom } from './recovery.ts'
 import { Survey, type SurveyOptions } from './survey.ts'
 
 export interface LoadOptions extends SurveyOptions {
+  readonly config: TopicConfig
   /** The value of `producer.id.expiration.ms`. The default is one day. */
   readonly producerIdExpirationMs?: number
   /** True if the caller has just seen that the directory does not exist, which saves a failing attempt to list it. */
@@ -186,7 +188,7 @@ class Loader {
 
   #createFirst(baseOffset: number): void {
     const { environment, dir, config } = this.#options
-    const segment = segmentOf(environment, dir, baseOffset, config, true)
+    const segment = segmentOf(environment, dir, baseOffset, true)
     segment.create(preallocatedBytes(environment, dir, config))
     this.#segments.add(segment)
     this.#producers.clear(baseOffset)

@@ -19,7 +19,6 @@ import { TruncatedBatches } from '../../segment/truncated-batches.ts'
 import type { LogEnvironment } from '../../shared/environment.ts'
 import type { OwnSegments } from '../../shared/own-segments.ts'
 import { type CutRecords, ENTRY_BYTES } from '../../shared/set-aside.ts'
-import type { TopicConfig } from '../../topic-config.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import { storedIndexes } from '../damage/index-checks.ts'
 import { LogDamage } from '../damage/log-damage.ts'
@@ -39,7 +38,6 @@ export interface SurveyOptions extends Partial<LogFacts> {
   readonly environment: LogEnvironment
   /** Directory of the partition. A start creates it if it does not exist. */
   readonly dir: string
-  readonly config: TopicConfig
 }
 
 /** Where the valid batches of a segment end. */
@@ -87,7 +85,6 @@ export class Survey {
   /** True if another run has written some of the files, so that no crash explains what does not fit. */
   readonly hasForeignFiles: boolean
   readonly #files: LogFiles
-  readonly #config: TopicConfig
   readonly #snapshots: readonly number[]
   readonly #formerStart: number
 
@@ -99,7 +96,7 @@ export class Survey {
   }
 
   private constructor(files: LogFiles, options: SurveyOptions) {
-    const { environment, dir, config } = options
+    const { environment, dir } = options
     const { names } = files
     // On Node 20, a literal that begins with a spread is ten times as slow, and the first group creates 50 logs.
     const facts: LogFacts = Object.assign({}, NO_FACTS, options, files.isNew && { clean: true })
@@ -107,7 +104,6 @@ export class Survey {
     const [segments, gaps, epochs] = [new Segments(), new SegmentGaps(home), new LeaderEpochs(home)]
     const truncated = facts.isMetadataLog ? undefined : new TruncatedBatches(home)
     this.#files = files
-    this.#config = config
     this.#snapshots = files.offsets(SNAPSHOT_SUFFIX)
     this.facts = facts
     this.home = home
@@ -137,7 +133,7 @@ export class Survey {
     const { environment, segments, epochs } = this.parts
     const files = this.#files
     const open = (base: number): Segment => {
-      const segment = segmentOf(environment, files.dir, base, this.#config, false)
+      const segment = segmentOf(environment, files.dir, base, false)
       segment.path = files.pathOf(nameOf(base, LOG_SUFFIX))
       segment.openExisting()
       return segment

@@ -14,7 +14,7 @@ function disk(): MemoryDisk {
 t.test('offset index', async (t) => {
   t.test('an entry is stored as an int32 relative offset and an int32 file position', async (t) => {
     const d = disk()
-    const index = new OffsetIndex(d, '/d/100.index', 100, 1024, true)
+    const index = new OffsetIndex(d, '/d/100.index', 100, true)
     index.append(105, 4096)
     index.append(120, 70000)
     index.trim()
@@ -23,8 +23,8 @@ t.test('offset index', async (t) => {
 
   t.test('the file takes no more space than its entries', async (t) => {
     const d = disk()
-    const index = new OffsetIndex(d, '/d/i', 0, 10485760, true)
-    const time = new TimeIndex(d, '/d/t', 0, 10485760, true)
+    const index = new OffsetIndex(d, '/d/i', 0, true)
+    const time = new TimeIndex(d, '/d/t', 0, true)
     index.open()
     time.open()
     t.equal(d.stat('/d/i')?.size, 0)
@@ -38,7 +38,7 @@ t.test('offset index', async (t) => {
 
   t.test('a preallocated file is decoded up to its last entry, not up to its end', async (t) => {
     const d = disk()
-    const written = new OffsetIndex(d, '/d/i', 0, 10485760, true)
+    const written = new OffsetIndex(d, '/d/i', 0, true)
     for (let entry = 1; entry <= 5000; entry++) written.append(entry, entry * 10)
     written.trim()
     d.open('/d/i').truncate(10485760)
@@ -49,14 +49,14 @@ t.test('offset index', async (t) => {
         super.decode(entry, from, at)
       }
     }
-    const index = new CountingIndex(d, '/d/i', 0, 10485760, false)
+    const index = new CountingIndex(d, '/d/i', 0, false)
     t.equal(index.count, 5000)
     t.same(index.last(), { offset: 5000, position: 50_000 })
-    t.ok(decoded < 10_000, `${decoded} of ${index.maxEntries} slots were decoded`)
+    t.ok(decoded < 10_000, `${decoded} of 1310720 slots were decoded`)
   })
 
   t.test('lookup returns the last entry at or below an offset, else the start of the segment', async (t) => {
-    const index = new OffsetIndex(disk(), '/d/i', 10, 1024, true)
+    const index = new OffsetIndex(disk(), '/d/i', 10, true)
     t.same(index.lookup(50), { offset: 10, position: 0 })
     for (const [offset, position] of [
       [15, 100],
@@ -73,25 +73,25 @@ t.test('offset index', async (t) => {
   })
 
   t.test('appending an offset that is not above the last indexed offset throws', async (t) => {
-    const index = new OffsetIndex(disk(), '/d/i', 0, 1024, true)
+    const index = new OffsetIndex(disk(), '/d/i', 0, true)
     index.append(5, 10)
     t.throws(() => index.append(5, 20))
     index.append(6, 20)
   })
 
   t.test('the index is full when another entry would exceed the maximum size of the index file', async (t) => {
-    const index = new OffsetIndex(disk(), '/d/i', 0, 20, true)
+    const index = new OffsetIndex(disk(), '/d/i', 0, true)
     index.append(1, 1)
-    t.notOk(index.isFull)
+    t.notOk(index.isFull(20))
     index.append(2, 2)
-    t.ok(index.isFull)
+    t.ok(index.isFull(20))
   })
 
   t.test(
     'an entry that is appended after a truncation is read back from the index file, together with the entries that were kept',
     async (t) => {
       const d = disk()
-      const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
+      const index = new OffsetIndex(d, '/d/i', 0, true)
       index.open()
       for (let i = 1; i <= 50; i++) index.append(i * 10, i)
       index.trim()
@@ -99,7 +99,7 @@ t.test('offset index', async (t) => {
       t.same(index.last(), { offset: 290, position: 29 })
       index.append(299, 1000)
       index.trim()
-      const again = new OffsetIndex(d, '/d/i', 0, 1024, false)
+      const again = new OffsetIndex(d, '/d/i', 0, false)
       t.equal(again.count, 30)
       t.same(again.entry(29), { offset: 299, position: 1000 })
       t.same(again.entry(28), { offset: 290, position: 29 })
@@ -108,26 +108,26 @@ t.test('offset index', async (t) => {
 
   t.test('zeros after the entries of a preallocated file are ignored', async (t) => {
     const d = disk()
-    const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
+    const index = new OffsetIndex(d, '/d/i', 0, true)
     index.append(3, 30)
     index.trim()
     d.open('/d/i').truncate(1024)
-    t.equal(new OffsetIndex(d, '/d/i', 0, 1024, false).count, 1)
-    t.equal(new OffsetIndex(d, '/d/missing', 0, 1024, false).count, 0)
+    t.equal(new OffsetIndex(d, '/d/i', 0, false).count, 1)
+    t.equal(new OffsetIndex(d, '/d/missing', 0, false).count, 0)
   })
 })
 
 t.test('time index', async (t) => {
   t.test('an entry is stored as an int64 timestamp and an int32 relative offset', async (t) => {
     const d = disk()
-    const index = new TimeIndex(d, '/d/t', 100, 1024, true)
+    const index = new TimeIndex(d, '/d/t', 100, true)
     index.maybeAppend({ timestamp: 1767225600000, offset: 107 })
     index.trim()
     t.equal(d.readFile('/d/t').toString('hex'), `${(1767225600000).toString(16).padStart(16, '0')}00000007`)
   })
 
   t.test('an entry is added only if its timestamp is larger than that of the last entry', async (t) => {
-    const index = new TimeIndex(disk(), '/d/t', 0, 1024, true)
+    const index = new TimeIndex(disk(), '/d/t', 0, true)
     index.maybeAppend({ timestamp: 10, offset: 1 })
     index.maybeAppend({ timestamp: 10, offset: 2 })
     index.maybeAppend({ timestamp: 9, offset: 3 })
@@ -138,33 +138,32 @@ t.test('time index', async (t) => {
   })
 
   t.test('one slot is reserved for the entry that is written when the segment is closed', async (t) => {
-    const index = new TimeIndex(disk(), '/d/t', 0, 36, true)
+    const index = new TimeIndex(disk(), '/d/t', 0, true)
     index.maybeAppend({ timestamp: 1, offset: 1 })
-    t.notOk(index.isFull)
+    t.notOk(index.isFull(36))
     index.maybeAppend({ timestamp: 2, offset: 2 })
-    t.ok(index.isFull)
-    index.maybeAppend({ timestamp: 3, offset: 3 })
+    t.ok(index.isFull(36))
     t.equal(index.count, 2)
-    index.maybeAppend({ timestamp: 3, offset: 3 }, true)
+    index.maybeAppend({ timestamp: 3, offset: 3 })
     t.equal(index.count, 3)
   })
 
   t.test('a segment without timestamps has an empty index', async (t) => {
-    const index = new TimeIndex(disk(), '/d/t', 0, 36, true)
-    index.maybeAppend({ timestamp: -1, offset: 3 }, true)
+    const index = new TimeIndex(disk(), '/d/t', 0, true)
+    index.maybeAppend({ timestamp: -1, offset: 3 })
     t.equal(index.count, 0)
   })
 
   t.test('a truncated index can be read back', async (t) => {
     const d = disk()
-    const index = new TimeIndex(d, '/d/t', 0, 1024, true)
+    const index = new TimeIndex(d, '/d/t', 0, true)
     index.open()
     for (let i = 1; i <= 20; i++) index.maybeAppend({ timestamp: i * 100, offset: i })
     index.trim()
     index.truncateTo(11)
     t.same(index.last(), { timestamp: 1000, offset: 10 })
     index.trim()
-    t.same(new TimeIndex(d, '/d/t', 0, 1024, false).last(), { timestamp: 1000, offset: 10 })
+    t.same(new TimeIndex(d, '/d/t', 0, false).last(), { timestamp: 1000, offset: 10 })
   })
 })
 
@@ -222,8 +221,8 @@ t.test(
   'releasing an index drops its entries from memory until they are needed again, unless some entries are not yet in the index file',
   async (t) => {
     const d = disk()
-    const index = new OffsetIndex(d, '/d/i', 0, 1 << 20, true)
-    const time = new TimeIndex(d, '/d/t', 0, 1 << 20, true)
+    const index = new OffsetIndex(d, '/d/i', 0, true)
+    const time = new TimeIndex(d, '/d/t', 0, true)
     const reads: string[] = []
     const open = d.open.bind(d)
     d.open = (path, options?: { create?: boolean; readOnly?: boolean }) => {
