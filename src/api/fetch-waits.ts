@@ -1,5 +1,5 @@
 import { API_KEY } from '../../protocol/api/index.ts'
-import { type ClientConnection, isFromNode } from '../base/request.ts'
+import { type ClientConnection, hasSocket, isFromNode } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
 import { SHORTCUT, type Shortcuts } from '../clients/shortcuts.ts'
 import type { FetchPartitionResult, FetchRequest } from '../replica/types.ts'
@@ -35,7 +35,7 @@ export class FetchWaits {
     fetch: (request: FetchRequest) => Promise<FetchPartitionResult[]>,
   ): Promise<FetchPartitionResult[]> {
     const minWaitMs = this.#config[MIN_WAIT_KEY]
-    const isConsumer = request.replicaId === -1 && connection.isOpen !== undefined && !isFromNode(connection)
+    const isConsumer = request.replicaId === -1 && hasSocket(connection) && !isFromNode(connection)
     if (minWaitMs < 0 || !isConsumer || request.minBytes > 1) return fetch(request)
     if (!this.#shortcuts(MIN_WAIT_KEY, connection.library)) return fetch(request)
     const nowMs = this.#clock.monotonicMs()

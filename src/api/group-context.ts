@@ -1,4 +1,5 @@
 import { clusterCommands } from '../base/advice.ts'
+import { hasSocket } from '../base/request.ts'
 import { claimedRole } from '../clients/identity.ts'
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
 import { FEATURE } from '../metadata/features.ts'
@@ -38,7 +39,7 @@ export async function removeGoneMembers(
   kind: 'description' | 'change',
   groupIds: readonly string[],
 ): Promise<void> {
-  const isOwn = connection.isOpen === undefined || connection.library === 'Odradek' || claimedRole(clientId) === 'tool'
+  const isOwn = !hasSocket(connection) || connection.library === 'Odradek' || claimedRole(clientId) === 'tool'
   if (kind === 'description' && isOwn) return
   await Promise.all(groupIds.flatMap((groupId) => groups.departures.makeWay(groupId, { kind }) ?? []))
 }

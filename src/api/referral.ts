@@ -1,7 +1,7 @@
 // What a broker answers while it knows that its metadata is outdated (ADR 36).
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ClientConnection } from '../base/request.ts'
+import { type ClientConnection, hasSocket } from '../base/request.ts'
 import { DOCTOR_CLIENT_ID } from '../clients/identity.ts'
 import type { Respond } from './dispatch/respond.ts'
 import { CloseConnection, type RequestContext } from './handler.ts'
@@ -46,7 +46,7 @@ export const outdated = (): CloseConnection => new CloseConnection("this broker'
 
 /** Returns whether the request came from a socket, and must not be answered from this broker's metadata. */
 export const isReferred = ({ referral }: Services, { connection }: RequestContext): boolean =>
-  referral?.isActive === true && connection.isOpen !== undefined
+  referral?.isActive === true && hasSocket(connection)
 
 /**
  * Closes the connection for each other API, and for what another outdated broker asks, which would go round in circles. A

@@ -67,6 +67,9 @@ export interface ClientConnection {
   whenNextWaits?(task: (apiKey: number) => void): void
 }
 
+/** False for an in-process request, and for one that a broker has forwarded. */
+export const hasSocket = (connection: ClientConnection): boolean => connection.isOpen !== undefined
+
 /** Returns whether the connection comes from another Odradek node rather than from a client. */
 export const isFromNode = ({ softwareName }: Pick<ClientConnection, 'softwareName'>): boolean =>
   softwareName === NODE_SOFTWARE_NAME

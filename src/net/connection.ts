@@ -1,86 +1,46 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
-import { AssertionFailure } from '../base/assert.ts'
 import type { HostPort, Socket } from '../base/network.ts'
-import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
+import type { ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
 import { giveBack, type SlabPool } from '../base/slabs.ts'
-import type { Clock, Timer, Timers } from '../base/time.ts'
-import type { RequestBudget, RequestBudgets } from './budget.ts'
-import type { ClientTurns } from './client-turns.ts'
-import { FrameError, FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
+import type { Clock, Timer } from '../base/time.ts'
+import { Admission, type AdmissionOptions, MAX_BYTES_READ_AHEAD, MAX_BYTES_UNSENT, type Wait } from './admission.ts'
+import { FrameError, FrameReader } from './frames.ts'
+import { type Failure, InFlight, type Slot, type Token } from './in-flight.ts'
 import { Outbox } from './outbox.ts'
-import { ReceivedRequest } from './received-request.ts'
+import type { ReceivedRequest } from './received-request.ts'
 import type { UnsentResponses } from './unsent-responses.ts'
 
-/** Maximum number of pipelined requests that a connection runs at the same time. */
-export const MAX_REQUESTS_IN_FLIGHT = 64
-/**
- * A connection stops starting new requests once its in-flight requests total this many bytes. This does not limit the
- * size of a single request.
- */
-export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024
-/**
- * The most bytes that a connection buffers while it cannot start its next request. At this limit, it stops reading from
- * the socket.
- */
-export const MAX_BYTES_READ_AHEAD = 64 * 1024
-/**
- * A request up to this size gets all its memory at once. If it were reserved in steps, many clients could each hold a
- * part, and would then finish one at a time.
- */
-const RESERVED_WHOLE_BYTES = 2 * 1024 * 1024
-/** While a connection has more unsent response bytes than this, it starts no further requests. */
-export const MAX_BYTES_UNSENT = 256 * 1024
-/** The maximum number of requests that one connection starts in one turn of the event loop. */
-const MAX_STARTS_A_TURN = 64
 /** Time for the client to read the last responses before a closing connection is destroyed. */
 const MAX_ENDING_MS = 10_000
 
-export interface ConnectionOptions {
+export interface ConnectionOptions extends AdmissionOptions {
   listener: string
   socket: Socket
   /** The principal that the connection has until the client has authenticated. */
   principal: Readonly<DefaultPrincipalData>
   clock: Clock
-  timers: Timers
-  maxRequestBytes: number
   /**
    * Whether the connection may send response bytes directly from a file. The option has no effect if the socket cannot
    * send from files.
    */
   sendsFiles?: boolean
-  budgets: RequestBudgets
-  /** Returns whether a request of this API on this connection may come from another node. */
-  mayBeOfNode?: ((apiKey: number, connection: ClientConnection) => boolean) | undefined
   unsent: UnsentResponses
-  turns: ClientTurns
   /** The pool of buffers into which large requests are read. */
   slabs?: SlabPool | undefined
   dispatch: Dispatch
   /** Called for every request, including the requests that the authenticator handles. */
   onRequest?: ((header: IncomingRequest['header']) => void) | undefined
-  /** Authenticates the client. Only listeners with SASL have an authenticator. */
-  authenticator?: Authenticator | undefined
-  /** Returns whether the next request may start while a request of this API is still waiting for its response. */
-  pipelined(apiKey: number): boolean
   /**
    * Returns whether, for this API, a request's buffer can go back to the buffer pool once the request has been
    * answered. A handler that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
    */
   reusesRequestBuffer(apiKey: number): boolean
-  /** Returns whether a request of this API must stay unread. Call `advance` when that changes. */
-  mustWait?: ((apiKey: number) => boolean) | undefined
   /** Called before the connection is closed because of an invalid or failed request. */
   onProblem(connection: Connection, reason: string, error?: unknown): void
   onClosed(connection: Connection): void
 }
-
-/**
- * The result of trying to start a request. `blocked` means that the request must wait for an earlier request's
- * response, for memory, or for the next turn of the event loop.
- */
-type Step = 'started' | 'needs data' | 'blocked'
 
 /**
  * A connection goes through these states in order, and may skip any.
@@ -90,29 +50,6 @@ type Step = 'started' | 'needs data' | 'blocked'
  * - `destroyed`: nothing more is sent, and the socket has yet to report its close.
  */
 type State = 'open' | 'lingering' | 'draining' | 'ending' | 'destroyed' | 'closed'
-
-/** The state of one request that has started and whose response has not been sent yet. */
-interface Slot {
-  readonly frameBytes: number
-  readonly pipelined: boolean
-  readonly request: ReceivedRequest | Token
-  reply: Reply | Failure | undefined
-  onNextWaits?: ((apiKey: number) => void) | undefined
-}
-
-/** A raw SASL token to send, which is framed without a Kafka protocol header. */
-interface Token {
-  readonly frame: Buffer
-  isReusable?: false
-  release(): void
-}
-
-/** The outcome of a request whose handler failed unexpectedly. It makes the connection close. */
-interface Failure {
-  readonly kind: 'close'
-  readonly reason: string
-  readonly error?: unknown
-}
 
 /**
  * One client connection. It dispatches the requests and sends the responses in the same order.
@@ -137,24 +74,13 @@ export class Connection implements ClientConnection {
   readonly #socket: Socket
   readonly #frames: FrameReader
   readonly #outbox: Outbox
+  readonly #admission: Admission
   /** The number of unsent response bytes that this connection has added to the server-wide total. */
   #countedUnsent = 0
   #countedHeld = 0
-  /** Whether `#next` is in the queue of clients, or has just come out of it. */
-  #turn: 'awaited' | 'granted' | undefined
   #state: State = 'open'
-  #next: ReceivedRequest | Token | undefined
-  /** The budget of the frame that is arriving, once it has been chosen. */
-  #budget: RequestBudget | undefined
-  /**
-   * The bytes reserved in `#budget` for the request whose header is being decoded. If the header is invalid, they stay
-   * reserved until the connection closes.
-   */
-  #admittedBytes = 0
-  readonly #inFlight: Slot[] = []
+  readonly #inFlight: InFlight
   readonly #closeTasks: (() => void)[] = []
-  #bytesInFlight = 0
-  #startedThisTurn = 0
   #turnScheduled = false
   #advancing = false
   #paused = false
@@ -162,10 +88,6 @@ export class Connection implements ClientConnection {
   #hasProduced = false
   #isBlocked = false
   #endTimer: Timer | undefined
-  /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
-  #muteTimer: Timer | undefined
-  /** One for each volume that holds this producer. */
-  #produceHolds: readonly Promise<void>[] = []
 
   constructor(options: ConnectionOptions) {
     const { socket } = options
@@ -178,6 +100,12 @@ export class Connection implements ClientConnection {
     this.lastActiveMs = options.clock.monotonicMs()
     this.#frames = new FrameReader(options.authenticator?.maxFrameBytes ?? options.maxRequestBytes, options.slabs)
     this.#outbox = new Outbox(socket, () => this.#countUnsent())
+    this.#inFlight = new InFlight(options.timers, () => this.advance())
+    this.#admission = new Admission(options, this, {
+      frames: this.#frames,
+      outbox: this.#outbox,
+      inFlight: this.#inFlight,
+    })
   }
 
   /** Starts reading. */
@@ -213,7 +141,7 @@ export class Connection implements ClientConnection {
   }
 
   whenNextWaits(task: (apiKey: number) => void): void {
-    const slot = this.#inFlight.at(-1)
+    const slot = this.#inFlight.last
     if (slot === undefined) return
     slot.onNextWaits = task
     this.#reportNext(slot)
@@ -241,30 +169,20 @@ export class Connection implements ClientConnection {
   }
 
   get isMuted(): boolean {
-    return this.#muteTimer !== undefined
+    return this.#admission.isMuted
   }
 
   /** Stops handling new requests on this connection for `durationMs`. Requests in flight still get their responses. */
   mute(durationMs: number): void {
-    if (!this.isOpen) return
-    this.#muteTimer?.cancel()
-    this.#muteTimer = this.#options.timers.after(durationMs, () => {
-      this.#muteTimer = undefined
-      this.advance()
-    })
+    if (this.isOpen) this.#admission.mute(durationMs)
   }
 
   holdProduce(hold: Promise<void>): void {
-    if (this.#produceHolds.includes(hold)) return
-    this.#produceHolds = [...this.#produceHolds, hold]
-    void hold.then(() => {
-      this.#produceHolds = this.#produceHolds.filter((other) => other !== hold)
-      this.advance()
-    })
+    this.#admission.holdProduce(hold)
   }
 
   get isHeldUp(): boolean {
-    return this.isMuted || this.#produceHolds.length > 0 || this.#inFlight.length > 0 || this.#turn !== undefined
+    return this.#admission.holdsClient || this.#inFlight.length > 0
   }
 
   get arrivedBytes(): number {
@@ -281,28 +199,7 @@ export class Connection implements ClientConnection {
   }
 
   resume(apiKey: number, task: () => void): void {
-    if (this.#goesFirst(apiKey)) task()
-    else this.#options.turns.resume(apiKey, task)
-  }
-
-  #goesFirst(apiKey: number): boolean {
-    return this.isOfNode && this.#options.mayBeOfNode?.(apiKey, this) === true
-  }
-
-  /** Returns whether the next request may start in this turn of the event loop. If not, it joins the queue of clients. */
-  #takeTurn(apiKey: number): boolean {
-    const { turns } = this.#options
-    if (this.#turn === 'awaited') return false
-    const mayStart = this.#turn === 'granted' || this.#goesFirst(apiKey) || turns.admits()
-    this.#turn = mayStart ? undefined : 'awaited'
-    if (!mayStart) turns.wait(apiKey, () => this.#grantTurn())
-    return mayStart
-  }
-
-  #grantTurn(): void {
-    if (this.#turn !== 'awaited') return
-    this.#turn = 'granted'
-    this.advance()
+    this.#admission.resume(apiKey, task)
   }
 
   evict(reason: string): void {
@@ -315,7 +212,7 @@ export class Connection implements ClientConnection {
    * responses.
    */
   get bufferedBytes(): number {
-    return this.#frames.bufferedBytes + this.#bytesInFlight + this.#outbox.bytes
+    return this.#frames.bufferedBytes + this.#inFlight.bytes + this.#outbox.bytes
   }
 
   /**
@@ -354,18 +251,18 @@ export class Connection implements ClientConnection {
     // sends that response.
     if (this.#advancing) return
     this.#advancing = true
-    let step: Step = 'blocked'
+    let wait: Wait | 'closing' | undefined
     try {
       do {
         this.#sendReady()
-        step = this.#startNext()
-      } while (step === 'started')
+        wait = this.#startNext()
+      } while (wait === undefined)
     } finally {
       this.#advancing = false
     }
     this.#flushOrGather()
     this.#countUnsent()
-    this.#isBlocked = step === 'blocked'
+    this.#isBlocked = wait !== 'data'
     this.#readOrPause()
     if (this.#state === 'lingering' && !this.#hasBacklog) this.#stopLingering()
   }
@@ -382,11 +279,7 @@ export class Connection implements ClientConnection {
 
   /** Queues the finished responses for writing to the socket, in the order of their requests. */
   #sendReady(): void {
-    while (this.#inFlight.length > 0 && this.#inFlight[0]!.reply !== undefined) {
-      const { reply, frameBytes } = this.#inFlight.shift()!
-      this.#bytesInFlight -= frameBytes
-      this.#send(reply!)
-    }
+    for (let reply = this.#inFlight.takeReply(); reply; reply = this.#inFlight.takeReply()) this.#send(reply)
     if (this.#state === 'draining' && this.#inFlight.length === 0) this.#end()
   }
 
@@ -402,148 +295,46 @@ export class Connection implements ClientConnection {
     this.#end()
   }
 
-  #startNext(): Step {
-    if (!this.isOpen || this.isMuted) return 'blocked'
-    if (this.#startedThisTurn >= MAX_STARTS_A_TURN) {
-      this.#scheduleTurn()
-      return 'blocked'
-    }
-    // While a request that cannot be pipelined is in flight, no other request may start. So do not read the next
-    // request yet.
-    const last = this.#inFlight.at(-1)
-    if (last?.pipelined === false) {
-      this.#reportNext(last)
-      return 'blocked'
-    }
-    if (this.#inFlight.length >= MAX_REQUESTS_IN_FLIGHT || this.#bytesInFlight >= MAX_BYTES_IN_FLIGHT) return 'blocked'
-    if (this.#outbox.bytes > MAX_BYTES_UNSENT) {
-      this.#outbox.flush()
-      if (this.#outbox.bytes > MAX_BYTES_UNSENT) return 'blocked'
-    }
-    if (this.#next === undefined) {
-      const step = this.#read()
-      if (step !== 'started') return step
-    }
-    const request = this.#next!
-    if (!('header' in request)) return this.#startToken(request)
-    const { apiKey } = request.header
-    const pipelined = this.#options.pipelined(apiKey)
-    if ((this.#inFlight.length > 0 && !pipelined) || !this.#takeTurn(apiKey)) return 'blocked'
-    this.#next = undefined
-    this.#startedThisTurn++
-    request.isReusable = this.#options.reusesRequestBuffer(apiKey)
-    const { authenticator, dispatch } = this.#options
-    this.clientId = request.header.clientId
-    this.#hasRequest = true
-    this.#hasProduced ||= apiKey === API_KEY.PRODUCE
-    this.#options.onRequest?.(request.header)
-    this.#run({ frameBytes: request.bytes, pipelined, request, reply: undefined }, () =>
-      authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),
-    )
-    return 'started'
-  }
-
-  #startToken(request: Token): Step {
-    const { frame } = request
-    if (this.#inFlight.length > 0 || !this.#takeTurn(API_KEY.SASL_AUTHENTICATE)) return 'blocked'
-    this.#next = undefined
-    this.#startedThisTurn++
-    const slot = { frameBytes: frame.length, pipelined: false, request, reply: undefined }
-    this.#run(slot, () => this.#options.authenticator!.token(frame, this))
-    return 'started'
-  }
-
-  /** Reads the next request frame. An invalid frame closes the connection after the earlier responses are sent. */
-  #read(): Step {
-    if (this.#produceHolds.length > 0 && this.#frames.peekApiKey() === API_KEY.PRODUCE) return 'blocked'
-    const { authenticator, maxRequestBytes, mustWait } = this.#options
-    const apiKey = mustWait && !this.awaitsLogin ? this.#frames.peekApiKey() : undefined
-    if (apiKey !== undefined && mustWait!(apiKey)) return 'blocked'
+  /** Returns undefined if a request has started. An invalid frame closes the connection after the earlier responses. */
+  #startNext(): Wait | 'closing' | undefined {
+    if (!this.isOpen) return 'closing'
+    let next: ReceivedRequest | Token | Wait
     try {
-      const saslBytes = authenticator?.maxFrameBytes
-      if (saslBytes === undefined) this.#frames.limit(maxRequestBytes, 'socket.request.max.bytes')
-      else this.#frames.limit(saslBytes, 'sasl.server.max.receive.size')
-      const size = this.#frames.nextSize()
-      if (size === undefined) return 'needs data'
-      if (this.#frames.bufferedBytes < size) return this.#awaitRest(size)
-      const budget = this.#budgetFor(size)
-      // Each connection may read this much ahead anyway. So logins, heartbeats and most fetches never wait for memory.
-      if (size <= MAX_BYTES_READ_AHEAD && this.#inFlight.length === 0) budget.admit(size, this)
-      else if (!budget.take(size, this)) return 'blocked'
-      this.#admittedBytes = size
-      const frame = this.#frames.take()!
-      this.#next = authenticator?.takesToken
-        ? { frame, release: () => budget.release(size) }
-        : new ReceivedRequest(frame, this, budget)
-      this.#admittedBytes = 0
-      this.#budget = undefined
-      return 'started'
+      next = this.#admission.take()
     } catch (error) {
       if (!(error instanceof FrameError || error instanceof DecodeError)) throw error
       this.#options.onProblem(this, error.message)
       this.#drain()
-      return 'blocked'
+      return 'closing'
     }
-  }
-
-  /**
-   * Waits for the rest of a partly received request. The first MAX_BYTES_READ_AHEAD bytes are always read. To read
-   * more, the connection must reserve memory from the budget that all connections share (queued.max.request.bytes).
-   */
-  #awaitRest(size: number): Step {
-    const arrived = this.#frames.bufferedBytes
-    if (arrived < MAX_BYTES_READ_AHEAD) return 'needs data'
-    const bytes = size <= RESERVED_WHOLE_BYTES ? size : Math.min(size, arrived * MAX_ALLOCATION_FACTOR)
-    return this.#budgetFor(size).reserve(bytes, this) ? 'needs data' : 'blocked'
-  }
-
-  #budgetFor(size: number): RequestBudget {
-    if (this.#budget !== undefined) return this.#budget
-    const { budgets, mayBeOfNode } = this.#options
-    const isOfNode = size > MAX_BYTES_READ_AHEAD && !this.awaitsLogin && mayBeOfNode?.(this.#frames.apiKey(), this)
-    this.#budget = isOfNode ? budgets.nodes : budgets.clients
-    return this.#budget
-  }
-
-  #run(slot: Slot, answered: () => Reply | Promise<Reply>): void {
-    this.#inFlight.push(slot)
-    this.#bytesInFlight += slot.frameBytes
-    let reply: Reply | Failure | Promise<Reply>
-    try {
-      reply = answered()
-    } catch (error) {
-      reply = this.#failure(error)
+    if (typeof next !== 'string') {
+      if ('header' in next) this.#startRequest(next)
+      else this.#startToken(next)
+      return undefined
     }
-    if ('kind' in reply) {
-      this.#answer(slot, reply)
-    } else {
-      reply.then(
-        (value) => this.#answer(slot, value),
-        (error) => this.#answer(slot, this.#failure(error)),
-      )
-    }
+    const last = this.#inFlight.last
+    if (next === 'starts of this turn') this.#scheduleTurn()
+    else if (next === 'requests in flight' && last?.pipelined === false) this.#reportNext(last)
+    return next
   }
 
-  #answer(slot: Slot, reply: Reply | Failure): void {
-    // The buffer is not reused after a failure, because other code may still be using it.
-    if (reply.kind === 'close') slot.request.isReusable = false
-    slot.request.release()
-    slot.reply = reply
-    this.advance()
+  #startRequest(request: ReceivedRequest): void {
+    const { authenticator, dispatch } = this.#options
+    const { apiKey, clientId } = request.header
+    request.isReusable = this.#options.reusesRequestBuffer(apiKey)
+    this.clientId = clientId
+    this.#hasRequest = true
+    this.#hasProduced ||= apiKey === API_KEY.PRODUCE
+    this.#options.onRequest?.(request.header)
+    const slot = { frameBytes: request.bytes, pipelined: this.#options.pipelined(apiKey), request, reply: undefined }
+    this.#inFlight.run(slot, () =>
+      authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),
+    )
   }
 
-  /**
-   * Handles an exception from `dispatch`. Such an exception is always a bug, since `dispatch` handles invalid requests
-   * without throwing.
-   */
-  #failure(error: unknown): Failure {
-    // A failed assertion must stop the process, so rethrow the error in a separate task, where it will not be caught.
-    if (error instanceof AssertionFailure) {
-      this.#options.timers.soon(() => {
-        throw error
-      })
-    }
-    return { kind: 'close', reason: 'a request failed', error }
+  #startToken(request: Token): void {
+    const slot = { frameBytes: request.frame.length, pipelined: false, request, reply: undefined }
+    this.#inFlight.run(slot, () => this.#options.authenticator!.token(request.frame, this))
   }
 
   /**
@@ -565,7 +356,7 @@ export class Connection implements ClientConnection {
     this.#turnScheduled = true
     this.#options.timers.soon(() => {
       this.#turnScheduled = false
-      this.#startedThisTurn = 0
+      this.#admission.beginTurn()
       if (this.#outbox.flush()) this.#touch()
       this.advance()
     })
@@ -593,7 +384,7 @@ export class Connection implements ClientConnection {
   #end(): void {
     this.#stopLingering()
     this.#state = 'ending'
-    this.#forget()
+    this.#admission.forget()
     this.#outbox.flush()
     this.#socket.end()
     this.#endTimer = this.#options.timers.after(MAX_ENDING_MS, () => this.#socket.destroy())
@@ -604,14 +395,14 @@ export class Connection implements ClientConnection {
    * has sent them, and they must still run. So must any request that only waits for its turn.
    */
   get #hasBacklog(): boolean {
-    if (this.#turn !== undefined) return true
+    if (this.#admission.awaitsTurn) return true
     if (!this.#isBlocked || this.#frames.bufferedBytes === 0) return false
     return this.#hasProduced || this.#frames.peekApiKey() === API_KEY.PRODUCE
   }
 
   #linger(): void {
     this.#state = 'lingering'
-    if (this.#turn === 'awaited' && this.#options.turns.admitsLast()) this.#grantTurn()
+    this.#admission.hurry()
   }
 
   /** The socket of a lingering connection has closed already, and will not report that again. */
@@ -626,23 +417,10 @@ export class Connection implements ClientConnection {
     this.#endTimer?.cancel()
     const refusal = this.#options.authenticator?.refusal
     if (refusal !== undefined) this.#options.onProblem(this, refusal)
-    this.#forget()
+    this.#admission.forget()
     this.#outbox.clear()
     this.#countUnsent()
     this.#options.onClosed(this)
     for (const task of this.#closeTasks.splice(0)) task()
-  }
-
-  #forget(): void {
-    const [next, budget, admittedBytes] = [this.#next, this.#budget, this.#admittedBytes]
-    this.#next = undefined
-    this.#budget = undefined
-    this.#admittedBytes = 0
-    this.#muteTimer?.cancel()
-    this.#muteTimer = undefined
-    this.#frames.clear()
-    budget?.forget(this)
-    budget?.release(admittedBytes)
-    next?.release()
   }
 }

@@ -7,7 +7,7 @@ import {
   MAX_BYTES_READ_AHEAD,
   MAX_BYTES_UNSENT,
   MAX_REQUESTS_IN_FLIGHT,
-} from '../../src/net/connection.ts'
+} from '../../src/net/admission.ts'
 import { seedsFor } from '../property-seed.ts'
 import { memoryServer, replyTo, requestFrame, smallRequest } from './harness.ts'
 
