@@ -260,8 +260,8 @@ t.test('no import in src/log runs to a higher layer, types included', async (t) 
   t.match(layerViolations('src/log/states/a.ts', ''), [/in no layer/])
 })
 
-t.test('no circle of imports in src/log has more than nine files, types included', async (t) => {
-  const files = sources.filter((path) => path.startsWith('src/log/'))
+function largestCircleIn(folder: string): string[] {
+  const files = sources.filter((path) => path.startsWith(folder))
   const targetsOf = (path: string) =>
     importsOf(read(path)).map(({ specifier }) => posix.join(posix.dirname(path), specifier))
   const reached = new Map(files.map((path) => [path, new Set(targetsOf(path))]))
@@ -270,9 +270,14 @@ t.test('no circle of imports in src/log has more than nine files, types included
   const circles = files.map((path) =>
     files.filter((other) => reached.get(path)!.has(other) && reached.get(other)!.has(path)),
   )
-  const [largest = []] = circles.sort((one, other) => other.length - one.length)
-  t.ok(files.length > 50 && largest.length <= 9, largest.join(', '))
-})
+  return circles.sort((one, other) => other.length - one.length)[0] ?? []
+}
+
+for (const [folder, most] of Object.entries({ 'src/log/': 9, 'src/api/': 12 }))
+  t.test(`no circle of imports in ${folder} has more than ${most} files, types included`, async (t) => {
+    const largest = largestCircleIn(folder)
+    t.ok(sources.filter((path) => path.startsWith(folder)).length > 50 && largest.length <= most, largest.join(', '))
+  })
 
 t.test('only one source file generates code at run time with the Function constructor', async (t) => {
   const generating = sources.filter((path) => generatesCode(read(path)))

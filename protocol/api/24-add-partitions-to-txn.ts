@@ -1,6 +1,9 @@
 import { message } from '../schema/message.ts'
 import { array, boolean, int16, int32, int64, string } from '../schema/types.ts'
 
+/** The first version that only brokers send. */
+export const FROM_BROKERS_SINCE = 4
+
 /**
  * AddPartitionsToTxn adds partitions to a transaction before the producer writes to those partitions (KIP-98). v2 may
  * return PRODUCER_FENCED. v3 is flexible. v4 is sent only by brokers, and takes several transactions at once. v4 can

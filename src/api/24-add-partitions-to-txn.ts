@@ -12,7 +12,11 @@
  * Version notes:
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH. v4 and v5 are for brokers (KIP-890).
  */
-import { AddPartitionsToTxnRequest, AddPartitionsToTxnResponse } from '../../protocol/api/24-add-partitions-to-txn.ts'
+import {
+  AddPartitionsToTxnRequest,
+  AddPartitionsToTxnResponse,
+  FROM_BROKERS_SINCE,
+} from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { TopicPartition } from '../coordinator/transaction/ports.ts'
 import { demand, rightTo } from './authorize.ts'
@@ -24,8 +28,6 @@ import { producerIdentity, withFencing } from './transactions.ts'
 
 type Transaction = AddPartitionsToTxnRequest['transactions'][number]
 type Topics = Transaction['topics']
-
-export const FROM_BROKERS_SINCE = 4
 
 export const addPartitionsToTxn = (services: Services) =>
   handlerFor(AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, {

@@ -2,11 +2,12 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { Access } from '../controller/ports.ts'
 import { ACL_CODES, SUPPORTED_OPERATIONS } from '../metadata/acls.ts'
 import { RESOURCE } from '../metadata/image.ts'
-import type { Operation, ResourceType } from '../security/authorizer.ts'
+import type { Authorizer, Operation, ResourceType } from '../security/authorizer.ts'
 import { IN_PROCESS, type RequestContext } from './handler.ts'
-import type { Services } from './services.ts'
 
-type Authorizing = Pick<Services, 'authorizer'>
+export interface Authorizing {
+  readonly authorizer?: Authorizer | undefined
+}
 /** Returns whether the client may perform an operation on the resource with this name. */
 export type Right = (name: string) => boolean
 

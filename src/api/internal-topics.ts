@@ -1,4 +1,9 @@
-import type { Services } from './services.ts'
+import type { ConfigOf } from '../base/config.ts'
+import type { groupConfig } from '../coordinator/group/config.ts'
+import type { ShareConfig } from '../coordinator/share/config.ts'
+import type { transactionConfig } from '../coordinator/transaction/config.ts'
+
+export type CoordinatorConfig = ConfigOf<typeof groupConfig> & ShareConfig & ConfigOf<typeof transactionConfig>
 
 export const GROUP_METADATA_TOPIC = '__consumer_offsets'
 export const TRANSACTION_STATE_TOPIC = '__transaction_state'
@@ -13,7 +18,7 @@ interface InternalTopic {
   /** The FindCoordinator key type (group, transaction or share) whose coordinators store their state in this topic. */
   readonly keyType: number
   readonly coordinator: 'groups' | 'transactions' | 'shareCoordinator'
-  settings(config: Services['config']): {
+  settings(config: CoordinatorConfig): {
     readonly numPartitions: number
     readonly replicationFactor: number
     readonly configs: Readonly<Record<string, string | number | boolean>>

@@ -2,10 +2,9 @@ import { ANY_REPLICA_ID, type FetchRequest } from '../../protocol/api/01-fetch.t
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { type ClientConnection, isFromNode } from '../base/request.ts'
-import { mayOnCluster } from './authorize.ts'
+import { type Authorizing, mayOnCluster } from './authorize.ts'
 import type { DecodedRequest } from './dispatch/respond.ts'
 import type { Handler, ListenerKind, RequestContext } from './handler.ts'
-import type { Services } from './services.ts'
 
 /**
  * APIs that both clients and cluster nodes call. A caller can become exempt from quotas by saying that it is a node. A
@@ -21,10 +20,8 @@ const OF_FETCHERS: readonly number[] = [API_KEY.FETCH, API_KEY.OFFSET_FOR_LEADER
 /** What a broker sends to the controller on behalf of clients. */
 const OF_CLIENTS: readonly number[] = [API_KEY.ENVELOPE, API_KEY.CREATE_TOPICS]
 
-type Rights = Pick<Services, 'authorizer'>
-
 /** Until its ACLs are loaded, the authorizer throws for all but super users, as for a node that has yet to log in. */
-function mayActAsNode(services: Rights, context: RequestContext): boolean {
+function mayActAsNode(services: Authorizing, context: RequestContext): boolean {
   try {
     return mayOnCluster(services, context, 'CLUSTER_ACTION')
   } catch (error) {
@@ -37,7 +34,12 @@ function mayActAsNode(services: Rights, context: RequestContext): boolean {
  * Returns whether a request comes from another node of the cluster, without decoding the request's body. With ACLs
  * enabled, only a sender with the CLUSTER_ACTION permission is recognized as a node.
  */
-export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
+export function isOfCluster(
+  services: Authorizing,
+  handler: Handler,
+  context: RequestContext,
+  kind: ListenerKind,
+): boolean {
   const isForNodes =
     handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
     handler.key === API_KEY.WRITE_TXN_MARKERS ||
@@ -53,7 +55,7 @@ export function isOfCluster(services: Rights, handler: Handler, context: Request
  * Requests that carry a client's data never are. The fetchers of Apache Kafka send no software name.
  */
 export function mayBeOfNode(
-  services: Rights,
+  services: Authorizing,
   handler: Handler,
   connection: ClientConnection,
   kind: ListenerKind,
@@ -74,7 +76,7 @@ export function fetcherOf({ replicaId: ofOldVersions, replicaState }: FetchReque
 
 /** Returns whether the request is a Fetch from a follower, which may be an Odradek or an Apache Kafka broker. */
 export function isOfFollower(
-  services: Rights,
+  services: Authorizing,
   { handler, request, context }: Omit<DecodedRequest, 'incoming'>,
 ): boolean {
   if (handler.key !== API_KEY.FETCH) return false
@@ -83,5 +85,5 @@ export function isOfFollower(
 }
 
 /** Returns whether a decoded request comes from another node. */
-export const isOfNode = (services: Rights, decoded: DecodedRequest, kind: ListenerKind): boolean =>
+export const isOfNode = (services: Authorizing, decoded: DecodedRequest, kind: ListenerKind): boolean =>
   isOfCluster(services, decoded.handler, decoded.context, kind) || isOfFollower(services, decoded)

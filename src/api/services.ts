@@ -10,11 +10,8 @@ import type { ClientConnection } from '../base/request.ts'
 import type { ConnectedClients } from '../clients/connected-clients.ts'
 import type { ControllerConfig } from '../controller/config.ts'
 import type { Controller, TopicOnDemand } from '../controller/controller.ts'
-import type { groupConfig } from '../coordinator/group/config.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { ShareConfig } from '../coordinator/share/config.ts'
 import type { ShareCoordinator } from '../coordinator/share/share-coordinator.ts'
-import type { transactionConfig } from '../coordinator/transaction/config.ts'
 import type { TransactionRequests } from '../coordinator/transaction/ports.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -29,6 +26,7 @@ import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
 import type { InjectedFaults } from './faults/faults.ts'
 import type { FetchWaits } from './fetch-waits.ts'
+import type { CoordinatorConfig } from './internal-topics.ts'
 import type { JournalRecorder } from './journal/recorder.ts'
 import type { Observer } from './observer/observer.ts'
 import type { Referral } from './referral.ts'
@@ -80,11 +78,7 @@ interface ValueCheck {
 export interface Services {
   readonly nodeId: number
   readonly clusterId: string
-  readonly config: ConfigOf<typeof apiConfig> &
-    ControllerConfig &
-    ConfigOf<typeof groupConfig> &
-    ShareConfig &
-    ConfigOf<typeof transactionConfig>
+  readonly config: ConfigOf<typeof apiConfig> & ControllerConfig & CoordinatorConfig
   readonly configs: EffectiveConfig
   /** Without it, the budgets of the process apply. */
   readonly memory?: NodeMemory

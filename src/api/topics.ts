@@ -3,7 +3,6 @@ import type { ClientConnection } from '../base/request.ts'
 import { isOnlineDirectory } from '../metadata/directory-id.ts'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
-import type { Services } from './services.ts'
 
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
 
@@ -12,7 +11,7 @@ export const isLegalTopicName = (name: string): boolean => problemOfTopicName(na
  * topic id, and returns undefined for an unknown id.
  */
 export function topicNaming(
-  { image }: Services,
+  { image }: { image(): MetadataImage },
   byId: boolean,
 ): (topic: { name: string; topicId: string }) => string | undefined {
   const { topics } = byId ? image() : { topics: undefined }

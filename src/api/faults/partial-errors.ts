@@ -2,7 +2,7 @@ import { ProduceRequest, ProduceResponse } from '../../../protocol/api/00-produc
 import { FetchRequest, FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { JoinGroupRequest, JoinGroupResponse } from '../../../protocol/api/11-join-group.ts'
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../../protocol/api/13-leave-group.ts'
-import { AddPartitionsToTxnRequest } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { AddPartitionsToTxnRequest, FROM_BROKERS_SINCE } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../../protocol/api/43-elect-leaders.ts'
 import {
   AlterPartitionReassignmentsRequest,
@@ -10,7 +10,6 @@ import {
 } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../../protocol/api/47-offset-delete.ts'
 import { ErrorCode, errorMessage } from '../../../protocol/errors.ts'
-import { FROM_BROKERS_SINCE } from '../24-add-partitions-to-txn.ts'
 import { type AnyMessage, CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 
 /**

@@ -4,13 +4,14 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { LoginRefusal } from '../../../protocol/observations.ts'
 import { shortened } from '../../base/bounded.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode, NODE_SOFTWARE_NAME } from '../../base/request.ts'
+import type { Clock } from '../../base/time.ts'
 import { claimedRole } from '../../clients/identity.ts'
 import { Link } from '../../clients/link.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Operation } from '../../security/authorizer.ts'
-import { mayOnCluster, rightTo } from '../authorize.ts'
+import type { RequestLog } from '../activity/request-log.ts'
+import { type Authorizing, mayOnCluster, rightTo } from '../authorize.ts'
 import { CloseConnection } from '../handler.ts'
-import type { Services } from '../services.ts'
 import { allOf, type Facts } from './facts.ts'
 import { type Failure, isNormalStep, subjectOf } from './failure.ts'
 import { Fetches, type Replicas } from './fetches.ts'
@@ -27,7 +28,7 @@ const OF_LOGIN: readonly number[] = [API_KEY.API_VERSIONS, API_KEY.SASL_HANDSHAK
 const UNTOLD_REASON = "see the broker's log"
 
 export interface WitnessOptions {
-  readonly services: Pick<Services, 'authorizer' | 'requests' | 'clock'>
+  readonly services: Authorizing & { readonly requests?: RequestLog | undefined; readonly clock: Clock }
   readonly listeners: readonly Facts[]
   /** Returns the listener of a chaos run, while one records. */
   guest(): Facts | undefined
@@ -184,7 +185,9 @@ export class Witness {
 }
 
 /** A controller has no clients to observe, so its witness only fills the request log of a test. */
-export const witnessOfController = (services: Services): Witness | undefined =>
+export const witnessOfController = (
+  services: WitnessOptions['services'] & { image(): MetadataImage },
+): Witness | undefined =>
   services.requests &&
   new Witness({
     services,
