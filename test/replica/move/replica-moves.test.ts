@@ -1,6 +1,8 @@
 import { resolve } from 'node:path'
 import t from 'tap'
+import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
+import type { Offset } from '../../../src/base/brand.ts'
 import { batch, storedAt, World } from '../world.ts'
 
 const dirs = ['/a', '/b']
@@ -100,3 +102,29 @@ t.test('a copy without leader epochs copies its uncommitted records again in a n
   await w.time.run(100)
   t.strictSame([...future.batches()], [...partition.log.batches()])
 })
+
+// The copy ends at offset 2. A new leader replaces the log by a batch of offsets 1 to 3, and one of offset 4.
+for (const start of [1, 2, 3, 4])
+  t.test(`a copy with an older epoch catches up with a log that starts at ${start}`, async (t) => {
+    const w = await moving({ keepsDirectories: true })
+    const partition = w.partition('t')
+    const copy = w.replicas.moves.of(partition)!
+    t.equal(copy.log.logEndOffset, 2)
+    // As after a restart, the copy has not heard of the truncation.
+    copy.truncated = () => {}
+    w.change('t', 0, { leader: 2 })
+    partition.restartAt(1)
+    const { leaderEpoch, log } = partition
+    for (const [baseOffset, values] of [
+      [1, ['a', 'b', 'c']],
+      [4, ['d']],
+    ] as const)
+      log.appendAsFollower(batch(values, { baseOffset, leaderEpoch }), { leaderEpoch })
+    w.replicas.writer.add(partition)
+    log.write()
+    partition.applyLeaderOffsets(5 as Offset, start as Offset)
+    t.equal(log.logStartOffset, start)
+    await w.time.run(1000)
+    const from = (one: typeof log) => [...one.batches()].filter((bytes) => BatchView.at(bytes).lastOffset >= start)
+    t.strictSame([copy.log.logStartOffset, from(copy.log)], [start, from(log)])
+  })
