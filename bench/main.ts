@@ -46,7 +46,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
-                    without names, writes a new table in bench/results.md, row by row
+                    without names, writes all rows to bench/results.md, one by one
        npm run bench -- compare PART OF A NAME ... --against COMMIT [options]
                     puts another commit in Apache Kafka's place, and writes no table
        npm run bench -- compare apart [PART OF A NAME ...] [options]
@@ -63,7 +63,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --per-second N       latency, background: requests per second (default: 1000)
   --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 60)
   --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
-  --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
+  --merge              compare, waits, disks backfill: write the rows to bench/results.md, README.md and docs/performance.md;
+                       compare without names: measure only the rows that are from another build
   --trial              compare: skip the warm-up and write no table, to try the rows
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
@@ -89,7 +90,7 @@ export interface Settings {
    */
   workloads: readonly string[]
   profile: string | null
-  /** These two fields say whether `--merge` and `--trial` were given. Only the `compare` benchmark uses them. */
+  /** These two fields say whether `--merge` and `--trial` were given. */
   merges: boolean
   isTrial: boolean
 }
@@ -143,7 +144,7 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
-if (first === 'compare') moveToNewerNode()
+if (first === 'compare' || values.merge) moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({

@@ -1,7 +1,8 @@
 import { within } from '../../test/soak/waiting.ts'
 import type { Settings } from '../main.ts'
+import { ResultTable } from '../results/result-table.ts'
+import { summarize, tableRows } from '../results/summary.ts'
 import { apart } from './apart/apart.ts'
-import { ResultTable, summarize, tableRows } from './report.ts'
 import { ROWS } from './rows.ts'
 import { type Row, Testbed } from './testbed.ts'
 
@@ -13,17 +14,19 @@ const ROW_WITHIN_MS = 1_200_000
 
 /**
  * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints one table
- * row of results for each workload. If all workloads are run, the results replace the table in bench/results.md.
- * With `--merge`, the results are merged into that table instead. If a workload fails, the other workloads still run,
- * and the exit code is 1.
+ * row of results for each workload. If all workloads are run, or with `--merge`, the results replace their rows in
+ * bench/results.md. If a workload fails, the other workloads still run, and the exit code is 1.
  */
 export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads
   if (first === 'apart') return apart({ ...settings, workloads: parts })
-  const names = ROWS.map(({ name }) => name)
   const isWritten = !settings.isTrial && settings.commit === null && (settings.merges || first === undefined)
-  const table = isWritten ? new ResultTable(settings, names) : undefined
-  const rows = chosenRows(settings.workloads).filter(({ name }) => first !== undefined || !table?.has(name))
+  const { rounds, megabytes, seconds } = settings
+  const command = `compare --rounds ${rounds} --megabytes ${megabytes} --seconds ${seconds}`
+  const table = isWritten ? new ResultTable(command) : undefined
+  const rows = chosenRows(settings.workloads).filter(
+    ({ name }) => first !== undefined || !settings.merges || !table?.has(name),
+  )
   const unfit = settings.commit !== null && rows.find(({ pair }) => pair === undefined || pair === 'kfake')
   if (unfit) throw new Error(`--against does not apply to the row "${unfit.name}"; name other rows`)
   const testbed = new Testbed(settings)

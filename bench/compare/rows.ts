@@ -93,9 +93,14 @@ const READING_OLD_RECORDS: Workloads = {
 }
 
 const REPLICATION: Workloads = {
-  '3 nodes, Java producer, defaults': javaProduce({ share: 0.1 }),
+  '3 nodes, Java producer, defaults': { ...javaProduce({ share: 0.4 }), warmUp: 'level' },
   '3 nodes, kafka-producer-perf-test, acks=all': producerPerfTest('all', 0.25),
   '3 nodes, a new replica catches up': newReplica,
+}
+
+/** It runs after the other rows on three nodes, so its client is warm. */
+const FIRST_SECONDS: Workloads = {
+  '3 nodes, Java producer, the first seconds': { ...javaProduce({ share: 0.2 }), warmUp: 'none' },
 }
 
 const LATENCY: Workloads = {
@@ -160,6 +165,7 @@ export const ROWS: readonly Row[] = [
   ...rowsOn('three nodes', REPLICATION),
   ...rowsOn('three nodes', LATENCY),
   memoryRow('3 nodes, memory after load', 'three nodes'),
+  ...rowsOn('three new nodes', FIRST_SECONDS),
   ...rowsOn('one node', OTHER_WORK),
   ...rowsOn('one node', AFTER_A_RESTART),
   ...rowsOn('kfake', BESIDE_KFAKE),

@@ -33,6 +33,7 @@ const WITHOUT_SCRUBBER = { 'odradek.scrub.interval.ms': '0' }
 const PAIRS = {
   'one node': (other?: string) => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true, other }),
   'three nodes': (other?: string) => startBoth({ count: 3, config: CONFIG, other }),
+  'three new nodes': (other?: string) => startBoth({ count: 3, config: CONFIG, other }),
   'replicated offsets': (other?: string) =>
     startBoth({ count: 3, config: { ...CONFIG, 'offsets.topic.replication.factor': '3' }, other }),
   'usual size': (other?: string) => startBoth({ count: 3, config: WITHOUT_SCRUBBER, other }),

@@ -51,6 +51,15 @@ export async function warmUp<Side>(
   }
 }
 
+/** Runs rounds without a rest, until the last few together are hardly faster than the few before. Returns their rates. */
+export async function levelOff(round: () => Promise<number>): Promise<number[]> {
+  const rates: number[] = []
+  const sum = (back: number) =>
+    rates.slice(-back * STEADY_ROUNDS, rates.length - (back - 1) * STEADY_ROUNDS).reduce((all, rate) => all + rate)
+  while (rates.length < 2 * STEADY_ROUNDS || sum(1) > (1 + IMPROVEMENT) * sum(2)) rates.push(await round())
+  return rates
+}
+
 /**
  * Returns whether this warm-up round clearly beats all earlier rounds in at least one measurement. Higher is better for
  * rates, and lower is better for all other units.

@@ -17,7 +17,7 @@ import {
 import { type Contender, type Figures, inTurns, settle } from './contender.ts'
 import type { JavaLoad } from './java-load.ts'
 import { RECORD_BYTES, type ValueFiles } from './values.ts'
-import { type WarmUpRound, warmUp, withJitShare } from './warm-up.ts'
+import { levelOff, type WarmUpRound, warmUp, withJitShare } from './warm-up.ts'
 
 /** The default of the Java producer's batch.size. */
 const JAVA_BATCH_BYTES = 16 * 1024
@@ -56,6 +56,11 @@ export interface Workload {
   readonly replicas?: number[]
   /** The fraction of `--megabytes` that the workload writes or reads in one round. */
   readonly share: number
+  /**
+   * By default the warm-up ends when the JVM has settled. Three nodes on few cores get faster for much longer, so with
+   * `level` each broker first runs alone until its MB/s are level. `none` measures one round of cold brokers.
+   */
+  readonly warmUp?: 'level' | 'none'
   /**
    * Runs once for each broker before the benchmark's rounds, for example to write records that the workload reads. If a
    * workload defines `prepare`, all rounds use the same topic. Otherwise each round gets a new topic.
@@ -133,10 +138,17 @@ export async function measureWith(
   workload: Workload,
   contenders: readonly Contender[],
   clients: Clients,
-  count = clients.settings.rounds,
+  count = workload.warmUp === 'none' ? 1 : clients.settings.rounds,
 ): Promise<Figures[][]> {
   const all = contenders.map((contender) => new Rounds(workload, contender, clients))
-  if (!clients.settings.isTrial) {
+  const kind = clients.settings.isTrial ? 'none' : workload.warmUp
+  if (kind === 'level') {
+    // Odradek comes last, because a rest cools V8 down, but not a JVM.
+    for (const rounds of all.toReversed()) {
+      const rates = await levelOff(async () => (await rounds.next()).figures['MB/s']!)
+      process.stderr.write(`# MB/s in each round of the warm-up: ${rates.map(Math.round).join(', ')}\n`)
+    }
+  } else if (kind === undefined) {
     const shares = (await warmUp(all, (rounds) => rounds.next())).map(
       ({ jitShare }) => `${Math.round(100 * jitShare)} %`,
     )

@@ -6,6 +6,9 @@ import { apacheKafkaJars } from '../../test/soak/apache-kafka.ts'
 import { buildCommit } from '../commit.ts'
 import type { Settings } from '../main.ts'
 import { mediansOf, round } from '../numbers.ts'
+import { BESIDE_BACKFILL } from '../results/headlines.ts'
+import { ResultTable } from '../results/result-table.ts'
+import { summarize } from '../results/summary.ts'
 import { CASES, type Case } from './cases.ts'
 import type { Run } from './run.ts'
 
@@ -23,7 +26,7 @@ function ensureEquipped(): void {
 }
 
 /** Measures nodes on volumes of a limited speed. Each run has a process and volumes of its own. */
-export async function disks({ workloads, seconds, rounds, commit }: Settings): Promise<object> {
+export async function disks({ workloads, seconds, rounds, commit, merges }: Settings): Promise<object> {
   const names = workloads.length > 0 ? workloads : Object.keys(CASES)
   const unknown = names.find((name) => !(name in CASES))
   if (unknown !== undefined) throw new Error(`no case ${unknown}: ${Object.keys(CASES).join(', ')}`)
@@ -42,6 +45,7 @@ export async function disks({ workloads, seconds, rounds, commit }: Settings): P
       // Only the runs on the machine's own disk are short, and depend on what else the machine does.
       const figures = inTurns(runs, volume === undefined ? rounds : 1, (run) => measure(run, volume, env))
       for (const [contender, own] of figures) result[`${name}.${contender}`] = own
+      if (merges && name === 'backfill' && other === undefined) writeBackfill([...figures.values()], seconds)
       const unpaced = figures.get('unpaced')?.mbPerSecond
       if (unpaced) result[`${name}.ofUnpaced`] = round(figures.get('odradek')!.mbPerSecond! / unpaced, 2)
     }
@@ -52,6 +56,16 @@ export async function disks({ workloads, seconds, rounds, commit }: Settings): P
 }
 
 type Figures = Record<string, number | null>
+
+function writeBackfill(both: readonly Figures[], seconds: number): void {
+  const pair = both.map((figures) => ({
+    'p50 ms': figures.smallWriteP50Ms!,
+    'p99 ms': figures.smallWriteP99Ms!,
+    'ms, longest silence of a node': figures.longestSilenceMs!,
+    'MB/s of the backfill': figures.mbPerSecond!,
+  }))
+  new ResultTable(`disks backfill --seconds ${seconds}`).write(BESIDE_BACKFILL, summarize([pair]))
+}
 
 /** Returns each contender's medians. Each round reverses the order of the last. */
 function inTurns(runs: Record<string, Run>, rounds: number, measure: (run: Run) => Figures): Map<string, Figures> {

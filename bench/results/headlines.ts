@@ -1,9 +1,24 @@
-// Picks the figures with which docs/performance.md opens from the full table of results.
+// Picks the figures of README.md and docs/performance.md from all results.
+
+/** A row of bench/results.md. */
+export interface Measured {
+  /** Its lines of Markdown. */
+  readonly text: string
+  readonly command: string
+  /** The commit, Node's version and the machine. */
+  readonly build: string
+}
+
+/** The words for users, and the name and the unit of a row. */
+type Headline = readonly [words: string, name: string, unit: string]
+
+export const WAITS = 'A developer waits'
+export const BESIDE_BACKFILL = 'A small write beside a backfill on slow disks'
 
 const CATCH_UP = 'Catch-up beside a producer'
 
-/** Each entry has the words for users, and the name and the unit of a row. The worst rows must be among them. */
-const HEADLINES = [
+/** The worst rows must be among them. */
+const OF_PERFORMANCE: readonly Headline[] = [
   ['Time until the broker is ready', 'Start without topics', 's'],
   ['Memory after the start', 'Start without topics', 'MiB'],
   ['Memory after load', 'Memory after load', 'MiB'],
@@ -11,6 +26,7 @@ const HEADLINES = [
   ['The same with TLS', 'TLS, Java producer', 'MB/s'],
   ['The same to 100 partitions', 'Java producer, 100 partitions', 'MB/s'],
   ['The same to three replicas', '3 nodes, Java producer, defaults', 'MB/s'],
+  ['The same in the first seconds of a cluster', '3 nodes, Java producer, the first seconds', 'MB/s'],
   ['Single replicated writes beside 3,000 quiet partitions', '3 nodes, 3,000 quiet partitions: writes', 'writes/s'],
   ['End-to-end latency on three nodes, 1,000 partitions', '3 nodes, end to end, 1,000 partitions', 'p99 ms'],
   ['Latency on three nodes, with `linger.ms=0`', '3 nodes, 1,000 records a second, linger.ms=0', 'p99 ms'],
@@ -31,13 +47,42 @@ const HEADLINES = [
     'Beside kfake: the small test with maxWaitTimeInMs: 10',
     'ms, first after an install',
   ],
-] as const
+]
 
-/** Returns a table of medians. `rows` has the Markdown of each row of the full table, by its name. */
-export function headlineTable(rows: ReadonlyMap<string, string>): string {
-  const lines = HEADLINES.flatMap(([words, name, unit]) => {
-    const cells = rows.get(name)?.split(`| ${unit} | `)[1]?.split(' | ', 2)
-    return cells ? `| ${[words, unit, ...cells.map((cell) => cell.split(' ')[0])].join(' | ')} |` : []
+const OF_README: readonly Headline[] = [
+  ['A kafkajs consumer is killed, started again, and reads', `${WAITS}: restart: kafkajs`, 's'],
+  ['The same with a Java consumer', `${WAITS}: restart: Java consumer`, 's'],
+  ['A kafkajs test reads a record and disconnects', `${WAITS}: a kafkajs test reads and disconnects`, 's'],
+  ['Time until the broker is ready', 'Start without topics', 's'],
+  ['Memory after the start', 'Start without topics', 'MiB'],
+  ['A Java producer writes to one broker', 'Java producer, defaults', 'MB/s'],
+  ['A small write beside a backfill on [slow disks](docs/disks.md)', BESIDE_BACKFILL, 'p50 ms'],
+  ['The same, its slowest percent', BESIDE_BACKFILL, 'p99 ms'],
+  ['Single replicated writes beside 3,000 quiet partitions', '3 nodes, 3,000 quiet partitions: writes', 'writes/s'],
+  ['A Java consumer reads old records', 'Java consumer, old records', 'MB/s'],
+]
+
+type Rows = ReadonlyMap<string, Measured>
+
+export const performanceTable = (rows: Rows): string => mediansOf(OF_PERFORMANCE, rows, 'Apache Kafka, or kfake')
+export const readmeTable = (rows: Rows): string => mediansOf(OF_README, rows, 'Apache Kafka 4.4.0')
+
+/** Returns a table, and a sentence on its origin. Rows from several builds get the number of theirs. */
+function mediansOf(headlines: readonly Headline[], rows: Rows, other: string): string {
+  const found = headlines.flatMap(([words, name, unit]) => {
+    const row = rows.get(name)
+    const cells = row?.text.split(`| ${unit} | `)[1]?.split(' | ', 2)
+    return row && cells ? { ...row, words, cells: [unit, ...cells.map((cell) => cell.split(' ')[0])] } : []
   })
-  return ['| Work | Unit | Odradek | Apache Kafka, or kfake |', '|---|---|---|---|', ...lines].join('\n')
+  const builds = [...new Set(found.map(({ build }) => build))]
+  const verbs = [...new Set(found.map(({ command }) => `\`${command.split(' ')[0]}\``))]
+  const mark = (build: string) => (builds.length > 1 ? ` (${builds.indexOf(build) + 1})` : '')
+  return [
+    `| Work | Unit | Odradek | ${other} |`,
+    '|---|---|---|---|',
+    ...found.map(({ words, build, cells }) => `| ${[words + mark(build), ...cells].join(' | ')} |`),
+    '',
+    `From \`npm run bench --\` ${new Intl.ListFormat('en').format(verbs)}, on`,
+    `${builds.map((build) => `${mark(build)} ${build}`.trim()).join(';\n')}.`,
+  ].join('\n')
 }

@@ -7,6 +7,9 @@ import { PROFILE_KEY } from '../../src/node/config/profiles.ts'
 import { ROOT } from '../../test/node/broker-process.ts'
 import { withBoth } from '../both-brokers.ts'
 import type { Settings } from '../main.ts'
+import { WAITS } from '../results/headlines.ts'
+import { ResultTable } from '../results/result-table.ts'
+import { summarize } from '../results/summary.ts'
 import { installNest, secondsAfterSave } from './nest.ts'
 import type { Client } from './readers.ts'
 import { type Stage, withStage } from './stage.ts'
@@ -86,7 +89,8 @@ const ROWS: readonly [name: string, measure: Measure, partitions?: number][] = [
 const shown = (seconds: number): string =>
   (seconds === Infinity ? `over ${ADDED_PARTITION_LIMIT_MS / 1000}` : seconds.toFixed(2)).padStart(12)
 
-export async function waits({ workloads }: Settings): Promise<object> {
+export async function waits({ workloads, merges }: Settings): Promise<object> {
+  const table = merges ? new ResultTable('waits') : undefined
   const rows = ROWS.filter(([name]) => workloads.length === 0 || workloads.some((part) => name.includes(part)))
   execFileSync(join(ROOT, 'compat/waits/install.sh'), { stdio: ['ignore', 2, 2] })
   if (rows.some(([, measure]) => measure === secondsAfterSave)) installNest()
@@ -96,8 +100,10 @@ export async function waits({ workloads }: Settings): Promise<object> {
     // The first group of a broker also waits for the topic of the offsets to be created.
     await Promise.all(addresses.map((address) => withStage(address, 1, kafkajsTest)))
     for (const [name, measure, partitions = 1] of rows) {
-      const seconds: string[] = []
-      for (const address of addresses) seconds.push(shown(await withStage(address, partitions, measure)))
+      const figures: { s: number }[] = []
+      for (const address of addresses) figures.push({ s: await withStage(address, partitions, measure) })
+      table?.write(`${WAITS}: ${name}`, summarize([figures]))
+      const seconds = figures.map(({ s }) => shown(s))
       process.stderr.write(`${name}: ${seconds.join('')}\n`)
       result[name] = seconds
     }
