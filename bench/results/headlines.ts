@@ -82,7 +82,7 @@ function mediansOf(headlines: readonly Headline[], rows: Rows, other: string): s
     '|---|---|---|---|',
     ...found.map(({ words, build, cells }) => `| ${[words + mark(build), ...cells].join(' | ')} |`),
     '',
-    `From \`npm run bench --\` ${new Intl.ListFormat('en').format(verbs)}, on`,
+    `From \`npm run bench\` with ${verbs.join(', ')}, on`,
     `${builds.map((build) => `${mark(build)} ${build}`.trim()).join(';\n')}.`,
   ].join('\n')
 }
