@@ -171,7 +171,7 @@ export class TieredReplica {
     await this.runRound()
   }
 
-  /** Notes the log start offset in the store. Two uploads to one key of a directory would spoil each other. */
+  /** Notes the log start offset in the store. One note at a time, so that an earlier start never lands last. */
   noteStart(): Promise<void> {
     const noting = this.#noting.then(() => this.#writeStart())
     this.#noting = Promise.allSettled([noting])
