@@ -50,7 +50,7 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
       'broker.rack': values['broker.rack'] ?? hostname(),
       [MEMORY_KEY]: String(bytesOfEach),
       ...directories(configured, nodeId),
-      ...(place === 0 ? {} : furtherBroker(values, place)),
+      ...(place === 0 ? {} : { ...furtherBroker(values, place), 'broker.id': String(nodeId) }),
     }
     return { nodeId, flags, environment, file, scramUsers, logLevel, logFormat }
   })

@@ -1,5 +1,7 @@
 import t from 'tap'
 import { resolveConfig } from '../../../src/node/config/config.ts'
+import { machineNodes } from '../../../src/node/config/machine-nodes.ts'
+import { setUp } from '../../../src/node/config/options.ts'
 
 const brokenRules = (flags: Record<string, string>) =>
   resolveConfig({ flags }).warnings.filter((warning) => warning.includes('Apache Kafka would not start'))
@@ -55,4 +57,17 @@ t.test('a broken rule between two keys is a warning that names the key', async (
   }
   const both = { 'inter.broker.listener.name': 'PLAINTEXT', 'security.inter.broker.protocol': 'PLAINTEXT' }
   t.match(brokenRules(both), [/^only one of inter.broker.listener.name and/])
+})
+
+t.test('the further nodes of --processes break no rule that the first one keeps', async (t) => {
+  const file = {
+    'broker.id': '1',
+    'process.roles': 'broker,controller',
+    'log.dirs': t.testdir(),
+    listeners: 'PLAINTEXT://:9092,CONTROLLER://:9093',
+    'controller.listener.names': 'CONTROLLER',
+    'controller.quorum.voters': '1@localhost:9093',
+  }
+  const { first, others } = machineNodes({ file }, 2)
+  t.same([first.config.warnings, setUp(others[0]!).config.warnings], [[], []])
 })
