@@ -5,6 +5,7 @@ import java.util.Properties;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.metadata.BrokerState;
+import org.apache.kafka.server.log.remote.storage.RemoteLogManager;
 import org.apache.kafka.server.quota.QuotaFactory.QuotaManagers;
 
 /** Stands in for BrokerServer. */
@@ -20,6 +21,10 @@ public final class BrokerStandIn extends ServerStandIn {
     public Object logManager() { return new ReplicasStandIn(node); }
     public Object replicaManager() { return new ReplicasStandIn(node); }
     public Object logDirFailureChannel() { return new ReplicasStandIn(node); }
+
+    public Optional<RemoteLogManager> remoteLogManagerOpt() {
+        return node.call("isTiered").asBoolean() ? Optional.of(StandIn.of(RemoteLogManager.class, node.tiering)) : Optional.empty();
+    }
 
     // BrokerLifecycleManager
     public Object lifecycleManager() { return this; }

@@ -69,7 +69,7 @@ final class Host {
             for (String line = output.readLine(); line != null; line = output.readLine()) {
                 JsonNode message = Suite.JSON.readTree(line);
                 if (message.has("id")) pending.remove(message.get("id").asInt()).complete(message);
-                else admit(message.get("key").asInt(), message.get("port").asInt());
+                else receive(message.get("key").asInt(), message);
             }
         } catch (IOException | RuntimeException error) {
             error.printStackTrace();
@@ -79,10 +79,14 @@ final class Host {
         Runtime.getRuntime().halt(1);
     }
 
-    private void admit(int key, int port) {
+    private void receive(int key, JsonNode message) {
         OdradekNode node = nodes.get(key);
         if (node == null) return;
-        KafkaPrincipal principal = node.settings.principals.get(port).get();
-        send(key, "admit", principal.getPrincipalType(), principal.getName());
+        if (message.has("port")) {
+            KafkaPrincipal principal = node.settings.principals.get(message.get("port").asInt()).get();
+            send(key, "admit", principal.getPrincipalType(), principal.getName());
+        } else if (node.tiering != null) {
+            node.tiering.report(message.get("storeCall"));
+        }
     }
 }

@@ -33,7 +33,7 @@ public final class Isolation {
     }
 
     public static void set(Object key, Object value) {
-        TestRun.current().globals.put(key, value);
+        TestRun.current().globals.compute(key, (same, old) -> value);
     }
 
     public static void redirect(PrintStream console, PrintStream to) {

@@ -8,7 +8,7 @@ import java.util.jar.JarFile;
 
 /** A module of Apache Kafka whose tests are in a jar. */
 enum KafkaModule {
-    CORE("kafka_2.13"), SERVER("kafka-server"), TOOLS("kafka-tools");
+    CORE("kafka_2.13"), SERVER("kafka-server"), TOOLS("kafka-tools"), STORAGE("kafka-storage"), CONNECT("connect-runtime");
 
     private final String artifact;
 

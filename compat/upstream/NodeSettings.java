@@ -24,6 +24,8 @@ import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBea
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.apache.kafka.server.log.remote.storage.LocalTieredStorage;
+import org.apache.kafka.server.log.remote.storage.NoOpRemoteLogMetadataManager;
+import org.apache.kafka.server.log.remote.storage.NoOpRemoteStorageManager;
 import org.apache.kafka.test.TestUtils;
 
 /** Turns the configuration that a test has given to a server into the properties of an Odradek node. */
@@ -87,9 +89,7 @@ public final class NodeSettings {
         for (String listener : ports.keySet()) {
             if (protocolOf(listener).name.startsWith("SASL")) adaptSasl(new ListenerName(listener), properties);
         }
-        if (properties.containsValue(LocalTieredStorage.class.getName())) {
-            properties.putIfAbsent("rsm.config.dir", TestUtils.tempDirectory().getPath());
-        }
+        adaptTiering(properties);
         takePrincipalBuilders(properties);
         // These authorizers allow User:ANONYMOUS everything, and deny the only other user what the test sends.
         if (properties.getOrDefault("authorizer.class.name", "").matches(".*(Credentials|RequestQuota)Test\\$.*")) {
@@ -102,6 +102,19 @@ public final class NodeSettings {
             }
         });
         return properties;
+    }
+
+    String storeDirKey() {
+        return config.getString("remote.log.storage.manager.impl.prefix") + "dir";
+    }
+
+    /** Tests that only need tiered storage to be on name plug-ins that do nothing. They get the built-in ones. */
+    private void adaptTiering(Map<String, String> properties) {
+        String store = LocalTieredStorage.class.getName();
+        properties.replace("remote.log.storage.manager.class.name", NoOpRemoteStorageManager.class.getName(), store);
+        properties.remove("remote.log.metadata.manager.class.name", NoOpRemoteLogMetadataManager.class.getName());
+        if (!properties.containsValue(store)) return;
+        properties.putIfAbsent(storeDirKey(), (String) Isolation.get(LocalTieredStorage.class, TestUtils.tempDirectory().getPath()));
     }
 
     private static void adaptSasl(ListenerName listener, Map<String, String> properties) {

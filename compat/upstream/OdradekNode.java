@@ -22,6 +22,7 @@ public final class OdradekNode {
     final SharedServer server;
     final NodeSettings settings;
     final MetadataReplay metadata = new MetadataReplay(this);
+    volatile TieringStandIn tiering;
     volatile boolean isRunning;
     volatile boolean isBrokerRunning;
     private final TestRun run = TestRun.current();
@@ -48,14 +49,29 @@ public final class OdradekNode {
         if (isBrokerRunning) return;
         stop();
         settings.choosePorts();
+        writeClusterId();
         if (controllerServer != null) {
             writeIdentityAndBootstrapRecords();
             controllerServer.socketServerFirstBoundPortFuture().complete(settings.controllerPort());
         }
         String jaasFile = System.getProperty("java.security.auth.login.config");
-        call("start", settings.properties(), jaasFile, settings.principals.keySet(), run.logFile.toString());
+        Map<String, String> properties = settings.properties();
+        String store = properties.get(settings.storeDirKey());
+        if (store != null) tiering = new TieringStandIn(server.nodeId(), store);
+        call("start", properties, jaasFile, settings.principals.keySet(), run.logFile.toString());
         isRunning = true;
         isBrokerRunning = true;
+    }
+
+    /** A test may start a cluster with a new id on old directories. The harness gives that id only to the constructor. */
+    private void writeClusterId() throws IOException {
+        for (String dir : server.metaPropsEnsemble().logDirProps().keySet()) {
+            Path file = Path.of(dir, "meta.properties");
+            if (!Files.isRegularFile(file)) continue;
+            Properties identity = PropertiesUtils.readPropertiesFile(file.toString());
+            if (server.clusterId().equals(identity.setProperty("cluster.id", server.clusterId()))) continue;
+            PropertiesUtils.writePropertiesFile(identity, file.toString(), false);
+        }
     }
 
     /** The harness passes these to a controller's constructor, and they may differ from what it has formatted. */

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Set;
 import javassist.CannotCompileException;
 import javassist.ClassPool;
+import javassist.CtBehavior;
 import javassist.CtClass;
 import javassist.CtField;
 import javassist.CtMethod;
@@ -26,7 +27,9 @@ final class Patches {
         replaceChecksOfInternals();
         keepToReleasedVersions();
         replaceKerberos();
+        adaptStorage();
         isolateTests();
+        isolateConnect();
         saveTime();
         for (CtClass edited : EDITED) edited.writeFile(arguments[0]);
     }
@@ -49,7 +52,8 @@ final class Patches {
             .insertAfter("if (!Suite.onApache) $1.odradek.controllerServer = $0;");
         method(KAFKA + "common.test.KafkaClusterTestKit", "close").insertBefore("TestRun.current().clusterCloses();");
         // A stand-in is a subclass.
-        for (String name : List.of("raft.KafkaRaftClient", "controller.QuorumController", "common.metrics.Metrics")) {
+        for (String name : List.of("raft.KafkaRaftClient", "controller.QuorumController", "common.metrics.Metrics",
+            "storage.internals.epoch.LeaderEpochFileCache")) {
             CtClass type = edit(KAFKA + name);
             type.setModifiers(type.getModifiers() & ~Modifier.FINAL);
         }
@@ -106,6 +110,25 @@ final class Patches {
             .insertBefore("if (\"GSSAPI\".equals($5)) $5 = \"PLAIN\";");
     }
 
+    private static void adaptStorage() throws Exception {
+        String storage = KAFKA + "server.log.remote.storage.";
+        String filtered = "$_ = TieringStandIn.withoutOwnFiles($proceed($$));";
+        replaceCalls(storage + "LocalTieredStorage", "listFiles", filtered);
+        replaceCalls(storage + "RemoteTopicPartitionDirectory", "listFiles", filtered);
+        replaceCalls(storage + "RemoteLogSegmentFileset", "list", filtered);
+
+        String tiered = KAFKA + "tiered.storage.";
+        // Odradek reads ahead and keeps what it has read. The upper bounds for this number still apply.
+        replaceCalls(tiered + "actions.ConsumeAction", "assertEquals",
+            "if (Suite.onApache) $proceed($$); else TestRun.current().omit(\"the number of reads from the store\");");
+        method(tiered + "actions.ExpectUserTopicMappedToMetadataPartitionsAction", "doExecute")
+            .insertBefore("if (!Suite.onApache) TieringStandIn.awaitMetadataTopic();");
+        // The waits for an upload, a deletion or the local retention assume an idle machine.
+        method(storage + "LocalTieredStorageCondition", "waitUntilTrue")
+            .insertBefore("$1 = $2.convert(60L, java.util.concurrent.TimeUnit.SECONDS);");
+        edit(tiered + "utils.BrokerLocalStorage").getConstructors()[0].insertBefore("$3 = Integer.valueOf(30);");
+    }
+
     private static void isolateTests() throws Exception {
         String extensions = KAFKA + "common.test.junit.ClusterTestExtensions";
         method(extensions, "provideTestTemplateInvocationContexts").insertAfter("$_ = TestRun.oneLayout($_);");
@@ -131,6 +154,19 @@ final class Patches {
         }
     }
 
+    /** Connect's tests keep their clusters, and the state of their connectors, in static fields. */
+    private static void isolateConnect() throws Exception {
+        String tests = KAFKA + "connect.integration.";
+        isolateFields(tests + "RuntimeHandles", "INSTANCE", "new " + tests + "RuntimeHandles()");
+        String block = tests + "BlockingConnectorTest$Block";
+        isolateFields(block, "BLOCK_LATCHES|BLOCKED_THREADS", "new java.util.HashSet()");
+        isolateFields(block, "awaitBlockLatch", "null");
+        replaceCalls(block, "notify", "$0.notifyAll();");
+        for (String name : List.of("OffsetsApiIntegrationTest", "ConnectorRestartApiIntegrationTest")) {
+            isolateFields(tests + name, "CONNECT_CLUSTERS", "new java.util.concurrent.ConcurrentHashMap()");
+        }
+    }
+
     /** Keys, salted passwords, and buffers of 8 MiB for a few bootstrap records, would take half of the JVM's time. */
     private static void saveTime() throws Exception {
         method(KAFKA + "test.TestSslUtils", "generateKeyPair").setBody("return Isolation.keyPair($1);");
@@ -144,6 +180,9 @@ final class Patches {
                 creation.replace("{ $_ = ($r) java.security.Security.getProvider(\"BC\"); if ($_ == null) $_ = $proceed(); }");
             }
         });
+        // Each worker would scan all jars for plug-ins, only to compare them with the manifests.
+        method(KAFKA + "connect.runtime.WorkerConfig", "pluginDiscovery")
+            .setBody("return " + KAFKA + "connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
         CtMethod salt = method(KAFKA + "common.security.scram.internals.ScramFormatter", "hi");
         String key = "java.util.Arrays.deepToString(new Object[] {mac.getAlgorithm(), $args})";
         salt.insertAfter("Isolation.set(" + key + ", $_);");
@@ -154,7 +193,8 @@ final class Patches {
 
     /** Gives each test its own value of the static fields whose names match. */
     private static void isolateFields(String className, String names, String initial) throws Exception {
-        for (CtMethod method : edit(className).getDeclaredMethods()) {
+        for (CtBehavior method : edit(className).getDeclaredBehaviors()) {
+            if (method.getMethodInfo().isStaticInitializer()) continue;
             method.instrument(new ExprEditor() {
                 @Override
                 public void edit(FieldAccess access) throws CannotCompileException {

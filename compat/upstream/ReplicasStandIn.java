@@ -8,6 +8,7 @@ import kafka.cluster.Partition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.server.HostedPartition;
+import org.apache.kafka.storage.internals.log.EpochEntry;
 import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.LogFileUtils;
 import org.apache.kafka.storage.internals.log.LogSegment;
@@ -69,11 +70,20 @@ record ReplicasStandIn(OdradekNode node) {
         public File dir() { return new File(state().get("dir").asText()); }
         public String parentDir() { return dir().getParent(); }
         public long logStartOffset() { return state().get("logStartOffset").asLong(); }
+        public long localLogStartOffset() { return state().get("localLogStartOffset").asLong(); }
         public long logEndOffset() { return state().get("logEndOffset").asLong(); }
         public long highWatermark() { return state().get("highWatermark").asLong(); }
         public long size() { return state().get("sizeBytes").asLong(); }
         public int numberOfSegments() { return state().get("baseOffsets").size(); }
         public void roll() { node.call("roll", topicPartition.topic(), topicPartition.partition()); }
+
+        // LeaderEpochFileCache
+        public Object leaderEpochCache() { return this; }
+
+        public Optional<EpochEntry> earliestEntry() {
+            return Optional.ofNullable(state().get("firstEpoch"))
+                .map(entry -> new EpochEntry(entry.get("epoch").asInt(), entry.get("startOffset").asLong()));
+        }
 
         public LogConfig config() {
             Set<String> overridden = node.metadata.cache().topicConfig(topicPartition.topic()).stringPropertyNames();
@@ -102,6 +112,8 @@ record ReplicasStandIn(OdradekNode node) {
 
         public int getLeaderEpoch() { return state().path("leaderEpoch").asInt(-1); }
         public Optional<?> leaderReplicaIdOpt() { return Optional.of(state().path("leader").asInt(-1)); }
+
+        public Optional<?> leaderIdIfLocal() { return leaderReplicaIdOpt().filter(id -> state().path("isLeader").asBoolean()); }
 
         public Optional<?> leaderLogIfLocal() {
             return state().path("isLeader").asBoolean() ? new ReplicasStandIn(node).getLog(name) : Optional.empty();

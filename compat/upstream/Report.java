@@ -40,7 +40,7 @@ final class Report {
     synchronized void add(TestMethod test, Result result, Path log) {
         String verdict = verdictOf(result);
         if (result.status() == Result.Status.NO_NODE && !verdict.equals(UNEXPECTED)) return;
-        verdictsByClass.computeIfAbsent(test.className(), name -> new ArrayList<>()).add(verdict);
+        verdictsByClass.computeIfAbsent(test.module() + " " + test.className(), name -> new ArrayList<>()).add(verdict);
         verdictsByModule.computeIfAbsent(test.module(), module -> new ArrayList<>()).add(verdict);
         names.add(result.name());
         if (verdict.equals(UNEXPECTED)) {

@@ -15,6 +15,9 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 
 /** A test of Apache Kafka. It has one case for each set of parameters or cluster configuration. */
 record TestMethod(KafkaModule module, Class<?> type, Method method) {
+    private static final List<String> HARNESSES =
+        List.of("QuorumTestHarness", "KafkaClusterTestKit", "EmbeddedConnectCluster", "EmbeddedConnectStandalone");
+
     String className() {
         return shortName(type.getName());
     }
@@ -53,7 +56,7 @@ record TestMethod(KafkaModule module, Class<?> type, Method method) {
         for (CtClass type = ClassPool.getDefault().get(className); type != null; type = type.getSuperclass()) {
             for (String name : type.getRefClasses()) used.add(shortName(name));
         }
-        boolean startsNodes = used.contains("QuorumTestHarness") || used.contains("KafkaClusterTestKit");
+        boolean startsNodes = HARNESSES.stream().anyMatch(used::contains);
         if (!startsNodes && !used.contains("ClusterInstance")) return List.of();
         Class<?> type = Class.forName(className, false, TestMethod.class.getClassLoader());
         if (Modifier.isAbstract(type.getModifiers())) return List.of();

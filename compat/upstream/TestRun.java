@@ -151,10 +151,12 @@ public final class TestRun implements TestExecutionListener {
         String segment = id.getUniqueIdObject().getLastSegment().getValue();
         String number = segment.startsWith("#") ? "[" + segment.substring(1) + "]" : "";
         results.add(new Result(test.name() + number, status, message.replaceAll("\\s+", " "), attempt));
-        stopNodes();
+        // Connect's classes may share a cluster among their cases, and need it to stop their workers.
+        boolean keepsNodes = test.module() == KafkaModule.CONNECT;
+        if (!keepsNodes) stopNodes();
         globals.remove(KeyPair.class);
         caseStartMs = System.currentTimeMillis();
-        hasStartedNode = false;
+        hasStartedNode &= keepsNodes;
         missing = null;
         omitted = null;
     }

@@ -11,7 +11,7 @@ function send(message) {
 
 async function answer(line) {
   const [id, key, method, parameters] = JSON.parse(line)
-  const node = nodes.get(key) ?? new HostedNode((port) => send({ key, port }))
+  const node = nodes.get(key) ?? new HostedNode((message) => send({ key, ...message }))
   if (method === 'start') nodes.set(key, node)
   if (method === 'discard') nodes.delete(key)
   try {

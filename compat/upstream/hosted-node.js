@@ -14,6 +14,7 @@ import { Node } from '../../dist/src/node/node.js'
 import { AddressLimits } from '../../dist/src/quota/address-limits.js'
 import { limitsOf, namesOfMeter } from '../../dist/src/quota/limits.js'
 import { withPrincipals } from './principals.js'
+import { withStoreCalls } from './store-calls.js'
 
 const pick = (object, ...keys) => object && Object.fromEntries(keys.map((key) => [key, object[key]]))
 
@@ -21,11 +22,12 @@ const pick = (object, ...keys) => object && Object.fromEntries(keys.map((key) =>
 export class HostedNode {
   #node
   #hasHalted = false
-  #askForPrincipal
+  #tell
   #awaitingPrincipal = []
 
-  constructor(askForPrincipal) {
-    this.#askForPrincipal = askForPrincipal
+  /** `tell` sends the JVM a message that answers no call. */
+  constructor(tell) {
+    this.#tell = tell
   }
 
   get #parts() {
@@ -39,10 +41,11 @@ export class HostedNode {
     const setup = setUp({ file: properties, flags: {}, environment })
     const system = createSystem(setup.config.values)
     const network = withPrincipals(system.network, principalPorts, (port) => {
-      this.#askForPrincipal(port)
+      this.#tell({ port })
       return new Promise((resolve) => this.#awaitingPrincipal.push(resolve))
     })
-    this.#node = new Node({ ...system, network }, setup, logger, (error) => {
+    const openObjectStore = withStoreCalls(system.openObjectStore, (storeCall) => this.#tell({ storeCall }))
+    this.#node = new Node({ ...system, network, openObjectStore }, setup, logger, (error) => {
       logger.error(`the node halts: ${error.stack}`)
       this.#hasHalted = true
       void this.discard()
@@ -112,10 +115,16 @@ export class HostedNode {
     if (!log || log.failure) return undefined
     const config = Object.entries(log.config).filter(([key, value]) => key in topicConfig && value !== null)
     return {
-      ...pick(log, 'dir', 'logStartOffset', 'logEndOffset', 'highWatermark', 'sizeBytes', 'compactedTo'),
+      ...pick(log, 'dir', 'logStartOffset', 'localLogStartOffset', 'logEndOffset', 'highWatermark'),
+      ...pick(log, 'sizeBytes', 'compactedTo'),
+      firstEpoch: log.epochs.entries[0],
       baseOffsets: log.segments.map(({ baseOffset }) => baseOffset),
       config: Object.fromEntries(config.map(([key, value]) => [key, topicConfig[key].format(value)])),
     }
+  }
+
+  isTiered() {
+    return this.#parts?.broker.tiering !== undefined
   }
 
   roll(topic, index) {

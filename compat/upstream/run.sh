@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the tests of Apache Kafka 4.4.0's modules core, server and tools against Odradek. README.md explains how.
+# Runs the tests of Apache Kafka 4.4.0's modules core, server, tools, storage and connect against Odradek. See README.md.
 #   compat/upstream/run.sh                              all tests that start a node
 #   compat/upstream/run.sh server tools                 those of these modules
 #   compat/upstream/run.sh FetchRequestTest 'Ssl*'      these classes; CLASS#METHOD is one test
