@@ -143,9 +143,9 @@ t.test('time index', async (t) => {
     t.notOk(index.isFull(36))
     index.maybeAppend({ timestamp: 2, offset: 2 })
     t.ok(index.isFull(36))
-    t.equal(index.count, 2)
+    t.notOk(index.isFull(48))
     index.maybeAppend({ timestamp: 3, offset: 3 })
-    t.equal(index.count, 3)
+    t.equal(index.sizeBytes, 36)
   })
 
   t.test('a segment without timestamps has an empty index', async (t) => {
