@@ -133,6 +133,7 @@ t.test(
     t.equal(nodeId, 2001)
     t.strictSame(flags, {
       'process.roles': 'broker',
+      'broker.id': '2001',
       listeners: 'PLAINTEXT://:9292',
       'advertised.listeners': 'PLAINTEXT://[::1]:7200',
       'odradek.admin.listener': '127.0.0.1:9604',
