@@ -58,7 +58,8 @@ export interface Workload {
   readonly share: number
   /**
    * By default the warm-up ends when the JVM has settled. Three nodes on few cores get faster for much longer, so with
-   * `level` each broker first runs alone until its MB/s are level. `none` measures one round of cold brokers.
+   * `level` each broker runs alone, on one topic and without a rest, until its MB/s are level. `none` measures one
+   * round of cold brokers.
    */
   readonly warmUp?: 'level' | 'none'
   /**
@@ -97,6 +98,7 @@ class Rounds {
     const topic = this.#topic ?? (await this.#createTopic())
     const run = { ...this.#run, topic, group: `group-${names++}` }
     const round = await withJitShare(run.contender, () => this.#workload.measure(run))
+    if (this.#workload.warmUp === 'level') return round
     // If the topic was created just for this round, delete it now. Otherwise the kernel would flush its records to disk
     // in the middle of a later measurement.
     await (this.#workload.prepare === undefined ? this.deleteTopic() : settle(run.contender))
@@ -142,13 +144,8 @@ export async function measureWith(
 ): Promise<Figures[][]> {
   const all = contenders.map((contender) => new Rounds(workload, contender, clients))
   const kind = clients.settings.isTrial ? 'none' : workload.warmUp
-  if (kind === 'level') {
-    // Odradek comes last, because a rest cools V8 down, but not a JVM.
-    for (const rounds of all.toReversed()) {
-      const rates = await levelOff(async () => (await rounds.next()).figures['MB/s']!)
-      process.stderr.write(`# MB/s in each round of the warm-up: ${rates.map(Math.round).join(', ')}\n`)
-    }
-  } else if (kind === undefined) {
+  if (kind === 'level') return measureLevel(all, count)
+  if (kind === undefined) {
     const shares = (await warmUp(all, (rounds) => rounds.next())).map(
       ({ jitShare }) => `${Math.round(100 * jitShare)} %`,
     )
@@ -156,6 +153,18 @@ export async function measureWith(
   }
   const measured = await inTurns(all, count, async (rounds) => (await rounds.next()).figures)
   for (const rounds of all) await rounds.deleteTopic()
+  return measured
+}
+
+/** Each broker's rounds follow its warm-up at once, since V8 cools down while the other broker has its turn. */
+async function measureLevel(all: readonly Rounds[], count: number): Promise<Figures[][]> {
+  const measured: Figures[][] = Array.from({ length: count }, () => [])
+  for (const rounds of all) {
+    const rates = await levelOff(async () => (await rounds.next()).figures['MB/s']!)
+    process.stderr.write(`# MB/s in each round of the warm-up: ${rates.map(Math.round).join(', ')}\n`)
+    for (const round of measured) round.push((await rounds.next()).figures)
+    await rounds.deleteTopic()
+  }
   return measured
 }
 
