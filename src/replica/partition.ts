@@ -50,6 +50,7 @@ export const partitionKey = ({ topicId, index }: { topicId: string; index: numbe
  * (KIP-113).
  */
 export interface FutureCopy {
+  readonly log: Log
   readonly logStartOffset: Offset
   /**
    * While a replica is being copied to another log directory, this tells the copy that the original log was truncated
@@ -228,6 +229,7 @@ export class Partition {
   configure(config: TopicConfig): void {
     this.config = config
     this.#log.config = config
+    if (this.future !== undefined) this.future.log.config = config
     this.#changed()
   }
 

@@ -73,3 +73,12 @@ t.test('a small index rolls the segments after a stop, after a crash and after a
     t.ok(write() - before >= 3, event)
   }
 })
+
+t.test('a full time index gets no further entry, but for the one that closes its segment', async (t) => {
+  const world = new LogWorld({ 'segment.index.bytes': 36, 'index.interval.bytes': 1 })
+  for (let i = 0; i < 7; i++) world.append(batch({ timestamp: NOW_MS + i }))
+  t.same(
+    world.log.segments.map(({ timeIndex }) => timeIndex.count),
+    [2, 2, 0],
+  )
+})

@@ -128,3 +128,16 @@ for (const start of [1, 2, 3, 4])
     const from = (one: typeof log) => [...one.batches()].filter((bytes) => BatchView.at(bytes).lastOffset >= start)
     t.strictSame([copy.log.logStartOffset, from(copy.log)], [start, from(log)])
   })
+
+t.test("a change of the topic's config during a move holds for the copy too", async (t) => {
+  const w = await moving({ keepsDirectories: true })
+  const partition = w.partition('t')
+  partition.configure({ ...partition.config, 'segment.index.bytes': 120, 'index.interval.bytes': 1 })
+  for (let i = 0; i < 60; i++) {
+    await w.produce(batch(['x']))
+    await w.time.run(5)
+  }
+  const basesOf = ({ segments }: typeof partition.log) => segments.map(({ baseOffset }) => baseOffset)
+  t.equal(partition.log.segments.length, 4)
+  t.same(basesOf(w.replicas.moves.of(partition)!.log), basesOf(partition.log))
+})

@@ -175,3 +175,17 @@ t.test('a copy that would exceed 2 GiB is given up, and the old segment stays', 
   t.same([holesOf(w.log), offsetsIn(w.log, 2)], [[{ from: 1, to: 2 }], [2, 3, 4, 5, 6, 7, 8]])
   t.notMatch(Object.keys(w.files()).join(), /cleaned/)
 })
+
+t.test("a repaired active segment follows the topic's current config", async (t) => {
+  const w = new LogWorld()
+  for (let i = 0; i < 4; i++) w.append(batchOf(100))
+  await w.log.flush()
+  const source = copyOf(w)
+  await damage(w, 0, 190)
+  // The offset index has room for five entries, and the first batch gets none.
+  w.log.config = { ...w.log.config, 'segment.index.bytes': 40, 'index.interval.bytes': 1 }
+  await w.log.repair.run(source, w.log.damage.ranges)
+  t.equal(w.log.segments[0]!.offsetIndex.count, 3)
+  for (let i = 0; i < 12; i++) w.append(batchOf(100))
+  t.equal(Math.max(...w.log.segments.map(({ offsetIndex }) => offsetIndex.count)), 5)
+})
