@@ -1,12 +1,16 @@
 // Apache Kafka refuses to start if one of these rules between two keys is broken. Earlier releases of Odradek have
 // started all the same, so a broken rule is a warning.
+import { MIB } from '../../base/byte-size.ts'
+import { parseConfig } from '../../base/config.ts'
 import { problemOfCordonedDirs, problemOfLocalRetention } from '../../metadata/broker-values.ts'
+import { securityProtocolOf } from '../../net/listener.ts'
+import { acceptedKeys } from './accepted-keys.ts'
 import type { BrokerConfig } from './config.ts'
 
 type NumberKey = { [Key in keyof BrokerConfig]: BrokerConfig[Key] extends number ? Key : never }[keyof BrokerConfig]
 type Settings = ReadonlyMap<string, string>
 
-const MIB = 1024 * 1024
+const MAP = 'listener.security.protocol.map'
 const REFUSED = 'Apache Kafka would not start with that'
 
 /** A key that is out of its bound gets the bound's value. */
@@ -43,7 +47,9 @@ export function applyKeyRules(values: BrokerConfig, settings: Map<string, string
   const problems = [
     ...disorders.map(([lower, relation, upper]) => `${shown(lower)} should be ${relation} ${shown(upper)}`),
     ...problemsOfSizes(values),
-    ...problemsOfListeners(values, settings),
+    ...problemsOfInterBrokerListener(values, settings),
+    ...problemsOfControllerListeners(values, settings),
+    problemOfWarmUps(settings),
     problemOfCordonedDirs(values['cordoned.log.dirs'], values),
     values['remote.log.storage.system.enable'] && problemOfLocalRetention(values),
     settings.has('broker.id') &&
@@ -63,18 +69,51 @@ function* problemsOfSizes(values: BrokerConfig): Generator<string> {
     yield `log.cleaner.dedupe.buffer.size=${bytes} should exceed 1 MiB for each of log.cleaner.threads=${threads}`
 }
 
-function* problemsOfListeners(values: BrokerConfig, settings: Settings): Generator<string> {
-  const namesIn = (list: readonly string[]): string[] => list.map((item) => item.split(':')[0]!.trim().toUpperCase())
-  const interBroker = values['inter.broker.listener.name']?.toUpperCase()
-  const advertised = values['advertised.listeners']
-  if (interBroker !== undefined && settings.has('security.inter.broker.protocol'))
-    yield 'only one of inter.broker.listener.name and security.inter.broker.protocol should be set'
-  const isBroker = values['process.roles'].includes('broker')
-  if (isBroker && interBroker !== undefined && advertised?.length && !namesIn(advertised).includes(interBroker))
-    yield `advertised.listeners should include inter.broker.listener.name=${interBroker}`
+/** Neither key has an effect, so `values` lacks them. */
+function problemOfWarmUps(settings: Settings): string | undefined {
+  const [key, bound] = ['group.streams.num.warmup.replicas', 'group.streams.max.warmup.replicas']
+  if (!settings.has(key) && !settings.has(bound)) return undefined
+  const { values } = parseConfig(acceptedKeys(), Object.fromEntries(settings))
+  if (Number(values[key]) <= Number(values[bound])) return undefined
+  return `${key}=${values[key]} should be at most ${bound}=${values[bound]}`
+}
+
+const namesIn = (list: readonly string[] = []): string[] =>
+  list.map((item) => item.split(':')[0]!.trim().toUpperCase()).filter((name) => name !== '')
+
+function* problemsOfInterBrokerListener(values: BrokerConfig, settings: Settings): Generator<string> {
+  const [byName, byProtocol] = ['inter.broker.listener.name', 'security.inter.broker.protocol'] as const
+  const key = values[byName] === null ? byProtocol : byName
+  // Apache Kafka takes the protocol as the name of a listener.
+  const name = values[key]!.toUpperCase()
+  const controllers = namesIn(values['controller.listener.names']?.split(','))
+  const advertised = namesIn(values['advertised.listeners'] ?? [])
+  if (key === byName && settings.has(byProtocol)) yield `only one of ${byName} and ${byProtocol} should be set`
+  // A node without controller.listener.names runs alone, and needs no listener for other brokers.
+  const isAlone = controllers.length === 0
+  const needsListener = values['process.roles'].includes('broker') && (settings.has(key) || !isAlone)
+  if (controllers.includes(name) && (needsListener || key === byName))
+    yield `controller.listener.names should not include ${key}=${name}`
+  else if (needsListener && key === byProtocol && !namesIn(values.listeners).includes(name))
+    yield `listeners should include ${key}=${name}. Brokers use the first listener with that protocol, or else the first of all; choose one with ${byName}`
+  else if (key === byName && !namesIn(values[MAP].split(',')).includes(name))
+    yield `${MAP} should include ${key}=${name}`
+  else if (needsListener && !isAlone && advertised.length > 0 && !advertised.includes(name))
+    yield `advertised.listeners should include ${key}=${name}`
+}
+
+function* problemsOfControllerListeners(values: BrokerConfig, settings: Settings): Generator<string> {
+  const controllers = namesIn(values['controller.listener.names']?.split(','))
+  const listeners = namesIn(values.listeners)
   // A node without a listener for its controller runs alone.
-  const controllers = namesIn(values['controller.listener.names']?.split(',') ?? [])
-  const missing = controllers.filter((name) => name !== '' && !namesIn(values.listeners).includes(name))
+  const missing = controllers.filter((name) => !listeners.includes(name))
   if (missing.length > 0 && missing.length < controllers.length)
     yield `listeners should include ${missing.join(' and ')} of controller.listener.names`
+  // Apache Kafka assumes PLAINTEXT only if the map is not set, and no listener has another protocol.
+  const isAssumed =
+    !settings.has(MAP) &&
+    [...listeners, ...controllers].every((name) => securityProtocolOf(values[MAP], name) === 'PLAINTEXT')
+  const unmapped = controllers.filter((name) => !namesIn(values[MAP].split(',')).includes(name))
+  if (unmapped.length > 0 && !isAssumed)
+    yield `${MAP} lacks ${unmapped.join(' and ')} of controller.listener.names, so PLAINTEXT is used`
 }

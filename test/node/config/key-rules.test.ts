@@ -22,7 +22,10 @@ t.test('a key that is out of its bound gets the bound, also for DescribeConfigs'
   }
 })
 
-const TWO_LISTENERS = { listeners: 'A://:1,B://:2', 'listener.security.protocol.map': 'A:PLAINTEXT,B:PLAINTEXT' }
+const TWO_LISTENERS = { listeners: 'A://:1,B://:2', 'listener.security.protocol.map': 'A:PLAINTEXT,B:PLAINTEXT,C:SSL' }
+const WITH_QUORUM = { listeners: 'PLAINTEXT://:1,C://:2', 'controller.listener.names': 'C' }
+const CONTROLLER = { ...WITH_QUORUM, listeners: 'C://:2', 'process.roles': 'controller' }
+const MAP = 'listener.security.protocol.map'
 const sessions = (kind: string) => ({
   [`group.${kind}.min.session.timeout.ms`]: '1',
   [`group.${kind}.heartbeat.interval.ms`]: '5000',
@@ -45,8 +48,22 @@ const CASES: [string, string, string, Record<string, string>?][] = [
   ['log.local.retention.ms', '11', '10', { 'log.retention.ms': '10', 'remote.log.storage.system.enable': 'true' }],
   ['log.local.retention.bytes', '-1', '9', { 'log.retention.bytes': '9', 'remote.log.storage.system.enable': 'true' }],
   ['broker.id', '2', '3', { 'node.id': '3' }],
-  ['advertised.listeners', 'A://h:1', 'B://h:2', { ...TWO_LISTENERS, 'inter.broker.listener.name': 'B' }],
-  ['controller.listener.names', 'B,C', 'B', TWO_LISTENERS],
+  [
+    'advertised.listeners',
+    'A://h:1',
+    'B://h:2',
+    { ...WITH_QUORUM, ...TWO_LISTENERS, 'inter.broker.listener.name': 'B' },
+  ],
+  ['controller.listener.names', 'C,D', 'C', WITH_QUORUM],
+  ['security.inter.broker.protocol', 'SSL', 'PLAINTEXT'],
+  ['listeners', 'A://:1', 'PLAINTEXT://:1', { ...WITH_QUORUM, [MAP]: 'A:PLAINTEXT,C:PLAINTEXT,PLAINTEXT:PLAINTEXT' }],
+  ['advertised.listeners', 'C://h:2', 'PLAINTEXT://h:1', WITH_QUORUM],
+  ['inter.broker.listener.name', 'C', 'SSL', CONTROLLER],
+  ['inter.broker.listener.name', 'A', 'SSL', CONTROLLER],
+  [MAP, 'PLAINTEXT:PLAINTEXT', 'PLAINTEXT:PLAINTEXT,c:SSL', WITH_QUORUM],
+  ['controller.listener.names', 'C', 'SSL', { listeners: 'PLAINTEXT://:1,SASL_SSL://:2' }],
+  ['group.streams.num.warmup.replicas', '21', '20'],
+  ['group.streams.max.warmup.replicas', '1', '2'],
 ]
 
 t.test('a broken rule between two keys is a warning that names the key', async (t) => {
@@ -70,4 +87,8 @@ t.test('the further nodes of --processes break no rule that the first one keeps'
   }
   const { first, others } = machineNodes({ file }, 2)
   t.same([first.config.warnings, setUp(others[0]!).config.warnings], [[], []])
+})
+
+t.test('a node that runs alone needs no listener for other brokers', async (t) => {
+  for (const flags of [TWO_LISTENERS, { listeners: 'SSL://:1' }]) t.same(brokenRules(flags), [])
 })
