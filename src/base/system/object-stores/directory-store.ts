@@ -18,6 +18,8 @@ const UNFINISHED = '.uploading'
 const UPLOADS = `.parts${UNFINISHED}`
 /** Another writer removes a folder that is empty for a moment. */
 const CREATE_ATTEMPTS = 20
+/** An upload whose file has not changed for this long was interrupted. If it does go on, it fails, and is repeated. */
+const ABANDONED_MS = 24 * 60 * 60 * 1000
 const NOTE_FILE = 'tiered-storage-path'
 const STEP_TIMEOUT_MS = 60_000
 /** A large upload is synced in pieces, so that no single sync approaches the timeout. */
@@ -73,7 +75,7 @@ export class DirectoryStore implements ObjectStore {
       await change(async () => {
         await withFile(unfinished, 'r+', (file) => file.datasync())
         await rename(unfinished, path)
-        await Promise.allSettled([rmdir(path + UPLOADS)])
+        await Promise.allSettled([rmdir(path + UPLOADS).catch(() => removeAbandonedUploads(path))])
         await syncDir(dirname(path))
       })
     } catch (error) {
@@ -222,6 +224,16 @@ async function createUpload(file: string): Promise<void> {
       if (codeOf(error) !== 'ENOENT' || attempt === CREATE_ATTEMPTS) throw error
     }
   }
+}
+
+/** Goes by the time of the object that was just written, since a network file system has a clock of its own. */
+async function removeAbandonedUploads(path: string): Promise<void> {
+  const { mtimeMs: nowMs } = await stat(path)
+  for (const name of await readdir(path + UPLOADS)) {
+    const file = join(path + UPLOADS, name)
+    if (nowMs - (await stat(file)).mtimeMs > ABANDONED_MS) await rm(file)
+  }
+  await rmdir(path + UPLOADS)
 }
 
 async function withFile<T>(path: string, flags: string, use: (file: FileHandle) => Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, renameSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { DirectoryStore } from '../../../../src/base/system/object-stores/directory-store.ts'
@@ -81,4 +81,16 @@ t.test('two writers of one key both succeed, and the object is always that of on
     [],
   )
   t.same(readdirSync(join(root, 'a')), ['b'])
+})
+
+t.test('a write removes the files of long interrupted writes of its key, and keeps those that may go on', async (t) => {
+  const root = t.testdir({ 'a.parts.uploading': { old: 'half', recent: 'half' } })
+  const [store, uploads] = [new DirectoryStore(root), join(root, 'a.parts.uploading')]
+  const age = (name: string) => utimesSync(join(uploads, name), new Date('2020-01-01'), new Date('2020-01-01'))
+  age('old')
+  await store.put('a', [])
+  t.same(readdirSync(uploads), ['recent'])
+  age('recent')
+  await store.put('a', [])
+  t.same(readdirSync(root), ['a'])
 })
