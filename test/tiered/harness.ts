@@ -115,14 +115,18 @@ export class TieredTopic {
     return (await this.cluster.ask(this.leader, API_KEY.FETCH, body, { version: 12 })).responses[0]!.partitions[0]!
   }
 
-  async offset(timestamp: number): Promise<number | string> {
+  async listOffset(timestamp: number) {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: BigInt(timestamp) }] }]
     const response = await this.cluster.ask(this.leader, API_KEY.LIST_OFFSETS, {
       replicaId: -1,
       isolationLevel: 0,
       topics,
     })
-    const { errorCode, offset } = response.topics[0]!.partitions[0]!
+    return response.topics[0]!.partitions[0]!
+  }
+
+  async offset(timestamp: number): Promise<number | string> {
+    const { errorCode, offset } = await this.listOffset(timestamp)
     return errorCode === ErrorCode.NONE ? offset : errorName(errorCode)
   }
 

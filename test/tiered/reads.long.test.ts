@@ -42,6 +42,7 @@ t.test('ListOffsets names the last uploaded offset also after its record is dele
     await topic.rounds()
     t.equal(await topic.offset(-5), 8, 'and after the store is cleared')
   }
+  t.equal((await topic.listOffset(-5)).leaderEpoch, -1)
 })
 
 t.test('a read that takes longer than remote.fetch.max.wait.ms serves a later Fetch', async (t) => {
