@@ -31,7 +31,10 @@ const dumpOptions = (yargs: Argv) =>
       defaultDescription: 'all groups that have offsets in the topics',
       describe: 'a group whose offsets to copy; may be repeated',
     },
-    since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
+    since: {
+      type: 'string',
+      describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30 (UTC)',
+    },
     until: { type: 'string', describe: 'end after the last record before this time' },
     'skip-tiered': {
       type: 'boolean',
