@@ -60,9 +60,8 @@ export interface LogOptions extends LoadOptions {
    */
   onLogStart?: () => Promise<void>
   /**
-   * Called when a truncation lowers the recovery point. The callback must write the new value to the checkpoint file.
-   * With the old value, crash recovery would assume that newly appended records were already flushed, and would not
-   * check them.
+   * Called when a truncation lowers the recovery point or the high watermark. The callback must write the new values to
+   * the checkpoint files. With the old ones, crash recovery would take newly appended records for flushed or committed.
    */
   onTruncation?: (log: Log) => void
   /**

@@ -25,14 +25,17 @@ const OFFSETS: Record<Exclude<Checkpoint, 'topicId'>, (log: Log) => number | und
 }
 
 /**
- * For each kind of checkpoint file, the highest offset that is safe to have on disk for a log. The high watermark
- * checkpoint needs no limit: a value that is too high is clamped when the log is loaded.
+ * For each kind of checkpoint file, the highest offset that is safe to have on disk for a log. The high watermark has
+ * no such limit: a follower takes a lower one from a new leader, and its records stay committed.
  */
 const LIMITS: readonly (readonly [Checkpoint, (log: Log) => number])[] = [
   ['recoveryPoint', (log) => log.recoveryPoint],
   ['compaction', (log) => log.compactedTo ?? 0],
   ['logStart', (log) => log.logStartOffset],
 ]
+
+/** The files that list an offset by the name of a log, which a later log may have too. */
+export const OFFSET_CHECKPOINTS = Object.keys(OFFSETS) as readonly Checkpoint[]
 
 export interface CheckpointsOptions {
   readonly logger: Logger
@@ -81,8 +84,16 @@ export class Checkpoints {
   /** Writes the recovery points, and returns whether that of `log` is then no higher on disk than in memory. */
   async lowerRecoveryPoint(log: Log): Promise<boolean> {
     await this.writeIfRoom('recoveryPoint')
-    const dir = this.#options.dirs().find((one) => one.path === log.parentDir)
+    const dir = this.#dirOf(log)
     return dir !== undefined && dir.highestStored('recoveryPoint', log) <= log.recoveryPoint
+  }
+
+  /** Writes the offsets that a truncation has lowered, in the background. */
+  afterTruncation(log: Log): void {
+    for (const [checkpoint] of LIMITS) void this.write(checkpoint)
+    // After a crash, the former high watermark would make the next records count as committed.
+    const stored = this.#dirOf(log)?.highestStored('highWatermark', log) ?? 0
+    if (stored > log.logEndOffset) void this.writeIfRoom('highWatermark')
   }
 
   /**
@@ -105,12 +116,16 @@ export class Checkpoints {
    * @throws DiskError if a write fails
    */
   ensureNotListed(log: LogPlace): void {
-    for (const [checkpoint] of LIMITS) this.#lower(checkpoint, log, 0)
+    for (const checkpoint of OFFSET_CHECKPOINTS) this.#lower(checkpoint, log, 0)
+  }
+
+  #dirOf(log: LogPlace): LogDir | undefined {
+    const parent = path.dirname(log.dir)
+    return this.#options.dirs().find((one) => one.path === parent)
   }
 
   #lower(checkpoint: Checkpoint, log: LogPlace, limit: number): void {
-    const parent = path.dirname(log.dir)
-    const dir = this.#options.dirs().find((one) => one.path === parent)
+    const dir = this.#dirOf(log)
     if (dir === undefined || dir.highestStored(checkpoint, log) <= limit) return
     dir.writeCheckpointNow(checkpoint, this.#entries(dir, checkpoint))
   }

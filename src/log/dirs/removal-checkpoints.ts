@@ -1,6 +1,6 @@
 import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timers } from '../../base/time.ts'
-import type { Checkpoints } from './checkpoints.ts'
+import { type Checkpoints, OFFSET_CHECKPOINTS } from './checkpoints.ts'
 
 /**
  * The minimum time between two rewrites of the checkpoint files. Each file lists all logs, so frequent rewrites would
@@ -39,7 +39,7 @@ export class RemovalCheckpoints {
       this.#isPlanned = false
       this.#hasRemovals = false
       if (this.#tasks.isStopped) return
-      for (const name of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.#checkpoints.writeIfRoom(name)
+      for (const name of OFFSET_CHECKPOINTS) void this.#checkpoints.writeIfRoom(name)
       this.#pause()
     })
   }

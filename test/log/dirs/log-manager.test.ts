@@ -524,6 +524,26 @@ t.test('after a crash, a recreated topic does not inherit the checkpointed offse
   t.match((await w.open()).get('t', 0), { logStartOffset: 0, compactedTo: undefined, logEndOffset: 30 })
 })
 
+for (const how of ['its topic is created again', 'it is cut below its high watermark'])
+  t.test(`a crash does not make a log's new records count as committed after ${how}`, async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    const old = create(manager, 't')
+    append(old, 20)
+    old.highWatermark = 20
+    await manager.checkpoints.write('highWatermark')
+    if (how === 'its topic is created again') manager.delete('t', 0)
+    else {
+      cutAtOnce(old, 0)
+      await w.time.settle()
+    }
+    append(create(manager, 't'), 30)
+    manager.abandon()
+    w.disk.crash('written')
+    const { highWatermark, logEndOffset } = (await w.open()).get('t', 0)!
+    t.same([highWatermark, logEndOffset], [0, 30])
+  })
+
 t.test(
   'when the directory of a partition is renamed for deletion, a long topic name is shortened in the new name',
   async (t) => {

@@ -204,11 +204,9 @@ export class LogTruncator {
     log.logEndOffset = end
     log.writtenEndOffset = end
     this.#lowerRecoveryPoint(end)
-    if (this.#isLowered) {
-      this.#isLowered = false
-      log.epochs.saveNow(end)
-      this.#checkpoints.writeSoon()
-    }
+    if (this.#isLowered) log.epochs.saveNow(end)
+    if (this.#isLowered || end < log.highWatermark) this.#checkpoints.writeSoon()
+    this.#isLowered = false
     log.logStartOffset = Math.min(log.logStartOffset, end)
     if (end < (log.remoteRange?.from ?? 0)) saveRemoteRange(log, { from: end, to: end })
     log.gaps.truncateEnd(end)
