@@ -14,10 +14,12 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.BrokerHeartbeatRequest;
 import org.apache.kafka.common.requests.BrokerRegistrationRequest;
 import org.apache.kafka.common.requests.BrokerRegistrationResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
@@ -83,9 +85,13 @@ public final class ControllerStandIn extends ServerStandIn {
             names.stream().collect(Collectors.toMap(name -> name, name -> new ResultOrError<>(cache.getTopicId(name)))));
     }
 
+    /** Tests register a placeholder, and start its broker later. In Odradek a registration begins a session, so this ends it. */
     public Future<?> registerBroker(Object context, BrokerRegistrationRequestData data) throws IOException {
         var response = (BrokerRegistrationResponse) send(new BrokerRegistrationRequest.Builder(data).build());
-        return CompletableFuture.completedFuture(new BrokerRegistrationReply(response.data().brokerEpoch()));
+        long epoch = response.data().brokerEpoch();
+        var last = new BrokerHeartbeatRequestData().setBrokerId(data.brokerId()).setBrokerEpoch(epoch).setWantShutDown(true);
+        send(new BrokerHeartbeatRequest.Builder(last).build());
+        return CompletableFuture.completedFuture(new BrokerRegistrationReply(epoch));
     }
 
     public Future<?> incrementalAlterConfigs(
