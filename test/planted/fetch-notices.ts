@@ -36,7 +36,7 @@ const NOTICES = [
 
 const FOLLOWER_NOTICES = [
   ['partition', PARTITION, '«if (!this.isLeader) this.#context.changed?.(this)»'],
-  ['config', PARTITION, '#log.config = config\n    «this.#changed()»'],
+  ['config', PARTITION, 'future.log.config = config\n    «this.#changed()»'],
   ['addition', SCHEDULE, 'this.moveToEnd(state)\n    «this.changed(state.partition)»'],
   ['removal', SCHEDULE, '«this.changed(partition)»'],
   ['end-of-hold', SCHEDULE, '#holds.delete(state)\n      «this.changed(state.partition)»'],
