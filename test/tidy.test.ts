@@ -43,7 +43,7 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
-const PROCESS_FOLDERS = /^src\/(?:node|tools\/(?:dump|local-cluster|initial-data|instruments|console)|entry)\//
+const PROCESS_FOLDERS = /^src\/(?:node|tools\/(?:dump|local-cluster|initial-data|controls|console)|entry)\//
 
 /**
  * Files that are exempt from the ban on direct disk access. These files have to read an npm package's code from disk,
@@ -55,7 +55,7 @@ const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
  * Code in these folders must use src/tools/client instead of building Kafka requests itself. The client protects the
  * internal topics from harmful changes.
  */
-const CLIENT_USERS = /^src\/(?:entry\/cli|tools\/(?:console|findings|local-cluster|initial-data|instruments))\//
+const CLIENT_USERS = /^src\/(?:entry\/cli|tools\/(?:console|findings|local-cluster|initial-data|controls))\//
 /** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
 const BUILDS_REQUEST = /\bAPI_KEY\b|\.(?:send|sendOneWay|call)\(\s*\d/
 
@@ -422,7 +422,7 @@ t.test(
       'client.send(API_KEY.DELETE_TOPICS, request)',
       /only src\/tools\/client may build requests/,
     )
-    check('src/tools/instruments/a.ts', 'broker.call(20, request)', /only src\/tools\/client may build requests/)
+    check('src/tools/controls/a.ts', 'broker.call(20, request)', /only src\/tools\/client may build requests/)
     check('src/tools/client/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', undefined)
 
     check('src/log/a.ts', 'export enum Color { Red }', /an enum/)

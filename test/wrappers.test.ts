@@ -69,7 +69,7 @@ t.test(
 
     // connect() takes the fields and results of a route from the table of routes.
     const ofConnect =
-      readFileSync('src/entry/library/connect.ts', 'utf8') + sourceIn('src/tools/instruments/remote', '.ts')
+      readFileSync('src/entry/library/connect.ts', 'utf8') + sourceIn('src/tools/controls/remote', '.ts')
     const exact = Object.entries(paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((one) => `${one.toUpperCase()} ${path}`),
     )

@@ -13,7 +13,7 @@ import type { AdminOptions, openAdmin } from './metrics/admin-server.ts'
 export type OpenAdmin = { readonly [Key in keyof Admin]: Admin[Key] }
 type Admin = NonNullable<Awaited<ReturnType<typeof openAdmin>>>
 
-/** The hooks through which tests observe a node and inject faults. `src/tools/instruments` implements them. */
+/** The hooks through which tests observe a node and inject faults. `src/tools/controls` implements them. */
 export interface NodeHooks {
   readonly faults: InjectedFaults
   readonly requests: RequestLog

@@ -8,6 +8,7 @@ import { batchOf, Wire } from '../api/harness.ts'
 import { runCommand, wordsOf } from '../entry/cli/command.ts'
 import { QUICK_TIERING } from '../soak/tiering.ts'
 import { temporaryDir } from '../temporary-dir.ts'
+import { clientOf, start } from '../tools/controls/setup.ts'
 import {
   connect,
   consume,
@@ -18,7 +19,6 @@ import {
   producerOf,
   send,
 } from '../tools/findings/setup.ts'
-import { clientOf, start } from '../tools/instruments/setup.ts'
 import { until } from '../until.ts'
 
 const GROUP = 'a group'

@@ -1,5 +1,5 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
-import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
 import type { Role } from '../../clients/identity.ts'
 import type { SeenRequest } from './seen-request.ts'
@@ -72,41 +72,3 @@ const shown = ({ atMs, header, bytes, tookMs, failure }: Entry): SeenRequest => 
   tookMs,
   error: typeof failure === 'string' ? failure : failure === 0 ? null : errorName(failure),
 })
-
-interface ErrorFields {
-  readonly errorCode?: number
-  /** The error of a partition in an AddPartitionsToTxn response. */
-  readonly partitionErrorCode?: number
-  /** The error of a partition's acknowledgements in a ShareFetch response. */
-  readonly acknowledgeErrorCode?: number
-}
-
-/**
- * Returns the error code of one object in a response, without searching nested objects. CreateTopics'
- * `topicConfigErrorCode` is ignored, because it does not mean that the creation failed.
- */
-export const ownError = ({ errorCode, partitionErrorCode, acknowledgeErrorCode }: ErrorFields): number =>
-  errorCode || partitionErrorCode || acknowledgeErrorCode || 0
-
-/**
- * Returns the first error code in a response; 0 if there is none. OPERATION_NOT_ATTEMPTED only means that another part
- * of the request has failed, so any other error code is preferred.
- */
-export function errorIn(response: unknown): number {
-  return errorAfter(0, response)
-}
-
-/**
- * Recursively searches a part of a response (`value`) for an error code. `found` is the error code from the parts
- * already searched, or 0 if there was none.
- */
-function errorAfter(found: number, value: unknown): number {
-  const isFinal = found !== 0 && found !== ErrorCode.OPERATION_NOT_ATTEMPTED
-  if (isFinal || typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return found
-  // Arrays are handled separately, because `for in` is slow for the thousands of elements of a large response.
-  if (Array.isArray(value)) return value.reduce<number>(errorAfter, found)
-  const fields = value as { readonly [name: string]: unknown }
-  let code = ownError(fields) || found
-  for (const name in fields) code = errorAfter(code, fields[name])
-  return code
-}

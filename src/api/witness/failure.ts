@@ -3,8 +3,8 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { LOGIN } from '../../../protocol/observations.ts'
 import { shortened } from '../../base/bounded.ts'
 import { RESOURCE } from '../../metadata/image.ts'
-import { ownError } from '../activity/request-log.ts'
 import { EVERYTHING, type Right } from '../authorize.ts'
+import { ownError } from './first-error.ts'
 
 /** Describes a failed request, or a connection that was closed before the client had logged in. */
 export interface Failure {

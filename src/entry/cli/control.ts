@@ -1,8 +1,8 @@
 import type { InferredOptionTypes, Options } from 'yargs'
 import { namesInPath } from '../../http/endpoint.ts'
 import type { Field } from '../../http/fields.ts'
-import { ROUTES } from '../../tools/instruments/http-routes.ts'
-import { argumentsOf, NoControls, requestRoute } from '../../tools/instruments/remote/call-route.ts'
+import { ROUTES } from '../../tools/controls/http/http-routes.ts'
+import { argumentsOf, NoControls, requestRoute } from '../../tools/controls/remote/call-route.ts'
 import { type ArgumentsOf, type Command, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 

@@ -7,7 +7,7 @@ import type { NodeSetup } from '../../node/config/options.ts'
 import type { NodeHooks, OpenAdmin } from '../../node/hooks.ts'
 import { type AdminOptions, openAdmin } from '../../node/metrics/admin-server.ts'
 import { Node } from '../../node/node.ts'
-import type { NodeRole, RunningNode } from '../../tools/instruments/controls.ts'
+import type { NodeRole, RunningNode } from '../../tools/controls/controls.ts'
 import { KillableSystem } from './killable-system.ts'
 import type { NodeLinks } from './node-links.ts'
 

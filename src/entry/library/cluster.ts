@@ -23,6 +23,9 @@ import {
 import { refuseOwnVoters } from '../../node/storage/start-checks.ts'
 import { refuseOtherLayout, storeLayout } from '../../node/storage/stored-layout.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
+import type { TestControls } from '../../tools/controls/controls.ts'
+import { Instruments } from '../../tools/controls/instruments.ts'
+import type { ObservedCluster } from '../../tools/controls/observed-cluster.ts'
 import { refuseUnfinishedLoad } from '../../tools/initial-data/backup.ts'
 import {
   type InitialData,
@@ -30,9 +33,6 @@ import {
   startView,
   writeInitialData,
 } from '../../tools/initial-data/initial-data.ts'
-import type { TestControls } from '../../tools/instruments/controls.ts'
-import { Instruments } from '../../tools/instruments/instruments.ts'
-import type { ObservedCluster } from '../../tools/instruments/observed-cluster.ts'
 import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { CLIENT_LISTENER, type ClusterSetup, nodeSetup, rolesOf } from './cluster-setup.ts'

@@ -1,5 +1,5 @@
 import type { LogLevel } from '../../base/logger.ts'
-import type { TestControls } from '../../tools/instruments/controls.ts'
+import type { TestControls } from '../../tools/controls/controls.ts'
 import type {
   ClientCertificates,
   Config,

@@ -1,9 +1,9 @@
 import { isObject } from '../../base/json/value.ts'
-import { withCallSite, withCallSites } from '../../tools/instruments/call-site.ts'
-import { isTestContext } from '../../tools/instruments/clear.ts'
-import type { MessageTest, MessageWaitOptions } from '../../tools/instruments/controls.ts'
-import type { ControlsAddress } from '../../tools/instruments/remote/call-route.ts'
-import { typedTopic } from '../../tools/instruments/typed-topic.ts'
+import { withCallSite, withCallSites } from '../../tools/controls/call-site.ts'
+import { isTestContext } from '../../tools/controls/clear.ts'
+import type { MessageTest, MessageWaitOptions } from '../../tools/controls/controls.ts'
+import type { ControlsAddress } from '../../tools/controls/remote/call-route.ts'
+import { typedTopic } from '../../tools/controls/typed-topic.ts'
 import { checkOptionNames } from '../../tools/local-cluster/waits.ts'
 import { ConfigError } from './errors.ts'
 import { checkOptions } from './library-options.ts'
@@ -29,7 +29,7 @@ export function connect(
   const address = { at: url, token: options.token }
   const route: Routes = (name) =>
     withCallSite(async (...args: unknown[]) =>
-      (await import('../../tools/instruments/remote/call-route.ts')).callRoute(address, name, args),
+      (await import('../../tools/controls/remote/call-route.ts')).callRoute(address, name, args),
     )
   return {
     ...recordControls(address),
@@ -108,7 +108,7 @@ function faultControls(route: Routes): RemoteControls['faults'] {
 function recordControls(
   address: ControlsAddress,
 ): Pick<RemoteControls, 'produce' | 'messages' | 'waitForMessages' | 'topic'> {
-  const remote = () => import('../../tools/instruments/remote/remote-records.ts')
+  const remote = () => import('../../tools/controls/remote/remote-records.ts')
   const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-records' : 'records')
   const produce: Call = async (topic, records) => (await remote()).produce(address, topic, records)
   const messages: Call = async (topic, options = {}) => {

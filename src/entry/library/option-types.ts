@@ -1,5 +1,5 @@
 import type { TokenValidator } from '../../security/oauth/token-validator.ts'
-import type { RecordToProduce } from '../../tools/instruments/controls.ts'
+import type { RecordToProduce } from '../../tools/controls/controls.ts'
 
 // Do not import the broker's internal config types here. This file's types are published, and everything they import
 // would have to be published too.

@@ -3,7 +3,7 @@ import type { CheckedName } from '../../api/faults/checked-name.ts'
 import type { FaultOptions, HitOptions } from '../../api/faults/fault.ts'
 import type { ApiName, ErrorName } from '../../api/faults/names.ts'
 import type { ChaosControls } from '../../tools/chaos/controls.ts'
-import type { Activity, RunningNode, TestClock, TestControls } from '../../tools/instruments/controls.ts'
+import type { Activity, RunningNode, TestClock, TestControls } from '../../tools/controls/controls.ts'
 
 type Promised<Method> = Method extends (...args: infer Args) => infer Result
   ? (...args: Args) => Promise<Awaited<Result>>

@@ -1,6 +1,6 @@
 // What the fixtures of all test runners do. An adapter calls it from the hooks of its runner.
 import { isObject } from '../../base/json/value.ts'
-import { type TestRun, testRuns } from '../../tools/instruments/test-run.ts'
+import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
 import type { CommonOptions, Running } from '../library/common.ts'
 import { ConfigError, WaitTimeout } from '../library/errors.ts'
 import type { FixtureOptions, ServiceControls } from './fixture-types.ts'

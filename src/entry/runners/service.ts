@@ -1,4 +1,4 @@
-import { type TestRun, testRuns } from '../../tools/instruments/test-run.ts'
+import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
 import type { ServiceControls, StopService } from './fixture-types.ts'

@@ -1,6 +1,6 @@
 import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
-import { ownError } from '../../api/activity/request-log.ts'
+import { ownError } from '../../api/witness/first-error.ts'
 import { counter, DurationHistogram, gauge, type Metric, QUANTILES } from '../../base/metrics.ts'
 import type { Dispatch, IncomingRequest } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'

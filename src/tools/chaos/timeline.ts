@@ -1,4 +1,4 @@
-import type { ChaosTimeline, PartitionTimeline } from '../instruments/chaos-timeline.ts'
+import type { ChaosTimeline, PartitionTimeline } from '../controls/chaos-timeline.ts'
 import type { History } from './evidence/history.ts'
 import type { PartitionHistory } from './evidence/partition-history.ts'
 import type { ReplicaSamples } from './evidence/replica-samples.ts'

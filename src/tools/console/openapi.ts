@@ -1,9 +1,9 @@
 import { endpointsOf } from '../../http/endpoint.ts'
 import { openApiOf } from '../../http/openapi.ts'
 import { object, orNull } from '../../http/shape.ts'
-import { ChaosTimeline } from '../instruments/chaos-timeline.ts'
-import { type ControlEndpoint, type Controlled, ROUTES } from '../instruments/http-routes.ts'
-import { SCHEMAS } from '../instruments/http-schemas.ts'
+import { ChaosTimeline } from '../controls/chaos-timeline.ts'
+import { type ControlEndpoint, type Controlled, ROUTES } from '../controls/http/http-routes.ts'
+import { SCHEMAS } from '../controls/http/http-schemas.ts'
 import { About } from './answers.ts'
 import { ENDPOINTS } from './routes/index.ts'
 

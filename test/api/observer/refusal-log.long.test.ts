@@ -2,8 +2,8 @@ import t from 'tap'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { RefusalLog } from '../../../src/api/observer/refusal-log.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
+import { start } from '../../tools/controls/setup.ts'
 import { doctor, impatient, producerOf, send } from '../../tools/findings/setup.ts'
-import { start } from '../../tools/instruments/setup.ts'
 
 function refusalLog() {
   const lines: [string, unknown][] = []

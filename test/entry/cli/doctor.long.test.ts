@@ -1,7 +1,7 @@
 import t from 'tap'
 import { STANDARD_AUTHORIZER } from '../../api/authorization.ts'
+import { start } from '../../tools/controls/setup.ts'
 import { consume, doctor, kindsOf, onlyFinding } from '../../tools/findings/setup.ts'
-import { start } from '../../tools/instruments/setup.ts'
 import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
 

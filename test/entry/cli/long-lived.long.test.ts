@@ -8,8 +8,8 @@ import { RESOURCE } from '../../../src/metadata/image.ts'
 import { alterConfigs } from '../../../src/tools/client/configs.ts'
 import { ShareConsumer } from '../../../src/tools/client/share-consumer.ts'
 import { Program } from '../../node/broker-process.ts'
+import { valuesOf } from '../../tools/controls/setup.ts'
 import { connect } from '../../tools/findings/setup.ts'
-import { valuesOf } from '../../tools/instruments/setup.ts'
 import { eventually, until } from '../../until.ts'
 
 const NODES = [1, 2, 3]

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
-import { start, valuesOf } from '../../tools/instruments/setup.ts'
+import { start, valuesOf } from '../../tools/controls/setup.ts'
 import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
 

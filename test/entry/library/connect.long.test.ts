@@ -1,6 +1,6 @@
 import t from 'tap'
 import { connect, startBroker, startCluster, WaitTimeout } from '../../../src/index.ts'
-import { clientOf, QUICK, start } from '../../tools/instruments/setup.ts'
+import { clientOf, QUICK, start } from '../../tools/controls/setup.ts'
 
 t.test('connect gives the results of the controls in the process', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2 }, { controls: 0 })

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { type ClusterOptions, type RunningCluster, startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
-import { valuesOf } from '../../tools/instruments/setup.ts'
+import { valuesOf } from '../../tools/controls/setup.ts'
 import { cluster, consume, produce } from './wire-cluster.ts'
 
 const LEDGER = { controllers: 1, topics: ['ledger'], config: { 'min.insync.replicas': 2 } }

@@ -6,6 +6,7 @@ import { livePaths } from '../../live-paths.ts'
 import { Program, ready, run } from '../../node/broker-process.ts'
 import { withoutSignals } from '../../platform.ts'
 import { freePortRow } from '../../ports.ts'
+import { start } from '../../tools/controls/setup.ts'
 import {
   batchAt,
   groupAt,
@@ -16,7 +17,6 @@ import {
   schemaAt,
   withAdmin,
 } from '../../tools/dump/setup.ts'
-import { start } from '../../tools/instruments/setup.ts'
 import { until } from '../../until.ts'
 
 const CONTROLLER = '127.0.0.1:21393'

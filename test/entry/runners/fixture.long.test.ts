@@ -3,7 +3,7 @@ import { attach } from '../../../src/entry/runners/failures.ts'
 import { Fixture, type Options } from '../../../src/entry/runners/fixture.ts'
 import type { ServiceControls } from '../../../src/entry/runners/fixture-types.ts'
 import { type RunningBroker, startBroker } from '../../../src/index.ts'
-import { clientOf, QUICK, valuesOf } from '../../tools/instruments/setup.ts'
+import { clientOf, QUICK, valuesOf } from '../../tools/controls/setup.ts'
 import { until } from '../../until.ts'
 
 type Body = (broker: RunningBroker, services: Record<string, ServiceControls>) => unknown

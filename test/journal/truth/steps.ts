@@ -1,7 +1,7 @@
 import type { Admin } from 'kafkajs'
 import { commitOffsets } from '../../../src/tools/client/group-offsets.ts'
+import { clientOf } from '../../tools/controls/setup.ts'
 import { KEEP_SESSIONS } from '../../tools/findings/setup.ts'
-import { clientOf } from '../../tools/instruments/setup.ts'
 import { asClient, flood, peek } from '../flood.ts'
 import { Kafkajs, type Service, TOPIC } from './consumers.ts'
 import { PARTITIONS, PATIENT, type Run } from './run.ts'

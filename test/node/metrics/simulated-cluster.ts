@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { API_KEY, type ApiKey, type ApiOf } from '../../../protocol/api/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { errorIn } from '../../../src/api/activity/request-log.ts'
+import { errorIn } from '../../../src/api/witness/first-error.ts'
 import { Peer } from '../../../src/net/peer.ts'
 import { firstVoters } from '../../sim/cluster.ts'
 import type { SimNode } from '../../sim/sim-node.ts'

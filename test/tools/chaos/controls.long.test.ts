@@ -1,6 +1,6 @@
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 
 t.test('the methods that control a chaos run refuse invalid calls', async (t) => {
   const cluster = await startCluster({ controls: 0 })

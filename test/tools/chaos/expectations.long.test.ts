@@ -3,7 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { LOAD_CLIENT_ID } from '../../../src/clients/identity.ts'
 import type { ChaosOptions } from '../../../src/tools/chaos/controls.ts'
 import { verdictText } from '../../../src/tools/chaos/report.ts'
-import { shareOffsets } from '../../../src/tools/instruments/share-groups.ts'
+import { shareOffsets } from '../../../src/tools/controls/share-groups.ts'
 import { until } from '../../until.ts'
 import { Scene } from './recorded-cluster.ts'
 

@@ -14,9 +14,9 @@ import type { Judgement } from '../../../src/tools/chaos/verdicts/verdict.ts'
 import { Client, type Connection } from '../../../src/tools/client/client.ts'
 import { commitOffsets } from '../../../src/tools/client/group-offsets.ts'
 import { produceBatch } from '../../../src/tools/client/produce.ts'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { eventually } from '../../until.ts'
-import { clientOf } from '../instruments/setup.ts'
+import { clientOf } from '../controls/setup.ts'
 
 const system = createSystem()
 const CONFIG = {

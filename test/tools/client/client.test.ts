@@ -1,6 +1,6 @@
 import t from 'tap'
+import { start } from '../controls/setup.ts'
 import { connect } from '../findings/setup.ts'
-import { start } from '../instruments/setup.ts'
 
 t.test('a client opens no new connection once close() has been called', async (t) => {
   const { broker } = await start(t)

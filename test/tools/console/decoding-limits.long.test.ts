@@ -9,8 +9,8 @@ import type { Call } from '../../../src/tools/console/endpoint.ts'
 import { Contents } from '../../../src/tools/console/records/filter/contents.ts'
 import { filterOf } from '../../../src/tools/console/records/filter/filter.ts'
 import { type Search, search } from '../../../src/tools/console/records/search.ts'
+import { start } from '../controls/setup.ts'
 import { connect } from '../findings/setup.ts'
-import { start } from '../instruments/setup.ts'
 
 const { broker } = await start(t, { mixed: 3, schemas: 1, unknown: 1, large: 1 })
 const client = await connect(t, broker.port)

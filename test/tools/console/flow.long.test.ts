@@ -1,8 +1,8 @@
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import type { Findings, Flow, Journal, Trace } from '../../../src/tools/console/answers.ts'
+import { clientOf, start } from '../controls/setup.ts'
 import { committer, consume, producerOf, send } from '../findings/setup.ts'
-import { clientOf, start } from '../instruments/setup.ts'
 import { loggedIn, routesAt } from './routes.ts'
 
 const linesOf = ({ events }: Journal) => events.map(({ text }) => text)

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { OFFSET_OF } from '../../../src/tools/client/offsets.ts'
 import { knownOffsets } from '../../../src/tools/console/partitions.ts'
+import { start } from '../controls/setup.ts'
 import { connect } from '../findings/setup.ts'
-import { start } from '../instruments/setup.ts'
 
 t.test(
   'an offset lookup reports the partitions whose leader is unavailable, and returns the offsets of the other partitions',

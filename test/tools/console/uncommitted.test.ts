@@ -1,6 +1,6 @@
 import t from 'tap'
+import { start } from '../controls/setup.ts'
 import { committer } from '../findings/setup.ts'
-import { start } from '../instruments/setup.ts'
 import { routesAt } from './routes.ts'
 
 t.test('records in an assigned partition without a commit make the lag unknown, and can be skipped', async (t) => {

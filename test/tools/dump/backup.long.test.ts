@@ -10,7 +10,7 @@ import { Client, Connection } from '../../../src/tools/client/client.ts'
 import { Dump } from '../../../src/tools/dump/reader.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { batchAt, makeDump, offsetsIn, positionsOf, schemaAt } from './setup.ts'
 
 const HOUR_MS = 3_600_000

@@ -9,7 +9,7 @@ import { FakeS3, sendError } from '../../base/system/object-stores/fake-s3.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { QUICK_TIERING } from '../../soak/tiering.ts'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf } from './setup.ts'
 
 t.test('dump and load with a bucket', async (t) => {

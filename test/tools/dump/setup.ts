@@ -3,9 +3,9 @@ import { Kafka, logLevel } from 'kafkajs'
 import type { Test } from 'tap'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { type BatchHeader, buildBatch } from '../../../protocol/records/build.ts'
+import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import type { DumpContent } from '../../../src/tools/dump/manifest.ts'
 import { DumpWriter } from '../../../src/tools/dump/writer.ts'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
 
 /**
  * Returns a batch with a record at each of the given offsets. The record at offset 7, for example, has the key `k7` and

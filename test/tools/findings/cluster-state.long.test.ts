@@ -5,7 +5,7 @@ import { ControllerChannel } from '../../../src/node/controller-channel.ts'
 import { diskFindings } from '../../../src/tools/findings/checks/nodes.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
 import { until } from '../../until.ts'
-import { clientOf, start } from '../instruments/setup.ts'
+import { clientOf, start } from '../controls/setup.ts'
 import { connect, consume, findingOf, KEEP_SESSIONS, kindsOf } from './setup.ts'
 
 const GIB = 2 ** 30

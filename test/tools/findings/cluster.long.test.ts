@@ -3,7 +3,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { clientRequests, groupEvents, seenClients } from '../../../src/tools/client/observations.ts'
 import { examine } from '../../../src/tools/findings/examine.ts'
 import { until } from '../../until.ts'
-import { clientOf } from '../instruments/setup.ts'
+import { clientOf } from '../controls/setup.ts'
 import { connect, consume, kindsOf, onlyFinding, producerOf, send, staysHealthy } from './setup.ts'
 
 t.test('health check results, clients and rebalances are collected from all nodes of a cluster', async (t) => {

@@ -3,7 +3,7 @@ import { createConnection } from 'node:net'
 import t from 'tap'
 import { clientRequests, seenClients } from '../../../src/tools/client/observations.ts'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import {
   connect,
   consume,

@@ -14,7 +14,7 @@ import type { Nodes } from '../../../src/tools/findings/nodes.ts'
 import { reportOf, Unchecked } from '../../../src/tools/findings/report.ts'
 import { Survey } from '../../../src/tools/findings/survey.ts'
 import { NoAnswer } from '../../../src/tools/findings/time-limit.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { connect, doctor } from './setup.ts'
 
 /**

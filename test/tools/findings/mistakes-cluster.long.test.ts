@@ -4,7 +4,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
-import { clientOf, start } from '../instruments/setup.ts'
+import { clientOf, start } from '../controls/setup.ts'
 import { connect, doctor, findingOf, onlyFinding } from './setup.ts'
 
 t.test('the health checks of a three-node cluster', async (t) => {

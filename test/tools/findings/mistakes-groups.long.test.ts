@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import kafkajs, { type PartitionAssigner } from 'kafkajs'
 import t from 'tap'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { consume, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
 
 t.test(

@@ -1,8 +1,8 @@
 import t, { type Test } from 'tap'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { STANDARD_AUTHORIZER } from '../../api/authorization.ts'
 import { runCommand } from '../../entry/cli/command.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
 /**

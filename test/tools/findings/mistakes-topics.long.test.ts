@@ -1,6 +1,6 @@
 import t from 'tap'
 import { SimilarNames } from '../../../src/tools/findings/similar-names.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { consume, fetched, impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
 t.test('the health checks report a long-open transaction once it blocks a read_committed consumer', async (t) => {

@@ -2,10 +2,10 @@
 import { AssignerProtocol, type PartitionAssigner } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { Wire } from '../../api/harness.ts'
 import { until } from '../../until.ts'
-import { clientOf, start } from '../instruments/setup.ts'
+import { clientOf, start } from '../controls/setup.ts'
 import {
   committer,
   consume,

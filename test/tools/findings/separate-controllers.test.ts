@@ -2,7 +2,7 @@ import t from 'tap'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { createMemorySystem } from '../../../src/testing/memory-system.ts'
-import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
+import { instrumentedNode } from '../../../src/tools/controls/instrumented-node.ts'
 import { until } from '../../until.ts'
 
 t.test(

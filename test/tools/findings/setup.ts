@@ -11,11 +11,11 @@ import {
 import type { Test } from 'tap'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { Client } from '../../../src/tools/client/client.ts'
+import type { FindingsOptions, TestControls } from '../../../src/tools/controls/controls.ts'
 import type { Finding, FindingKind } from '../../../src/tools/findings/finding.ts'
-import type { FindingsOptions, TestControls } from '../../../src/tools/instruments/controls.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
-import { QUICK } from '../instruments/setup.ts'
+import { QUICK } from '../controls/setup.ts'
 
 export const KEEP_SESSIONS = { keepSessions: true }
 

@@ -3,8 +3,8 @@ import { silentLogger } from '../../../src/base/logger.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { createMemorySystem } from '../../../src/testing/memory-system.ts'
 import { Client } from '../../../src/tools/client/client.ts'
+import { instrumentedNode } from '../../../src/tools/controls/instrumented-node.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
-import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
 
 t.test('a broker that advertises the address of another is named, and does not count as answering', async (t) => {
   const system = createMemorySystem(1)

@@ -2,11 +2,11 @@ import type { Kafka } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { startCluster } from '../../../src/index.ts'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { Wire } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
-import { clientOf, start } from '../instruments/setup.ts'
+import { clientOf, start } from '../controls/setup.ts'
 import { consume, doctor, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send, values } from './setup.ts'
 
 const AT_END = { fromBeginning: false }

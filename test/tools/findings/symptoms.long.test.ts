@@ -4,7 +4,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { batchOf, Wire } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import {
   committer,
   connect,

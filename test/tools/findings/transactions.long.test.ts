@@ -3,7 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { batchOf, Wire } from '../../api/harness.ts'
 import { runCommand, wordsOf } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { consume, doctor, fetched, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
 t.test('a transaction that no coordinator knows is reported as hanging once it is 15 minutes old', async (t) => {

@@ -2,7 +2,7 @@ import type { EachMessageHandler } from 'kafkajs'
 import t from 'tap'
 import { until } from '../../until.ts'
 import { routesAt } from '../console/routes.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { consume, doctor, every, fetched, KEEP_SESSIONS, kindsOf, onlyFinding, values } from './setup.ts'
 
 const CLEAN = { code: 0, stdout: /^No findings\.\n$/ }

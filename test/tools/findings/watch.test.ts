@@ -3,7 +3,7 @@ import { createSystem } from '../../../src/base/system/create-system.ts'
 import { Client } from '../../../src/tools/client/client.ts'
 import { stuckGroups } from '../../../src/tools/findings/checks/stuck-groups.ts'
 import { Survey } from '../../../src/tools/findings/survey.ts'
-import { start } from '../instruments/setup.ts'
+import { start } from '../controls/setup.ts'
 import { consume } from './setup.ts'
 
 t.test('a group whose committed offset has advanced between two health checks is not reported as stuck', async (t) => {

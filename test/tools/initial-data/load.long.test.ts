@@ -12,14 +12,14 @@ import { type BrokerOptions, startBroker } from '../../../src/entry/library/star
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { BrokerPart } from '../../../src/node/broker/broker-part.ts'
 import { setUp } from '../../../src/node/config/options.ts'
+import { instrumentedNode } from '../../../src/tools/controls/instrumented-node.ts'
 import { Dump } from '../../../src/tools/dump/reader.ts'
 import { unfinishedLoadFile } from '../../../src/tools/initial-data/backup.ts'
-import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { ROOT } from '../../node/broker-process.ts'
 import { until } from '../../until.ts'
+import { QUICK, start } from '../controls/setup.ts'
 import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf, rangesOf, schemaAt } from '../dump/setup.ts'
-import { QUICK, start } from '../instruments/setup.ts'
 
 const ORDERS = { name: 'orders', partitions: [[batchAt([7, 9]), batchAt([41_207])], 5, 0] }
 const DAY_MS = 86_400_000

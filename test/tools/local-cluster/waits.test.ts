@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { Waits, WaitTimeout } from '../../../src/tools/local-cluster/waits.ts'
-import { QUICK, start, valuesOf } from '../instruments/setup.ts'
+import { QUICK, start, valuesOf } from '../controls/setup.ts'
 
 const SOON = { timeoutMs: 1 }
 const TRANSACTIONAL = { transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }

@@ -12,7 +12,7 @@ import {
   storageInfo,
 } from '../../../node/storage/format-storage.ts'
 import { CommandError } from '../common/command-error.ts'
-import { configOf, firstVoters, metaText } from '../storage.ts'
+import { configOf, firstVoters, metaText } from '../storage/storage.ts'
 import type { CommandLine } from './command-line.ts'
 import { commandOf, print, type Tool } from './tool.ts'
 

@@ -1,5 +1,5 @@
 import type { Partition } from '../../../replica/partition.ts'
-import { committedBatches } from '../../instruments/messages.ts'
+import { committedBatches } from '../../controls/messages.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 

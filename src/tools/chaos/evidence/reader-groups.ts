@@ -1,6 +1,6 @@
 import { Account } from '../../../journal/account.ts'
 import { JournalMerge } from '../../../journal/merge.ts'
-import type { Journals } from '../../instruments/journals.ts'
+import type { Journals } from '../../controls/journals.ts'
 import type { History } from './history.ts'
 
 /** Returns a function that takes over from the brokers' journals for which groups each client has read a partition. */

@@ -1,4 +1,4 @@
-import type { PartitionSample } from '../../instruments/chaos-timeline.ts'
+import type { PartitionSample } from '../../controls/chaos-timeline.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { clientOf, start } from '../../../tools/instruments/setup.ts'
+import { clientOf, start } from '../../../tools/controls/setup.ts'
 import { runCommand } from '../command.ts'
 
 t.test('tables escape the control characters in ids', async (t) => {

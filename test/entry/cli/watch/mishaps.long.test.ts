@@ -1,8 +1,9 @@
 import type { Consumer } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../../../src/index.ts'
-import type { EventSelection, TestControls } from '../../../../src/tools/instruments/controls.ts'
+import type { EventSelection, TestControls } from '../../../../src/tools/controls/controls.ts'
 import { flood, NOISE, NOISE_TOPIC, peek } from '../../../journal/flood.ts'
+import { clientOf, QUICK, start } from '../../../tools/controls/setup.ts'
 import {
   consume,
   doctor,
@@ -12,7 +13,6 @@ import {
   producerOf,
   send,
 } from '../../../tools/findings/setup.ts'
-import { clientOf, QUICK, start } from '../../../tools/instruments/setup.ts'
 import { until } from '../../../until.ts'
 import { look } from './setup.ts'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { startCluster } from '../../../../src/index.ts'
+import { clientOf, start } from '../../../tools/controls/setup.ts'
 import { consume } from '../../../tools/findings/setup.ts'
-import { clientOf, start } from '../../../tools/instruments/setup.ts'
 import { until } from '../../../until.ts'
 import { follow, look } from './setup.ts'
 

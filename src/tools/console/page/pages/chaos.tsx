@@ -1,4 +1,4 @@
-import type { ChaosTimeline } from '../../../instruments/chaos-timeline.ts'
+import type { ChaosTimeline } from '../../../controls/chaos-timeline.ts'
 import { useAbout, useLoad } from '../api.ts'
 import { counted } from '../format.ts'
 import { Empty, Heading, Section, Show, Unchecked } from '../parts/layout.tsx'

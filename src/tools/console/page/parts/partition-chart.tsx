@@ -1,4 +1,4 @@
-import type { ChaosTimeline, PartitionSample, PartitionTimeline } from '../../../instruments/chaos-timeline.ts'
+import type { ChaosTimeline, PartitionSample, PartitionTimeline } from '../../../controls/chaos-timeline.ts'
 import { clockTime, count, counted } from '../format.ts'
 import { type Column, Table } from './table.tsx'
 

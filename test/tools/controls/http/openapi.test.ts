@@ -1,7 +1,7 @@
 import t from 'tap'
-import { openApi } from '../../../src/tools/instruments/http-controls.ts'
-import { releasedLines } from '../../released/releases.ts'
-import { start } from './setup.ts'
+import { openApi } from '../../../../src/tools/controls/http/http-controls.ts'
+import { releasedLines } from '../../../released/releases.ts'
+import { start } from '../setup.ts'
 
 const { paths, components } = JSON.parse(JSON.stringify(openApi('1')))
 

@@ -1,7 +1,7 @@
-import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
-import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { checkOptionNames } from '../local-cluster/waits.ts'
-import type { PartitionState, PartitionWaitOptions } from './controls.ts'
+import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../../metadata/image.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
+import { checkOptionNames } from '../../local-cluster/waits.ts'
+import type { PartitionState, PartitionWaitOptions } from '../controls.ts'
 
 const ascending = (ids: Iterable<number>): number[] => [...new Set(ids)].sort((one, other) => one - other)
 

@@ -3,9 +3,9 @@ import { ClockShift } from '../../../src/base/adjustable-time.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { setUp } from '../../../src/node/config/options.ts'
+import { instrumentedNode } from '../../../src/tools/controls/instrumented-node.ts'
+import { Snapshots } from '../../../src/tools/controls/snapshots.ts'
 import { startView } from '../../../src/tools/initial-data/initial-data.ts'
-import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
-import { Snapshots } from '../../../src/tools/instruments/snapshots.ts'
 import { start, valuesOf } from './setup.ts'
 
 t.test('taking a snapshot fails if a partition exceeds the size limit for snapshots', async (t) => {

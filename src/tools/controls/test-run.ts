@@ -4,7 +4,7 @@ import { endOfTurn } from '../../base/time.ts'
 import type { GroupSources } from './application/group-progress.ts'
 import type { ServiceHealth } from './application/service-health.ts'
 import type { TestControls } from './controls.ts'
-import type { MessageSources } from './message-waits.ts'
+import type { MessageSources } from './waits/message-waits.ts'
 
 const WRITTEN_WITHIN_MS = 2000
 

@@ -1,11 +1,11 @@
 import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
-import { silentLogger } from '../../../src/base/logger.ts'
-import { createSystem } from '../../../src/base/system/create-system.ts'
-import { removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
-import { setUp } from '../../../src/node/config/options.ts'
-import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
-import { runCommand } from '../../entry/cli/command.ts'
+import { silentLogger } from '../../../../src/base/logger.ts'
+import { createSystem } from '../../../../src/base/system/create-system.ts'
+import { removeTemporaryDirectory } from '../../../../src/base/system/temporary-directory.ts'
+import { setUp } from '../../../../src/node/config/options.ts'
+import { instrumentedNode } from '../../../../src/tools/controls/instrumented-node.ts'
+import { runCommand } from '../../../entry/cli/command.ts'
 
 const CONTROLS = { 'odradek.admin.listener': '127.0.0.1:0', 'odradek.controls.enable': 'true' }
 

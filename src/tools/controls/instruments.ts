@@ -31,7 +31,6 @@ import { IdleWarnings } from './application/idle-warnings.ts'
 import { KnownGroups } from './application/known-groups.ts'
 import { goneLines, goneServices } from './application/services.ts'
 import { withCallSite, withCallSites } from './call-site.ts'
-import type { HttpChaos } from './chaos-routes.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type {
   ClearOptions,
@@ -43,16 +42,17 @@ import type {
   TestControls,
   WaitOptions,
 } from './controls.ts'
-import { expectStop, waitForGroup, waitForNoLag } from './group-waits.ts'
-import type { Controlled } from './http-routes.ts'
-import { waitForIdle } from './idle-wait.ts'
-import { type MessageSources, messagePages, messagesOf, typedReads, waitForMessages } from './message-waits.ts'
+import type { HttpChaos } from './http/chaos-routes.ts'
+import type { Controlled } from './http/http-routes.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
-import { waitForPartition } from './partition-waits.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 import { createTestRun, testRuns } from './test-run.ts'
 import { typedTopic } from './typed-topic.ts'
+import { expectStop, waitForGroup, waitForNoLag } from './waits/group-waits.ts'
+import { waitForIdle } from './waits/idle-wait.ts'
+import { type MessageSources, messagePages, messagesOf, typedReads, waitForMessages } from './waits/message-waits.ts'
+import { waitForPartition } from './waits/partition-waits.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
@@ -206,7 +206,7 @@ export class Instruments {
       listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
       onJournal: this.#activity.journals.add,
-      loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),
+      loadControls: async (token) => (await import('./http/http-controls.ts')).controlsTable(context, token),
     }
   }
 

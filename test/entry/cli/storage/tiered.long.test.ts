@@ -1,12 +1,12 @@
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { livePaths } from '../../live-paths.ts'
-import { QUICK_TIERING } from '../../soak/tiering.ts'
-import { temporaryDir } from '../../temporary-dir.ts'
-import { start } from '../../tools/instruments/setup.ts'
-import { until } from '../../until.ts'
-import { runCommand, wordsOf } from './command.ts'
+import { livePaths } from '../../../live-paths.ts'
+import { QUICK_TIERING } from '../../../soak/tiering.ts'
+import { temporaryDir } from '../../../temporary-dir.ts'
+import { start } from '../../../tools/controls/setup.ts'
+import { until } from '../../../until.ts'
+import { runCommand, wordsOf } from '../command.ts'
 
 const FIRST_SEGMENT = `${'0'.repeat(20)}.log`
 

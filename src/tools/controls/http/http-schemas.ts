@@ -1,6 +1,6 @@
 // The JSON Schemas of the HTTP requests and responses through which a test controls the broker.
 
-import { schemaRef } from '../../http/openapi.ts'
+import { schemaRef } from '../../../http/openapi.ts'
 import {
   boolean,
   doc,
@@ -13,8 +13,8 @@ import {
   type Shape,
   type TypeOf,
   text,
-} from '../../http/shape.ts'
-import { FINDING_KINDS } from '../findings/finding.ts'
+} from '../../../http/shape.ts'
+import { FINDING_KINDS } from '../../findings/finding.ts'
 
 /** The schema of a date, which JSON represents as an ISO 8601 string. */
 const TIME: Shape<Date> = { type: 'string', format: 'date-time' }

@@ -1,18 +1,18 @@
-import type { Positions } from '../../api/activity/positions.ts'
-import type { GroupInfo } from '../client/group-types.ts'
-import { type ClusterView, withRefusal } from '../local-cluster/cluster-view.ts'
-import { findGroup, groupsWithMembers } from '../local-cluster/groups.ts'
-import { type Cause, checkNames, checkOptionNames, WaitTimeout, wordsOf } from '../local-cluster/waits.ts'
+import type { Positions } from '../../../api/activity/positions.ts'
+import type { GroupInfo } from '../../client/group-types.ts'
+import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
+import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
+import { type Cause, checkNames, checkOptionNames, WaitTimeout, wordsOf } from '../../local-cluster/waits.ts'
 import {
   GroupProgress,
   type GroupSources,
   lacksCoordinator,
   missingInput,
   NO_COORDINATOR,
-} from './application/group-progress.ts'
-import { goneServices, goneText } from './application/services.ts'
-import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
-import { shareGroupDelay } from './share-groups.ts'
+} from '../application/group-progress.ts'
+import { goneServices, goneText } from '../application/services.ts'
+import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from '../controls.ts'
+import { shareGroupDelay } from '../share-groups.ts'
 
 /** Resolves when every member of a group has its partitions, and a position in each unless it does not fetch. */
 export async function waitForGroup(

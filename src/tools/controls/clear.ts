@@ -8,7 +8,7 @@ import { type ClusterView, type Leader, transactionsOf } from '../local-cluster/
 import { connectionTo } from '../local-cluster/local-connection.ts'
 import { checkNames, checkOptionNames, DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
 import type { ClearOptions, WaitOptions } from './controls.ts'
-import { heldBack } from './message-waits.ts'
+import { heldBack } from './waits/message-waits.ts'
 
 const isOfBroker = ({ name }: TopicImage): boolean => isInternal({ name, isInternal: false })
 

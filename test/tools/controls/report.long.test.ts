@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { startBroker, startCluster } from '../../../src/index.ts'
-import { safeLine, shownData } from '../../../src/tools/instruments/report/lines.ts'
+import { safeLine, shownData } from '../../../src/tools/controls/report/lines.ts'
 import { BROKEN, SOON, startShop } from './application/shop.ts'
 import { start } from './setup.ts'
 

@@ -1,7 +1,7 @@
-import { resumeCleaning } from '../../tools/client/cleaning-holds.ts'
-import { command } from './common/command.ts'
-import { bootstrapServer } from './common/options.ts'
-import { withClient } from './common/with-client.ts'
+import { resumeCleaning } from '../../../tools/client/cleaning-holds.ts'
+import { command } from '../common/command.ts'
+import { bootstrapServer } from '../common/options.ts'
+import { withClient } from '../common/with-client.ts'
 
 export const resumeCleaningCommand = command(
   'resume-cleaning [topics..]',

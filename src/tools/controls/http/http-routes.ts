@@ -1,15 +1,14 @@
-import type { Fault } from '../../api/faults/fault.ts'
-import { parseWithRecords } from '../../base/json/record-file.ts'
-import { ownLoopTurn } from '../../base/system/loop-turns.ts'
-import { checkEmbeddedJson } from '../../http/body.ts'
-import { type Endpoint, endpointsOf } from '../../http/endpoint.ts'
-import { type InputOf, optional, required } from '../../http/fields.ts'
-import { PagedList } from '../../http/long-reply.ts'
-import { list } from '../../http/shape.ts'
-import type { FindingKind } from '../findings/finding.ts'
-import { DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
-import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
-import type { ChaosTimeline } from './chaos-timeline.ts'
+import type { Fault } from '../../../api/faults/fault.ts'
+import { parseWithRecords } from '../../../base/json/record-file.ts'
+import { ownLoopTurn } from '../../../base/system/loop-turns.ts'
+import { checkEmbeddedJson } from '../../../http/body.ts'
+import { type Endpoint, endpointsOf } from '../../../http/endpoint.ts'
+import { type InputOf, optional, required } from '../../../http/fields.ts'
+import { PagedList } from '../../../http/long-reply.ts'
+import { list } from '../../../http/shape.ts'
+import type { FindingKind } from '../../findings/finding.ts'
+import { DEFAULT_TIMEOUT_MS } from '../../local-cluster/waits.ts'
+import type { ChaosTimeline } from '../chaos-timeline.ts'
 import type {
   EventSelection,
   MessageWaitOptions,
@@ -18,11 +17,12 @@ import type {
   RunningNode,
   StoredMessage,
   TestControls,
-} from './controls.ts'
+} from '../controls.ts'
+import { memberOf } from '../members.ts'
+import { exactJsonOf, recordJsonOf } from '../remote/exact-records.ts'
+import type { Decoding, MessagePages } from '../waits/message-waits.ts'
+import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
-import { memberOf } from './members.ts'
-import type { Decoding, MessagePages } from './message-waits.ts'
-import { exactJsonOf, recordJsonOf } from './remote/exact-records.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {

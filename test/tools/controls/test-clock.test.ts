@@ -1,7 +1,7 @@
 import t from 'tap'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
-import { testClock } from '../../../src/tools/instruments/test-clock.ts'
+import { testClock } from '../../../src/tools/controls/test-clock.ts'
 import { Waits } from '../../../src/tools/local-cluster/waits.ts'
 
 const UNENDED = 'the clock has advanced, but transaction payments has not ended'

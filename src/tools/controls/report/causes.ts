@@ -8,7 +8,7 @@ import { GroupProgress } from '../application/group-progress.ts'
 import { readElsewhere } from '../application/misdirected.ts'
 import { goneServices, goneText } from '../application/services.ts'
 import type { SeenEvent } from '../controls.ts'
-import { heldBack } from '../message-waits.ts'
+import { heldBack } from '../waits/message-waits.ts'
 import type { TopicContent } from './records.ts'
 import type { ReportSources } from './report.ts'
 

@@ -1,21 +1,21 @@
 import type { Argv } from 'yargs'
-import type { MetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
-import { createSystem } from '../../base/system/create-system.ts'
-import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
-import { readNodeConfig } from '../../node/config/config-files.ts'
-import { machineNodes } from '../../node/config/machine-nodes.ts'
-import { acceptStorageLoss } from '../../node/storage/accept-storage-loss.ts'
-import { refuseShared } from '../../node/storage/data-dirs.ts'
+import type { MetaProperties } from '../../../../protocol/checkpoint/meta-properties.ts'
+import { createSystem } from '../../../base/system/create-system.ts'
+import { type BrokerConfig, resolveConfig } from '../../../node/config/config.ts'
+import { readNodeConfig } from '../../../node/config/config-files.ts'
+import { machineNodes } from '../../../node/config/machine-nodes.ts'
+import { acceptStorageLoss } from '../../../node/storage/accept-storage-loss.ts'
+import { refuseShared } from '../../../node/storage/data-dirs.ts'
 import {
   type FirstVoters,
   formatStorage,
   newUuid,
   storageDirs,
   storageInfo,
-} from '../../node/storage/format-storage.ts'
-import { recoverStorage } from '../../node/storage/recover-storage.ts'
-import { type ArgumentsOf, command, commandGroup } from './common/command.ts'
-import { CommandError } from './common/command-error.ts'
+} from '../../../node/storage/format-storage.ts'
+import { recoverStorage } from '../../../node/storage/recover-storage.ts'
+import { type ArgumentsOf, command, commandGroup } from '../common/command.ts'
+import { CommandError } from '../common/command-error.ts'
 import { resumeCleaningCommand } from './resume-cleaning.ts'
 import { tieredCommands } from './tiered.ts'
 

@@ -1,8 +1,8 @@
 // Defines the HTTP routes that control a chaos run, which is a test that injects failures. The implementation is in
 // src/tools/chaos, which is imported at the first request.
-import { endpointsOf } from '../../http/endpoint.ts'
-import { type InputOf, optional, required } from '../../http/fields.ts'
-import { object, type TypeOf, text } from '../../http/shape.ts'
+import { endpointsOf } from '../../../http/endpoint.ts'
+import { type InputOf, optional, required } from '../../../http/fields.ts'
+import { object, type TypeOf, text } from '../../../http/shape.ts'
 import { ref, type SCHEMAS } from './http-schemas.ts'
 
 const MAX_BODY_BYTES = 4 * 1024 * 1024

@@ -3,8 +3,8 @@ import { exchangeHttp } from '../../../base/system/read-url.ts'
 import { namesInPath } from '../../../http/endpoint.ts'
 import type { Shape } from '../../../http/shape.ts'
 import { checkOptionNames, WaitTimeout } from '../../local-cluster/waits.ts'
-import { ALL_ROUTES, type ControlEndpoint } from '../http-routes.ts'
-import { SCHEMAS } from '../http-schemas.ts'
+import { ALL_ROUTES, type ControlEndpoint } from '../http/http-routes.ts'
+import { SCHEMAS } from '../http/http-schemas.ts'
 
 /** A wait has its own time limit, and a chaos run may last long. */
 const ANSWER_LIMITS = { timeoutMs: 24 * 3600 * 1000, maxBytes: 500 * 1024 * 1024 }
