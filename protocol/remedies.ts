@@ -42,7 +42,12 @@ export const REMEDIES: Readonly<Record<string, string>> = {
     'Give all members of the group a partition assignor in common, or give this application its own group id.',
   UNSUPPORTED_ASSIGNOR: "Set group.remote.assignor to one of the broker's group.consumer.assignors.",
   FENCED_INSTANCE_ID: 'Two running consumers have the same group.instance.id. Give each consumer its own.',
-  GROUP_MAX_SIZE_REACHED: "Run fewer consumers, or raise the broker's group.max.size or group.consumer.max.size.",
+  GROUP_MAX_SIZE_REACHED:
+    "Run fewer consumers, or raise the broker's group.max.size or group.consumer.max.size. " +
+    "If the broker's log says that its memory for groups is full, delete unused groups, or give it more memory.",
+  INVALID_COMMIT_OFFSET_SIZE:
+    "The broker's memory for groups is full, if its log says so: delete unused groups, or give it more memory. " +
+    'Otherwise commit fewer offsets at once.',
   OFFSET_METADATA_TOO_LARGE: "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
   INVALID_REPLICATION_FACTOR: 'Ask for no more replicas than the cluster has brokers.',
 }
@@ -57,6 +62,9 @@ const IF_LASTING: Readonly<Record<string, string>> = {
   COORDINATOR_NOT_AVAILABLE:
     "The coordinator's internal topic cannot be created, or lacks a leader or replicas in sync. Start the missing " +
     'brokers, or lower odradek.internal.topics.min.replicas.',
+  POLICY_VIOLATION:
+    'For a new topic, partition or transactional id, the broker may lack the memory: delete what is unused, or give it ' +
+    "more. Otherwise the request is too large, or the topic's cleanup.policy forbids it.",
   UNRELEASED_INSTANCE_ID:
     'Another consumer holds this group.instance.id. If it runs, give each consumer its own. If it was killed, start again ' +
     'when its session has ended, by default after 45 s.',

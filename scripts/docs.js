@@ -7,7 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { API_TABLE } from '../dist/protocol/api/index.js'
 import { Dispatcher } from '../dist/src/api/dispatch/dispatcher.js'
-import { BUDGETS, budgetsOf, limitOf, maxReplicasOf } from '../dist/src/base/budgets/table.js'
+import { NodeMemory } from '../dist/src/base/budgets/node-memory.js'
+import { BUDGETS, budgetsOf, maxReplicasOf } from '../dist/src/base/budgets/table.js'
 import { topicConfig } from '../dist/src/log/topic-config.js'
 import { acceptedKeys } from '../dist/src/node/config/accepted-keys.js'
 import { brokerConfig } from '../dist/src/node/config/config.js'
@@ -104,7 +105,10 @@ function memoryBudgets() {
   const number = (value) => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 })
   const rows = budgetsOf({ isTiered: true }).map((name) => {
     const { what, place, per, isTiered } = BUDGETS[name]
-    const limits = sizes.map((mib) => number(limitOf(name, homeOf(mib, isTiered)) / MIB))
+    const limits = sizes.map((mib) => {
+      const memory = new NodeMemory(homeOf(mib, isTiered))
+      return [...new Set([memory.shareOf(name), memory.limitOf(name)].map((bytes) => number(bytes / MIB)))].join('–')
+    })
     return [`\`${name}\``, what, PLACES[place], per, ...limits]
   })
   const counts = sizes.map((mib) => number(maxReplicasOf(homeOf(mib))))
@@ -112,9 +116,9 @@ function memoryBudgets() {
 
 ${GENERATED}
 
-The limits in MiB, for one node with 128 MiB to 4 GiB. [Memory](memory.md) explains how they follow from the memory, and
-[Limits](limits.md) what happens at each. \`replicas\` and \`schemas\` take only what they hold, and the other rows have the limits
-of a node that holds none. The three rows of tiered storage exist only with it, and then lower the others.
+The limits in MiB, for one node without replicas or schemas. A range goes from a budget's share to what it may
+[borrow](memory.md#how-it-is-divided) while the others are empty. [Limits](limits.md) says what happens at each. The three rows
+of tiered storage exist only with it, and then lower the others.
 
 ${table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows)}
 

@@ -60,6 +60,8 @@ export const BrokerHeartbeatRequest = message(
       .nullable()
       .default(null)
       .tag(10_001, 0),
+    // Odradek's own field: the replicas that the broker has memory for now.
+    maxReplicas: int32.default(-1).tag(10_002, 0),
   },
 )
 export type BrokerHeartbeatRequest = typeof BrokerHeartbeatRequest.T

@@ -17,6 +17,8 @@ export const BrokerRegistrationChangeRecord = message(
     inControlledShutdown: int8.tag(1, 1),
     logDirs: array(uuid).tag(2, 2),
     cordonedLogDirs: array(uuid).nullable().default(null).tag(3, 3),
+    // Odradek's own field, which Apache Kafka skips. -1 changes nothing.
+    maxReplicas: int32.default(-1).tag(10_000, 0),
   },
 )
 export type BrokerRegistrationChangeRecord = typeof BrokerRegistrationChangeRecord.T

@@ -18,7 +18,7 @@ export const SESSION_LIMITS = {
   unknownOfBroker: 50_000,
 } as const
 
-const OR_FEWER = 'or fewer if its heap is below 2 GiB'
+const OR_FEWER = 'or fewer if its memory is below 4 GiB or its heap below 2 GiB'
 
 export const TOO_MANY_PARTITIONS =
   `A share session may have ${SESSION_LIMITS.partitionsOfSession} partitions, ` +

@@ -52,7 +52,12 @@ export function brokerHeartbeat(
   // unfencing the broker could make a replica in the failed directory the leader.
   const rest = failures.length === 0 ? image : replayed(image, failures)
   return {
-    records: [...failures, ...transition(rest, broker, next, context.config), ...cordonChange(image, broker, request)],
+    records: [
+      ...failures,
+      ...transition(rest, broker, next, context.config),
+      ...cordonChange(image, broker, request),
+      ...roomChange(broker, request),
+    ],
     response: {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
@@ -155,9 +160,18 @@ function cordonChange(
   return [registrationChange(broker, 3, { cordonedLogDirs })]
 }
 
+const roomChange = (broker: BrokerImage, { maxReplicas }: BrokerHeartbeatRequest): MetadataRecord[] =>
+  maxReplicas < 0 || maxReplicas === broker.maxReplicas ? [] : [registrationChange(broker, 0, { maxReplicas })]
+
 const registrationChange = (
   { id, epoch }: BrokerImage,
   version: number,
-  change: { fenced?: number; inControlledShutdown?: number; logDirs?: string[]; cordonedLogDirs?: string[] },
+  change: {
+    fenced?: number
+    inControlledShutdown?: number
+    logDirs?: string[]
+    cordonedLogDirs?: string[]
+    maxReplicas?: number
+  },
 ): MetadataRecord =>
   record('BrokerRegistrationChangeRecord', version, { brokerId: id, brokerEpoch: BigInt(epoch), ...change })

@@ -72,7 +72,7 @@ export class ReplicaRoom {
     return new Refusal(
       ErrorCode.POLICY_VIOLATION,
       `broker ${id} has memory for ${max} replicas; it holds ${held}, and would get ${count} more. Use fewer ` +
-        `partitions, delete topics, add a broker, or give this one more memory (its container's limit, and ` +
+        `partitions, delete topics or unused groups, add a broker, or give this one more memory (its container's limit, and ` +
         `${MEMORY_KEY} or --max-old-space-size if they are set).`,
     )
   }

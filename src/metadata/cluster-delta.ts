@@ -54,6 +54,7 @@ export class ClusterDelta {
       inControlledShutdown: inControlledShutdown === FLAG.ON || old.inControlledShutdown,
       logDirs: logDirs.length === 0 ? old.logDirs : logDirs,
       cordonedLogDirs: cordonedLogDirs ?? old.cordonedLogDirs,
+      ...(record.maxReplicas >= 0 && { maxReplicas: record.maxReplicas }),
     })
   }
 

@@ -85,7 +85,7 @@ export const netConfig = configTable({
   }),
   'queued.max.request.bytes': long({
     default: -1,
-    doc: 'Memory for the requests of all clients; at the limit, large requests wait. Unset: 128 MiB, or a sixteenth of the memory if that is less. Not positive: no limit.',
+    doc: 'Memory for the requests of all clients; at the limit, large requests wait. Unset: at most 128 MiB and a sixteenth of the memory, and less while other budgets need it. Not positive: no limit.',
   }),
   'odradek.client.turns.enable': boolean({
     default: true,

@@ -1,6 +1,8 @@
 import { MEMORY_KEY, NodeMemory } from '../base/budgets/node-memory.ts'
+import { BUDGETS, copiesOf } from '../base/budgets/table.ts'
 import { chosenOldSpaceBytes, defaultOldSpaceBytes, heapLimitBytes } from '../base/system/heap.ts'
-import { memoryBytes } from '../base/system/memory.ts'
+import { HELD_IN_PROCESS, heldInProcess, memoryBytes } from '../base/system/memory.ts'
+import type { Clock } from '../base/time.ts'
 import { SHARE_FOR_NODES } from '../net/server.ts'
 import type { NodeSetup } from './config/options.ts'
 
@@ -10,10 +12,11 @@ const QUEUED_LIMIT = 'queued.max.request.bytes'
 type Setup = Pick<NodeSetup, 'config' | 'nodesInProcess' | 'brokersInProcess' | 'maxTailBytes'>
 
 /** Returns the budgets of a node. */
-export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0): NodeMemory {
+export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0, clock?: Clock): NodeMemory {
   const { values, given } = setup.config
   const requests = values[QUEUED_LIMIT] > 0 ? values[QUEUED_LIMIT] * (1 + SHARE_FOR_NODES) : Number.POSITIVE_INFINITY
-  return new NodeMemory({
+  const memory = new NodeMemory({
+    clock,
     bytes: memoryBytes(values[MEMORY_KEY]),
     v8Bytes: heapLimitBytes,
     expectedV8Bytes: chosenOldSpaceBytes() ?? defaultOldSpaceBytes(),
@@ -28,6 +31,10 @@ export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0): Node
       ...(setup.maxTailBytes !== undefined && { tails: setup.maxTailBytes }),
     },
   })
+  memory.meter('schemas', schemasBytes)
+  for (const name of HELD_IN_PROCESS)
+    memory.meter(name, () => heldInProcess(name) / copiesOf(BUDGETS[name], memory.household))
+  return memory
 }
 
 /** Little memory lowers the default limit of schemas, but not a limit that the user has set. */

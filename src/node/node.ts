@@ -121,8 +121,7 @@ export class Node {
     const { values } = setup.config
     this.nodeId = values['node.id']
     const schemasBytes = () => this.#registry?.heldBytes() ?? 0
-    this.memory = memoryOfNode(setup, schemasBytes)
-    this.memory.meter('schemas', schemasBytes)
+    this.memory = memoryOfNode(setup, schemasBytes, system.clock)
     this.#live = new LiveConfig(setup.hooks ? withTestDefaults(setup.config) : setup.config, logger)
     this.#roles = { broker: isBroker(values), controller: isController(values) }
   }
@@ -465,7 +464,7 @@ export class Node {
       listener: this.#listeners!.interBroker,
       connector: this.#connectors!.toBrokers,
       components: () => this.#components,
-      maxBytes: maxSchemasBytesOf(this.#setup, this.memory),
+      maxBytes: () => maxSchemasBytesOf(this.#setup, this.memory),
       serves: () => this.#servesClients,
     })
   }

@@ -23,6 +23,8 @@ export interface RegistryOptions {
   readonly thread: JobThread
   /** Rejects HTTP requests that the node is not ready to serve. */
   readonly guard: Guard
+  /** Takes the place of odradek.schema.registry.max.bytes. */
+  readonly limitBytes?: () => number
 }
 
 /** The schema registry of one node. */
@@ -36,10 +38,10 @@ export class Registry {
   readonly #store: Store
   readonly #jobs: JobRunner
 
-  constructor({ system, config, logger, topic, thread, guard }: RegistryOptions) {
+  constructor({ system, config, logger, topic, thread, guard, limitBytes }: RegistryOptions) {
     const slicer = new TimeSlicer(system)
     const defaultLevel = config['odradek.schema.registry.compatibility']
-    const maxBytes = config['odradek.schema.registry.max.bytes']
+    const maxBytes = limitBytes ?? (() => config['odradek.schema.registry.max.bytes'])
     const store = new Store(system, { topic, slicer, logger, defaultLevel, maxBytes })
     this.#jobs = new JobRunner(slicer, thread)
     this.#store = store

@@ -117,7 +117,7 @@ export const memoryOfSetting = (subject: string | null, setting: Settings | Mode
 /** The settings of the node that affect how the registry handles a request. */
 export interface StateOptions {
   readonly defaultLevel: CompatibilityLevel
-  readonly maxBytes: number
+  maxBytes(): number
 }
 
 /**
@@ -162,12 +162,13 @@ export class RegistryState {
    * @throws RegistryError if the state would grow beyond its limit
    */
   checkRoom(addedBytes: number): void {
-    const { maxBytes } = this.#options
+    const maxBytes = this.#options.maxBytes()
     if (addedBytes <= 0 || this.#heldBytes + addedBytes <= maxBytes) return
     throw new RegistryError(
       CODE.TOO_LARGE,
       `The schema registry is full: it holds ${this.#heldBytes} bytes, the change needs ${addedBytes} more, and ` +
-        `odradek.schema.registry.max.bytes is ${maxBytes}. Delete subjects permanently, or raise that limit.`,
+        `odradek.schema.registry.max.bytes is ${maxBytes}. Delete subjects permanently, or raise that limit. ` +
+        'Its default is lower on a node that is short of memory.',
     )
   }
 

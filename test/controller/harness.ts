@@ -176,6 +176,7 @@ export const heartbeatOf = (
   offlineLogDirs: [],
   logEnds: [],
   health: null,
+  maxReplicas: -1,
   cordonedLogDirs: null,
 })
 

@@ -75,6 +75,7 @@ t.test('preferred leaders are elected when the leader imbalance check interval h
         wantShutDown: false,
         logEnds: [],
         health: null,
+        maxReplicas: -1,
         offlineLogDirs: [],
         cordonedLogDirs: null,
       })

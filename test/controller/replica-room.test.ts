@@ -2,6 +2,7 @@ import t from 'tap'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { planRebalance } from '../../src/controller/balance/plan.ts'
 import { viewOf } from '../../src/controller/balance/view.ts'
+import { brokerHeartbeat } from '../../src/controller/broker-heartbeat.ts'
 import { createPartitions } from '../../src/controller/create-partitions.ts'
 import { createTopics } from '../../src/controller/create-topics.ts'
 import { alterPartitionReassignments } from '../../src/controller/reassign-partitions.ts'
@@ -9,7 +10,16 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import { imageRecords } from '../../src/metadata/image-records.ts'
 import { record } from '../../src/metadata/record.ts'
 import { replicaCountsOf } from '../../src/metadata/replica-counts.ts'
-import { brokerRecords, clusterOf, contextOf, createRequest, decisionConfig, newTopic, replayed } from './harness.ts'
+import {
+  brokerRecords,
+  clusterOf,
+  contextOf,
+  createRequest,
+  decisionConfig,
+  heartbeatOf,
+  newTopic,
+  replayed,
+} from './harness.ts'
 
 const { NONE, POLICY_VIOLATION } = ErrorCode
 const clusterWith = (...limits: number[]) =>
@@ -102,4 +112,19 @@ t.test('a broker far above its limit still gets the internal topics', async (t) 
     NONE,
     POLICY_VIOLATION,
   ])
+})
+
+t.test('a heartbeat lowers and raises the limit, and writes no record while it stays the same', async (t) => {
+  const image = clusterWith(10)
+  const recordsFor = (maxReplicas: number) => {
+    const request = { ...heartbeatOf(1, BigInt(image.cluster.brokers.get(1)!.epoch), 0), maxReplicas }
+    return brokerHeartbeat(image, request, {
+      config: decisionConfig,
+      registrationOffset: 0,
+      shutdownSeenByAll: false,
+    }).records
+  }
+  t.same([recordsFor(10), recordsFor(-1)], [[], []])
+  t.same(create(replayed(image, recordsFor(5)), { a: 6 }).codes, [POLICY_VIOLATION])
+  t.same(create(replayed(image, recordsFor(20)), { a: 20 }).codes, [NONE])
 })

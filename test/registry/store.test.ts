@@ -61,7 +61,7 @@ function nodeOf(topic: MemoryTopic) {
   const warnings: string[] = []
   const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) }
   const slicer = new TimeSlicer(system)
-  const store = new Store(system, { topic, slicer, logger, defaultLevel: 'NONE', maxBytes: 1e9 })
+  const store = new Store(system, { topic, slicer, logger, defaultLevel: 'NONE', maxBytes: () => 1e9 })
   return {
     store,
     slicer,

@@ -1,13 +1,16 @@
 import { MIB } from '../byte-size.ts'
 import type { Logger } from '../logger.ts'
+import type { Clock } from '../time.ts'
+import { Borrowing } from './borrowing.ts'
 import {
   BUDGETS,
   type Budget,
   type Household,
-  limitOf,
   maxReplicasOf,
   neededBytes,
   neededHeapBytes,
+  REPLICA_BYTES,
+  shareOf,
   splitOf,
 } from './table.ts'
 
@@ -15,24 +18,38 @@ export const MEMORY_KEY = 'odradek.memory.max.bytes'
 /** A lower value of the key is a mistake of the unit. */
 export const LEAST_MEMORY_BYTES: number = 64 * MIB
 const HEAP_REMEDY = 'set --max-old-space-size in NODE_OPTIONS'
+/** What the budgets hold is counted at most this often. */
+const RECOUNT_MS = 50
+/** The state that a broker loads again at its start, and does not drop to make room for replicas. */
+const LASTING: readonly Budget[] = ['schemas', 'groups', 'transactionalIds', 'producerIds']
+/** That state lowers the limit of replicas in steps of this part of the memory, since each step is a metadata record. */
+const REPLICA_STEP = 1 / 64
 
 export interface NodeMemoryOptions
   extends Pick<Household, 'bytes' | 'v8Bytes'>,
     Partial<Omit<Household, 'bytes' | 'v8Bytes' | 'replicas'>> {
   /** Limits that the user has set, in place of those of the table. */
   readonly chosen?: Readonly<Partial<Record<Budget, number>>>
+  /** Without a clock, the budgets are counted only when the number of replicas changes. */
+  readonly clock?: Pick<Clock, 'monotonicMs'> | undefined
 }
 
-/** The budgets of one node. Their limits follow the number of its replicas, so ask for a limit at each use. */
+/** The budgets of one node. Their limits follow its replicas and what the budgets hold, so ask for a limit at each use. */
 export class NodeMemory {
   readonly #home: { -readonly [Key in keyof Household]: Household[Key] }
   readonly #chosen: NonNullable<NodeMemoryOptions['chosen']>
   readonly #meters = new Map<Budget, (() => number)[]>()
   #split: ReturnType<typeof splitOf>
+  readonly #clock: NodeMemoryOptions['clock']
+  #counted: Borrowing | undefined
+  #countedMs = 0
+  #lastingBytes = 0
+  /** Called when stored state has lowered `maxReplicas`. */
+  onFewerReplicas: (() => void) | undefined
   #warnedReplicas = 0
   #countReplicas = (): number => 0
 
-  constructor({ chosen = {}, ...home }: NodeMemoryOptions) {
+  constructor({ chosen = {}, clock, ...home }: NodeMemoryOptions) {
     this.#home = {
       nodes: 1,
       brokers: 1,
@@ -43,6 +60,7 @@ export class NodeMemory {
       ...home,
     }
     this.#chosen = chosen
+    this.#clock = clock
     this.#split = splitOf(this.#home)
   }
 
@@ -51,12 +69,14 @@ export class NodeMemory {
     if (replicas !== this.#home.replicas) {
       this.#home.replicas = replicas
       this.#split = splitOf(this.#home)
+      this.#counted = undefined
     }
     return this.#home
   }
 
   get maxReplicas(): number {
-    return maxReplicasOf(this.#home)
+    this.#maybeCount()
+    return maxReplicasOf(this.#home, this.#lastingBytes)
   }
 
   followReplicas(count: () => number): void {
@@ -64,8 +84,30 @@ export class NodeMemory {
   }
 
   limitOf(name: Budget): number {
+    if (name === 'replicas') return this.maxReplicas * REPLICA_BYTES
+    return this.#chosen[name] ?? this.#maybeCount().limitOf(name)
+  }
+
+  /** Returns the limit that a budget has without borrowing. */
+  shareOf(name: Budget): number {
+    return shareOf(name, this.household, this.#split)
+  }
+
+  #maybeCount(): Borrowing {
     const home = this.household
-    return this.#chosen[name] ?? limitOf(name, home, this.#split)
+    const nowMs = this.#clock?.monotonicMs() ?? 0
+    if (this.#counted !== undefined && nowMs - this.#countedMs < RECOUNT_MS) return this.#counted
+    this.#countedMs = nowMs
+    this.#counted = new Borrowing(home, this.#split, (name) => this.useOf(name))
+    this.#noteLasting(this.#counted.heldBy(LASTING))
+    return this.#counted
+  }
+
+  #noteLasting(bytes: number): void {
+    const growth = bytes - this.#lastingBytes
+    if (Math.abs(growth) < REPLICA_STEP * Math.min(this.#home.bytes, this.#home.expectedV8Bytes)) return
+    this.#lastingBytes = bytes
+    if (growth > 0) this.onFewerReplicas?.()
   }
 
   /** Returns the part of its full size that a budget has. It shrinks the limits that count things instead of bytes. */
@@ -73,7 +115,7 @@ export class NodeMemory {
     return this.limitOf(name) / ((BUDGETS[name] as { full: number }).full * MIB)
   }
 
-  /** Adds a holder of a budget, for the metrics. */
+  /** Adds a holder of a budget. */
   meter(name: Budget, heldBytes: () => number): void {
     this.#meters.set(name, [...(this.#meters.get(name) ?? []), heldBytes])
   }
@@ -84,7 +126,7 @@ export class NodeMemory {
 
   /** Call this before replicas are loaded. */
   warnOfShortage(replicas: number, logger: Logger): void {
-    if (replicas <= Math.max(this.maxReplicas + INTERNAL_REPLICAS, this.#warnedReplicas)) return
+    if (replicas <= Math.max(maxReplicasOf(this.#home) + INTERNAL_REPLICAS, this.#warnedReplicas)) return
     this.#warnedReplicas = replicas
     const [has, needs] = [Math.floor(this.#home.bytes / MIB), Math.ceil(neededBytes(this.#home, replicas) / MIB)]
     const lack =

@@ -11,27 +11,33 @@ const REPLICA_HEAP_BYTES = 13 * 1024
 /** A broker accepts this many replicas in any memory. */
 const FEW_REPLICAS = 500
 /** The budgets on the heap always divide at least this much. */
-const LEAST_HEAP_BYTES = 8 * MIB
+export const LEAST_HEAP_BYTES: number = 8 * MIB
 /** The part of the spare memory that goes to the budgets outside the heap, until they have their full size. */
 const OUTSIDE_SHARE = 2 / 5
+/** The memory for one byte of stored state, with the garbage that V8 allows beside it. */
+export const STORED_COST: number = 4 / 3
 
 interface Row {
   readonly what: string
   /** Whether each node has such a budget, or the nodes of a process have one together. */
   readonly per: 'node' | 'process'
+  /** Borrows nothing, because its holders could not give it back. */
+  readonly keepsToShare?: true
 }
 
 /** Grows from `least` to `full` MiB, in step with the other rows of its kind. */
-interface OutsideRow extends Row {
+export interface OutsideRow extends Row {
   readonly place: 'outside'
   readonly least: number
   readonly full: number
+  /** May borrow up to its full size in any memory. */
+  readonly borrowsToFull?: true
   /** Exists only with tiered storage. Each node needs its whole `least`. */
   readonly isTiered?: true
 }
 
 /** Has a share of the heap, up to `full` MiB. */
-interface HeapRow extends Row {
+export interface HeapRow extends Row {
   readonly place: 'heap'
   readonly share: number
   readonly full?: number
@@ -39,7 +45,7 @@ interface HeapRow extends Row {
   readonly yieldsToSchemas?: true
 }
 
-/** Has a rule of its own in `limitOf`. */
+/** Has a rule of its own in `shareOf`. */
 interface OtherRow extends Row {
   readonly place: 'both' | 'page cache'
 }
@@ -68,14 +74,19 @@ const ROWS = {
   requests: outside(2.5, 160, 'Received requests, of which a fifth is for those of other nodes'),
   controllerRequests: outside(1, 160, "The same on a controller's listener"),
   waitingFetches: outside(0.25, 16, 'Waiting fetches of more than 64 KiB each'),
-  unfinishedResponses: outside(1, 256, 'Responses to divisible requests, while they are built'),
+  unfinishedResponses: outside(1, 256, 'Responses to divisible requests, while they are built', {
+    borrowsToFull: true,
+  }),
   unsentResponses: outside(2, 128, 'Responses that clients have not received yet'),
   tails: outside(1, 64, 'The newest batches of the logs'),
   readAhead: outside(0, 32, 'Records that are read ahead for consumers'),
   indexes: outside(1, 128, 'Indexes of closed segments', { per: 'process' }),
   compactionKeys: outside(2, 128, 'The keys of a compaction'),
-  freeBuffers: outside(4, 16, 'Buffers that wait to be used again'),
-  garbage: outside(4, 160, "The young generation, TLS's copies and garbage; not enforced", { per: 'process' }),
+  freeBuffers: outside(4, 16, 'Buffers that wait to be used again', { borrowsToFull: true }),
+  garbage: outside(4, 160, "The young generation, TLS's copies and garbage; not enforced", {
+    per: 'process',
+    keepsToShare: true,
+  }),
   tieredRecords: outside(12, 48, 'Records from tiered storage', { isTiered: true }),
   tieredIndexes: outside(1, 16, 'Indexes from tiered storage', { isTiered: true }),
   uploads: outside(16, 32, 'Parts of uploads to S3; at least two', { isTiered: true }),
@@ -85,8 +96,12 @@ const ROWS = {
   producerIds: heap(1 / 4, 'Producer ids, once for each partition that they write to', { yieldsToSchemas: true }),
   sessions: heap(1 / 8, 'Fetch sessions, share sessions and share partitions', { full: 256, yieldsToSchemas: true }),
   httpBodies: heap(1 / 16, 'Bodies of HTTP requests', { full: 128, per: 'process' }),
-  caches: heap(1 / 16, 'Metrics of clients, regular expressions and parsed schemas', { full: 128, per: 'process' }),
-  diagnostics: heap(1 / 16, 'The journal, and the history for findings', { full: 32 }),
+  caches: heap(1 / 16, 'Metrics of clients, regular expressions and parsed schemas', {
+    full: 128,
+    per: 'process',
+    keepsToShare: true,
+  }),
+  diagnostics: heap(1 / 16, 'The journal, and the history for findings', { full: 32, keepsToShare: true }),
   unwrittenPages: { place: 'page cache', per: 'node', what: 'Records that may wait before write-back begins' },
 } as const satisfies Record<string, BudgetRow>
 
@@ -115,8 +130,8 @@ type Layout = Pick<Household, 'nodes' | 'brokers' | 'isTiered'>
 export const budgetsOf = ({ isTiered }: Layout): Budget[] =>
   (Object.keys(ROWS) as Budget[]).filter((name) => isTiered || !('isTiered' in ROWS[name]))
 
-const copiesOf = ({ per }: Row, { nodes }: Layout): number => (per === 'node' ? nodes : 1)
-const leastOf = (row: OutsideRow, layout: Layout): number =>
+export const copiesOf = ({ per }: Row, { nodes }: Layout): number => (per === 'node' ? nodes : 1)
+export const leastOf = (row: OutsideRow, layout: Layout): number =>
   (row.least * MIB) / (row.isTiered ? 1 : copiesOf(row, layout))
 
 /** Returns the least and the full size of all budgets outside the heap. */
@@ -138,43 +153,56 @@ export const neededBytes = (layout: Layout, replicas: number): number =>
 export const neededHeapBytes = ({ brokers }: Layout, replicas: number): number =>
   (8 / 7) * brokers * replicas * REPLICA_HEAP_BYTES
 
-/** Replicas may take all that the other budgets do not need for their least sizes, and seven eighths of V8's heap. */
-export function maxReplicasOf(home: Household): number {
-  const inMemory = (home.bytes - neededBytes(home, 0)) / home.brokers / REPLICA_BYTES
-  const inHeap = home.expectedV8Bytes / neededHeapBytes(home, 1)
+/**
+ * Replicas may take all that the other budgets do not need for their least sizes, and seven eighths of V8's heap.
+ * @param storedBytes the state in the process that cannot make room for them
+ */
+export function maxReplicasOf(home: Household, storedBytes = 0): number {
+  const takenBytes = Math.max(0, storedBytes - LEAST_HEAP_BYTES)
+  const inMemory = (home.bytes - neededBytes(home, 0) - STORED_COST * takenBytes) / home.brokers / REPLICA_BYTES
+  const inHeap = (home.expectedV8Bytes - takenBytes) / neededHeapBytes(home, 1)
   return Math.max(FEW_REPLICAS, Math.floor(Math.min(inMemory, inHeap)))
 }
 
 /** How the memory is split that the program and the replicas leave. */
 export interface Split {
-  /** From 0, where the budgets outside the heap have their least size, to 1. */
+  /** What is left when each budget has its least size. */
+  readonly spareBytes: number
+  /** The part of that for the budgets outside the heap. */
+  readonly outsideBytes: number
+  /** From 0, where those have their least size, to 1. */
   readonly growth: number
   readonly heapBytes: number
 }
 
 export function splitOf(home: Household): Split {
   const { least, full } = outsideRange(home)
-  const spare = Math.max(0, home.bytes - neededBytes(home, home.replicas))
-  const outsideBytes = Math.min(full - least, OUTSIDE_SHARE * spare)
-  return { growth: outsideBytes / (full - least), heapBytes: LEAST_HEAP_BYTES + spare - outsideBytes }
+  const spareBytes = Math.max(0, home.bytes - neededBytes(home, home.replicas))
+  const outsideBytes = Math.min(full - least, OUTSIDE_SHARE * spareBytes)
+  const heapBytes = LEAST_HEAP_BYTES + spareBytes - outsideBytes
+  return { spareBytes, outsideBytes, growth: outsideBytes / (full - least), heapBytes }
 }
 
-/** Returns the limit of a budget in bytes. */
-export function limitOf(name: Budget, home: Household, split: Split = splitOf(home)): number {
+/** The shares leave a sixteenth of V8's heap, which the first replicas take. */
+export const heapBesideReplicas = (home: Household): number =>
+  Math.max((16 / 15) * (home.v8Bytes() - home.brokers * home.replicas * REPLICA_HEAP_BYTES), LEAST_HEAP_BYTES)
+
+export function partOfHeap(row: HeapRow, home: Household, heapBytes: number): number {
+  const all = heapBytes / copiesOf(row, home)
+  // Stored schemas are loaded even above their limit, and must not leave the other budgets with nothing.
+  const left = row.yieldsToSchemas ? Math.max(all - home.schemasBytes(), all / 2) : all
+  return Math.floor(Math.min(row.share * left, (row.full ?? Number.POSITIVE_INFINITY) * MIB))
+}
+
+/** Returns the bytes that a budget has if all are in use. The sum of the shares fits into the memory. */
+export function shareOf(name: Budget, home: Household, split: Split = splitOf(home)): number {
   const row = BUDGETS[name]
   if (row.place === 'outside') {
     const least = leastOf(row, home)
     return Math.round(least + split.growth * (row.full * MIB - least))
   }
-  if (row.place === 'heap') {
-    // The shares leave a sixteenth of the heap, which the first replicas take.
-    const besideReplicas = (16 / 15) * (home.v8Bytes() - home.brokers * home.replicas * REPLICA_HEAP_BYTES)
-    const all =
-      Math.min(split.heapBytes, home.v8Bytes(), Math.max(besideReplicas, LEAST_HEAP_BYTES)) / copiesOf(row, home)
-    // Stored schemas are loaded even above their limit, and must not leave the other budgets with nothing.
-    const left = row.yieldsToSchemas ? Math.max(all - home.schemasBytes(), all / 2) : all
-    return Math.floor(Math.min(row.share * left, (row.full ?? Number.POSITIVE_INFINITY) * MIB))
-  }
+  if (row.place === 'heap')
+    return partOfHeap(row, home, Math.min(split.heapBytes, home.v8Bytes(), heapBesideReplicas(home)))
   if (name === 'replicas') return maxReplicasOf(home) * REPLICA_BYTES
   // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
   return name === 'program' ? PROGRAM_BYTES : Math.floor(home.bytes / 20 / home.nodes)

@@ -2,20 +2,24 @@ import { totalmem } from 'node:os'
 import { SizedCache } from '../bounded.ts'
 import { NodeMemory } from '../budgets/node-memory.ts'
 import type { Budget } from '../budgets/table.ts'
-import { cgroupLimitBytes } from './cgroup.ts'
+import { cgroupLimitBytes, memoryCgroup, type ReadText, readOrNothing } from './cgroup.ts'
 import { heapLimitBytes } from './heap.ts'
 
 let givenBytes: number | undefined
 
 /** Returns the memory of this process: the lowest of its cgroups' limits, the machine's memory and the user's choice. */
 export function memoryBytes(chosenBytes: number | null = null): number {
-  // Without a container, Node returns 0, undefined or a huge number, depending on its version.
   givenBytes ??= Math.min(
-    process.constrainedMemory?.() || Infinity,
+    containerBytes(process.platform === 'linux' ? readOrNothing : () => ''),
     totalmem() || Infinity,
-    process.platform === 'linux' ? cgroupLimitBytes() : Infinity,
   )
   return Math.min(givenBytes, chosenBytes ?? Infinity)
+}
+
+/** Node's figure is only the fallback, because it takes a reservation (memory.soft_limit_in_bytes) for a limit. */
+export function containerBytes(read: ReadText): number {
+  // Without a container, Node returns 0, undefined or a huge number, depending on its version.
+  return memoryCgroup(read) ? cgroupLimitBytes(read) : process.constrainedMemory?.() || Infinity
 }
 
 let ofProcess: NodeMemory | undefined
@@ -34,14 +38,16 @@ export function setProcessMemory(memory: NodeMemory): void {
 /** Shrinks the limit of a cache if the budget of all caches is below its full size. */
 export const fitCache = (limit: number): number => Math.floor(limit * processMemory().scaleOf('caches'))
 
+export const HELD_IN_PROCESS = ['indexes', 'uploads', 'httpBodies', 'caches'] as const
+
 interface Holder {
   readonly heldBytes: number
 }
 
 const holders = new Set<{ readonly name: Budget; readonly holder: WeakRef<Holder> }>()
 
-/** Adds a holder of a budget that knows no node, for the metrics. It counts as long as it lives. */
-export function meterInProcess(name: Budget, holder: Holder): void {
+/** Adds a holder of a budget that knows no node. It counts as long as it lives. */
+export function meterInProcess(name: (typeof HELD_IN_PROCESS)[number], holder: Holder): void {
   for (const entry of holders) if (entry.holder.deref() === undefined) holders.delete(entry)
   holders.add({ name, holder: new WeakRef(holder) })
 }

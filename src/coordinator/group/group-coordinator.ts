@@ -58,6 +58,7 @@ export interface GroupCoordinatorOptions {
   readonly maxBatchBytes?: number
   /** Returns the memory limit of all groups of this broker. */
   readonly limitBytes: () => number
+  readonly shareBytes?: () => number
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
   readonly onExpelled?: ((expulsion: Expulsion) => void) | undefined
@@ -111,6 +112,7 @@ export class GroupCoordinator {
     this.budget = new MemoryBudget({
       budget: 'groups',
       limitBytes: options.limitBytes,
+      shareBytes: options.shareBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

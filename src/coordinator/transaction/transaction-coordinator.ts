@@ -44,6 +44,7 @@ export interface TransactionCoordinatorOptions extends OverdueOptions {
   readonly transactionVersion: () => number
   /** Returns the memory limit of all transactional ids of this broker. */
   readonly limitBytes: () => number
+  readonly shareBytes?: () => number
   readonly onTimedOut?: (transactionalId: string) => void
 }
 
@@ -75,6 +76,7 @@ export class TransactionCoordinator implements TransactionRequests {
     const budget = new MemoryBudget({
       budget: 'transactional ids',
       limitBytes: options.limitBytes,
+      shareBytes: options.shareBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

@@ -65,7 +65,7 @@ export interface LifecycleOptions {
   readonly rack: string | null
   /** Ids of all log directories (KIP-858). */
   readonly logDirs: readonly string[]
-  readonly maxReplicas?: number
+  maxReplicas?(): number
   /** The broker epoch from this broker's previous run, or -1 if that run did not end in a clean shutdown (KIP-966). */
   previousBrokerEpoch(): bigint
   /** Returns the offset of the last metadata record that the broker has applied. */
@@ -256,7 +256,7 @@ export class BrokerLifecycle {
       incarnationId: this.#incarnationId,
       listeners: registeredListeners(listeners),
       features: registeredFeatures(features),
-      maxReplicas: this.#options.maxReplicas ?? -1,
+      maxReplicas: this.#options.maxReplicas?.() ?? -1,
       rack,
       isMigratingZkBroker: false,
       logDirs: [...logDirs],
@@ -287,6 +287,7 @@ export class BrokerLifecycle {
           wantShutDown,
           logEnds: this.#isReady && !wantShutDown ? this.#options.logEnds() : [],
           health: wantShutDown ? null : this.#options.health(),
+          maxReplicas: this.#options.maxReplicas?.() ?? -1,
           offlineLogDirs: [...this.#options.offlineLogDirs()],
           // Send null until the broker is ready. cordoned.log.dirs (KIP-1066) may have been changed while the broker
           // was down, and the broker does not know the current value until it has caught up on the metadata.

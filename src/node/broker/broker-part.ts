@@ -205,6 +205,7 @@ export class BrokerPart {
 
   #meterBudgets(): void {
     const { memory } = this.#resources
+    memory.onFewerReplicas = () => this.#resources.system.timers.soon(() => this.lifecycle.reportNow())
     memory.meter('groups', () => this.groups.budget.heldBytes)
     memory.meter('transactionalIds', () => this.transactions.budget.heldBytes)
     memory.meter(
@@ -564,6 +565,7 @@ export class BrokerPart {
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),
       limitBytes: () => this.#resources.memory.limitOf('groups'),
+      shareBytes: () => this.#resources.memory.shareOf('groups'),
       shares: this.shares.ports,
       clock,
       timers,
@@ -581,6 +583,7 @@ export class BrokerPart {
       config: live.values,
       log: coordinatorLog(this.replicas, TRANSACTION_STATE_TOPIC),
       limitBytes: () => this.#resources.memory.limitOf('transactionalIds'),
+      shareBytes: () => this.#resources.memory.shareOf('transactionalIds'),
       producerIds: this.producerIds,
       breakpoints: live.values['odradek.breakpoints'],
       isConnected: (transactionalId) => this.clients.transactionalIds.has(transactionalId),
@@ -606,7 +609,7 @@ export class BrokerPart {
       features: setup.features ?? SUPPORTED_FEATURES,
       rack: live.values['broker.rack'],
       logDirs: logs.dirs.flatMap(({ id }) => id ?? []),
-      maxReplicas: this.#resources.memory.maxReplicas,
+      maxReplicas: () => this.#resources.memory.maxReplicas,
       previousBrokerEpoch: () => logs.lastBrokerEpoch ?? -1n,
       metadataOffset: () => this.#metadataOffset,
       logEnds: () => logEndsOf(this.replicas.partitions()),

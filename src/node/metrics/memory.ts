@@ -2,13 +2,12 @@ import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { BUDGETS, type Budget, budgetsOf, PROGRAM_BYTES, REPLICA_BYTES } from '../../base/budgets/table.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { readOrNothing } from '../../base/system/cgroup.ts'
-import { heldInProcess } from '../../base/system/memory.ts'
 
 export function memoryMetrics(memory: NodeMemory): Metric[] {
   const { household } = memory
   const names = budgetsOf(household)
   const copiesOf = (name: Budget) => (BUDGETS[name].per === 'node' ? household.nodes : 1)
-  const used = new Map(names.map((name) => [name, memory.useOf(name) + heldInProcess(name) / copiesOf(name)]))
+  const used = new Map(names.map((name) => [name, memory.useOf(name)]))
   const ownBytes = anonymousBytes()
   used.set('program', Math.min(PROGRAM_BYTES, ownBytes))
   used.set('replicas', household.replicas * REPLICA_BYTES)

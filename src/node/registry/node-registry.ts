@@ -18,7 +18,7 @@ export interface NodeRegistryOptions extends SchemasTopicOptions {
   readonly system: System
   readonly logger: Logger
   readonly tls: NodeTls | undefined
-  readonly maxBytes: number
+  maxBytes(): number
   serves(): boolean
 }
 
@@ -70,8 +70,15 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   const guard = () => {
     if (!serves()) throw new HttpError(503, 'the node is starting or stopping')
   }
-  const config = { ...live.values, 'odradek.schema.registry.max.bytes': options.maxBytes }
-  const registry = new Registry({ system, config, logger, topic, thread: schemaThread, guard })
+  const registry = new Registry({
+    system,
+    config: live.values,
+    logger,
+    topic,
+    thread: schemaThread,
+    guard,
+    limitBytes: options.maxBytes,
+  })
   const validated = live.values['odradek.schema.registry.validated.topics']
   const key = 'odradek.schema.registry.listener'
   const at = parseHttpAddress(live.values[key]!)!

@@ -158,6 +158,8 @@ class ReadPass {
   #remaining: number
   /** Cut-off batches use up room although they are not sent. Later partitions would read the disk for it in vain. */
   #leftOutBytes = 0
+  /** Whether a batch was read from the disk that the memory had no room for. The next ones would fare no better. */
+  #isFull = false
   /** What tiered storage loads for a later Fetch. One Fetch begins no more downloads than it has room for. */
   #downloadingBytes = 0
   /**
@@ -341,7 +343,8 @@ class ReadPass {
     this.#allowance ??= this.#askForMemory()
     const isRemote = asked.fetchOffset < partition.log.localLogStartOffset
     const leftBytes = this.#remaining - this.#leftOutBytes - (isRemote ? this.#downloadingBytes : 0)
-    const maxBytes = Math.max(0, Math.min(asked.partitionMaxBytes, leftBytes, this.#room(isRemote)))
+    const wantedBytes = Math.min(asked.partitionMaxBytes, leftBytes)
+    const maxBytes = Math.max(0, Math.min(wantedBytes, this.#room(isRemote)))
     const minOneBatch = this.#minOneBatch
     if (maxBytes === 0 && !minOneBatch) return result
     const failed = (error: unknown): FetchPartitionResult => {
@@ -392,6 +395,7 @@ class ReadPass {
         }
         if (isRemote) this.#downloadingBytes += slice.leftOutBytes ?? 0
         else this.#leftOutBytes += slice.leftOutBytes ?? 0
+        this.#isFull ||= slice.firstBatchIncomplete && maxBytes < wantedBytes && this.#outcome.bytes > 0
         // Remember the size of this read, so that a fetch waiting for min_bytes need not read the disk again. Skip this
         // if max_bytes or low memory cut the read short, since more bytes may be available.
         if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {
@@ -479,7 +483,7 @@ class ReadPass {
   #room(isRemote: boolean): number {
     const heldBytes = this.#outcome.bytes + this.#leftOutBytes
     const takesWholeBatches = this.#request.apiVersion >= SINCE.wholeBatch
-    if (this.#allowance === 'nothing') return 0
+    if (this.#allowance === 'nothing' || (this.#isFull && takesWholeBatches)) return 0
     if (this.#allowance === 'ration') return takesWholeBatches && !isRemote ? RATION_BYTES - heldBytes : 0
     const room = this.#manager.fetchMemory.room(isFollower(this.#request), heldBytes)
     return takesWholeBatches ? room : Math.max(room, MIN_OLD_FETCH_BYTES)

@@ -4,10 +4,10 @@ import {
   type Budget,
   budgetsOf,
   type Household,
-  limitOf,
   maxReplicasOf,
   neededBytes,
   REPLICA_BYTES,
+  shareOf,
 } from '../../../src/base/budgets/table.ts'
 
 const MIB = 1024 * 1024
@@ -23,7 +23,7 @@ function sumOf(home: Household): number {
   const bytesOf = (name: Budget): number => {
     const { per, place } = BUDGETS[name]
     if (name === 'replicas') return home.brokers * home.replicas * REPLICA_BYTES
-    const bytes = name === 'schemas' ? home.schemasBytes() : limitOf(name, home)
+    const bytes = name === 'schemas' ? home.schemasBytes() : shareOf(name, home)
     return place === 'page cache' ? 0 : bytes * (per === 'node' ? home.nodes : 1)
   }
   return budgetsOf(home).reduce((sum, name) => sum + bytesOf(name), 0)
@@ -39,7 +39,7 @@ t.test('all budgets together fit into 128 MiB to 8 GiB, with any number of repli
         const replicas = Math.floor(part * maxReplicasOf(householdOf(mib, layout)))
         // A heap that the user has made too large changes nothing.
         const home = householdOf(mib, { ...layout, replicas, v8Bytes: () => 2 ** 40 })
-        const withSchemas = { ...home, schemasBytes: () => limitOf('schemas', home) }
+        const withSchemas = { ...home, schemasBytes: () => shareOf('schemas', home) }
         // Each limit is rounded to a byte.
         if (Math.max(sumOf(home), sumOf(withSchemas)) > home.bytes + 100) tooLarge.push(JSON.stringify(home))
       }
@@ -71,11 +71,11 @@ t.test('from 4 GiB on, every budget has its full size, also beside 9,000 replica
     diagnostics: 32,
   }
   const home = householdOf(4096, { isTiered: true, replicas: 9000 })
-  t.same(Object.fromEntries(Object.keys(fullMib).map((name) => [name, limitOf(name as Budget, home) / MIB])), fullMib)
+  t.same(Object.fromEntries(Object.keys(fullMib).map((name) => [name, shareOf(name as Budget, home) / MIB])), fullMib)
 })
 
 t.test('the budgets on the heap follow the smaller of the memory and the heap, and what schemas leave', async (t) => {
-  const groupsMib = (mib: number, change?: Partial<Household>) => limitOf('groups', householdOf(mib, change)) / MIB
+  const groupsMib = (mib: number, change?: Partial<Household>) => shareOf('groups', householdOf(mib, change)) / MIB
   t.ok(groupsMib(128) < 128 / 8, 'V8 would allow 256 MiB')
   const v8Bytes = () => 128 * MIB
   t.same(

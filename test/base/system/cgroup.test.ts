@@ -1,5 +1,6 @@
 import t from 'tap'
-import { cgroupLimitBytes } from '../../../src/base/system/cgroup.ts'
+import { cgroupLimitBytes, type ReadText } from '../../../src/base/system/cgroup.ts'
+import { containerBytes } from '../../../src/base/system/memory.ts'
 
 // The files follow the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst, and proc(5).
 const PROC = '23 28 0:21 / /proc rw,nosuid shared:12 - proc proc rw\n'
@@ -10,11 +11,13 @@ const v1 = (root = '/') =>
   `36 24 0:31 ${root} /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n`
 const V1_UNLIMITED = '9223372036854771712\n'
 
-function limitWith(memberships: string, mounts: string, files: Record<string, string>): number {
+function readerOf(memberships: string, mounts: string, files: Record<string, string>): ReadText {
   const all = new Map(Object.entries(files).map(([name, text]) => [`/sys/fs/cgroup/${name}`, text]))
   all.set('/proc/self/cgroup', memberships).set('/proc/self/mountinfo', mounts)
-  return cgroupLimitBytes((path) => all.get(path) ?? '')
+  return (path) => all.get(path) ?? ''
 }
+
+const limitWith = (...machine: Parameters<typeof readerOf>): number => cgroupLimitBytes(readerOf(...machine))
 
 t.test('in cgroup v2 the lowest limit of the process and its ancestors counts', async (t) => {
   const inService = (files: Record<string, string>) => limitWith('0::/a.slice/b.slice/c.service\n', v2(), files)
@@ -50,4 +53,17 @@ t.test('in cgroup v1 also the limits of hidden ancestors count', async (t) => {
 t.test('without cgroups there is no limit', async (t) => {
   t.equal(limitWith('', '', {}), Infinity)
   t.equal(limitWith('0::/a\n', PROC, { 'a/memory.max': '100\n' }), Infinity)
+})
+
+t.test('a reservation is no limit, although Node reports it as one', async (t) => {
+  const { constrainedMemory } = process
+  t.teardown(() => void Object.assign(process, { constrainedMemory }))
+  process.constrainedMemory = () => 64
+  const files = { 'memory/memory.limit_in_bytes': '2048\n', 'memory/memory.soft_limit_in_bytes': '64\n' }
+  t.equal(containerBytes(readerOf('4:memory:/\n', v1(), files)), 2048)
+  t.equal(
+    containerBytes(() => ''),
+    64,
+    "Node's figure counts where no cgroup is found",
+  )
 })

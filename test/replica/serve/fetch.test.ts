@@ -647,6 +647,16 @@ t.test('no partition is read for the room that a cut-off batch has left', async 
   t.same([results.map(({ records }) => size(records)), reads()], [[1000, 0, 0], []])
 })
 
+t.test('after a batch that the memory has no room for, no further partition is read', async (t) => {
+  const w = await world({ partitions: 3 })
+  for (const partition of [0, 1, 2]) await w.produce(batchOf(200_000), { partition })
+  forgetTails(w)
+  w.replicas.fetchMemory.take(w.replicas.fetchMemory.free, true)
+  const reads = t.capture(w.logs.get('t', 2)!, 'readToSend')
+  const results = await w.fetch([{ partition: 0 }, { partition: 1 }, { partition: 2 }], { minBytes: 1 })
+  t.same([results.map(({ records }) => size(records)), reads()], [[200_000, 0, 0], []])
+})
+
 t.test('an old batch that does not fit takes no room from later partitions', async (t) => {
   const w = await world({ partitions: 3 })
   for (const [partition, bytes] of [200, 1000, 200].entries()) await w.produce(batchOf(bytes), { partition })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import tls from 'node:tls'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { PROGRAM, startBrokerProcess } from '../../node/broker-process.ts'
+import { startBrokerProcess } from '../../node/broker-process.ts'
 import { Checks, type Outcome, say } from '../outcome.ts'
 import { sleep } from '../waiting.ts'
 import { exchange, frameOf } from './requests.ts'
@@ -13,8 +13,7 @@ import { exchange, frameOf } from './requests.ts'
 const MIB = 1024 * 1024
 const BATCH_BYTES = 1_000_000
 const BATCHES = 100
-const SMALL_CONTAINER = `data:text/javascript,process.constrainedMemory = () => ${512 * MIB}`
-/** What ADR 37 allows in that container: responses, TLS's copy of them, and the garbage of both. */
+/** What ADR 37 allows in 512 MiB: responses, TLS's copy of them, and the garbage of both. */
 const ALLOWED_MIB = { responses: 2 * 32, connection: 1 / 32 }
 const STALL_MS = 15_000
 
@@ -29,12 +28,13 @@ const fetchAt = (fetchOffset: number) =>
 
 /** TLS consumers fetch batches of 1 MB and stop reading, beside one that reads on. */
 export async function stalledReaders(count: number): Promise<Outcome> {
-  say(`# ${count} stalled TLS consumers, in a container of 512 MiB`)
+  say(`# ${count} stalled TLS consumers, on a node with 512 MiB`)
   const checks = new Checks()
   const dir = mkdtempSync(join(tmpdir(), 'odradek-soak-'))
   const { program, port } = await startBrokerProcess({
-    command: [process.execPath, '--import', SMALL_CONTAINER, PROGRAM],
     args: [
+      '-c',
+      `odradek.memory.max.bytes=${512 * MIB}`,
       '--tls',
       '--client-dir',
       dir,

@@ -11,7 +11,7 @@ import { until } from '../waiting.ts'
 import { Container } from './container.ts'
 import { type SmallNode, upTo, withSmallNode } from './small-node.ts'
 
-const recordOf = (key: string | null, value: Buffer) => ({
+export const recordOf = (key: string | null, value: Buffer) => ({
   timestamp: Date.now(),
   key: key === null ? null : Buffer.from(key),
   value,
@@ -88,17 +88,23 @@ export const refusal = (): Promise<Outcome> =>
     node.container.check(checks, 'the refusals')
   })
 
+/** Returns the number of partitions of each new topic. */
+export async function createUntilRefused(node: SmallNode): Promise<Map<string, number>> {
+  const topics = new Map<string, number>()
+  for (let size = 2048; size >= 1; ) {
+    const name = `wide-${topics.size}`
+    if ((await node.tryToCreate(name, size)).errorCode === ErrorCode.NONE) topics.set(name, size)
+    else size >>= 1
+  }
+  return topics
+}
+
 /** Fills a node with as many partitions as it accepts, and writes to each. */
 export const full = (mib: number): Promise<Outcome> =>
   withSmallNode('as many partitions as are accepted', new Container(mib), async (node, checks) => {
     await node.start()
     node.container.check(checks, 'empty')
-    const topics = new Map<string, number>()
-    for (let size = 2048; size >= 1; ) {
-      const name = `wide-${topics.size}`
-      if ((await node.tryToCreate(name, size)).errorCode === ErrorCode.NONE) topics.set(name, size)
-      else size >>= 1
-    }
+    const topics = await createUntilRefused(node)
     const count = [...topics.values()].reduce((sum, size) => sum + size)
     node.container.check(checks, `${count} partitions`)
     const records = [recordOf(null, Buffer.alloc(400))]
@@ -115,7 +121,7 @@ export const full = (mib: number): Promise<Outcome> =>
     node.container.check(checks, 'a start after kill -9')
   })
 
-const coordinatorOf = (node: SmallNode) =>
+export const coordinatorOf = (node: SmallNode) =>
   until(
     60_000,
     'no coordinator loaded',
@@ -126,55 +132,6 @@ const coordinatorOf = (node: SmallNode) =>
       }),
     ({ errorCode }) => errorCode === ErrorCode.NONE,
   )
-
-export const shortJobs = (): Promise<Outcome> =>
-  withSmallNode('short jobs leave groups and producer ids', new Container(128), async (node, checks) => {
-    await node.start()
-    await node.create('jobs', 500)
-    await coordinatorOf(node)
-    const partitions = upTo(500).map((partitionIndex) => ({
-      partitionIndex,
-      committedOffset: 1,
-      committedMetadata: '',
-    }))
-    const commit = async (job: number) => {
-      const request = {
-        groupId: `job-${job}`,
-        generationIdOrMemberEpoch: -1,
-        memberId: '',
-        topics: [{ name: 'jobs', partitions }],
-      }
-      return (await node.peer.send(API_KEY.OFFSET_COMMIT, request, { version: 8 })).topics[0]!.partitions[0]!.errorCode
-    }
-    const groups = await countUntil(commit, ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
-    node.container.check(checks, `${groups} groups until a refusal`)
-    const write = (producerId: number) =>
-      node.tryToProduce('jobs', upTo(500), {
-        records: [recordOf(null, SMALL)],
-        producerId,
-        producerEpoch: 0,
-        baseSequence: 0,
-      })
-    const producers = await countUntil(write, ErrorCode.THROTTLING_QUOTA_EXCEEDED)
-    node.container.check(checks, `${producers} producers until a refusal`)
-    await node.killAndStart()
-    const last = { groupId: `job-${groups - 1}`, topics: null }
-    await until(
-      60_000,
-      'the last group did not load',
-      () => node.peer.send(API_KEY.OFFSET_FETCH, last, { version: 7 }),
-      ({ topics }) => topics[0]?.partitions.length === 500,
-    )
-    node.container.check(checks, 'a start after kill -9')
-  })
-
-async function countUntil(attempt: (count: number) => Promise<number>, refusal: number): Promise<number> {
-  for (let count = 0; ; count++) {
-    const errorCode = await attempt(count)
-    if (errorCode === refusal) return count
-    expect(errorCode === ErrorCode.NONE && count < 100_000, () => `attempt ${count} got the error ${errorCode}`)
-  }
-}
 
 export const health = (): Promise<Outcome> =>
   withSmallNode("the image's health check beside registry and console", new Container(128), async (node, checks) => {

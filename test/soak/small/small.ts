@@ -1,11 +1,14 @@
+import { shuffle } from '../../../src/controller/replica-placement.ts'
 import { chosen, type Outcome, type SoakRun, say, total } from '../outcome.ts'
+import { ALL_FILLERS, fillInOrder } from './budgets.ts'
 import { Container } from './container.ts'
-import { compaction, full, health, recovery, refusal, released, shortJobs } from './one-node.ts'
+import { compaction, full, health, recovery, refusal, released } from './one-node.ts'
 import { threeNodes } from './three-nodes.ts'
 
 const SHORT = ['refusal', 'jobs', 'health', 'recovery']
 /** These run only if they are named. */
 const LONG = ['full-256', 'full-512', 'tiered']
+const ORDERS = 3
 
 /** Runs real processes under memory limits that the kernel enforces. */
 export async function smallSoak(run: SoakRun, named: readonly string[], isShort: boolean): Promise<Outcome> {
@@ -19,7 +22,12 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     refusal,
     full: () => full(128),
     health,
-    jobs: shortJobs,
+    jobs: () => fillInOrder(['groups', 'producers']),
+    async budgets() {
+      const outcomes: Outcome[] = []
+      while (outcomes.length < ORDERS) outcomes.push(await fillInOrder(shuffle([...ALL_FILLERS], run.random)))
+      return total(outcomes)
+    },
     released,
     cluster: () => threeNodes(run, 128, false),
     'full-256': () => full(256),

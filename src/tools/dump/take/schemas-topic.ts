@@ -29,7 +29,7 @@ export interface StoredRegistry {
 
 /** Returns undefined if the cluster lacks the topic, or if this user may not read it. */
 export async function readSchemasTopic(client: Client, bytesPerSecond: number): Promise<StoredRegistry | undefined> {
-  const state = new RegistryState({ defaultLevel: 'NONE', maxBytes: Number.POSITIVE_INFINITY })
+  const state = new RegistryState({ defaultLevel: 'NONE', maxBytes: () => Number.POSITIVE_INFINITY })
   let unreadableRecords = 0
   const take = (batches: readonly BatchView[]) => {
     for (const batch of batches.filter(({ isControl }) => !isControl)) {
