@@ -8,6 +8,7 @@ import { cost } from './cost/cost.ts'
 import { disks } from './disks/disks.ts'
 import { dump } from './dump.ts'
 import { fixture } from './fixture.ts'
+import { garbage } from './garbage/garbage.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
 import { idle } from './idle.ts'
@@ -30,6 +31,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     compares a producer's latency during a search of the console with that on another commit
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
+       npm run bench -- garbage [--against COMMIT] [--trial]
+                    counts the garbage and the full collections of 40,000 replicated writes, on Node 24; a trial has a fifth
        npm run bench -- growth [CASE ...]
                     measures work at a size N and at 10 N; exits with 1 if it grows too fast
        npm run bench -- dump [--megabytes N] [--rounds N]
@@ -100,6 +103,7 @@ const OWN = { start, produce, fetch, latency, background, reset, registry, growt
 const VERBS = {
   ...OWN,
   fixture,
+  garbage,
   scrub,
   idle,
   dump,
@@ -144,7 +148,7 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
-if (first === 'compare' || values.merge) moveToNewerNode()
+if (first === 'compare' || first === 'garbage' || values.merge) moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({

@@ -25,13 +25,14 @@ export interface LedPartition {
 export class QuietCluster {
   readonly #bootstrap: readonly string[]
   readonly #connections = new Map<number, Connection>()
-  readonly #records = batchOf(RECORD_BYTES)
+  readonly #records: Buffer
   #topics = 0
   #busy: LedPartition | undefined
   #quiet: LedPartition[] = []
 
   /** @param bootstrap the addresses of the brokers 1, 2, ... */
-  constructor(bootstrap: readonly string[]) {
+  constructor(bootstrap: readonly string[], recordBytes = RECORD_BYTES) {
+    this.#records = batchOf(recordBytes)
     this.#bootstrap = bootstrap
   }
 
