@@ -29,6 +29,10 @@ export class SegmentDamage {
     return this.#stretches.some(({ start, end }) => start < end)
   }
 
+  get disowned(): Stretch[] {
+    return this.#stretches.filter(({ disowned }) => disowned !== undefined)
+  }
+
   dropLast(): void {
     this.#stretches = this.#stretches.slice(0, -1)
   }
@@ -47,4 +51,12 @@ export class SegmentDamage {
   intactEnd(position: number, fileEnd: number): number {
     return this.#stretches.find(({ from, to }) => from < to && to > position)?.from ?? fileEnd
   }
+}
+
+/** Appends a disowned batch to `stretches`, as a part of the last one if the two touch. */
+export function addDisowned(stretches: Stretch[], batch: Required<Stretch>): void {
+  const last = stretches.at(-1)
+  const disowned = last?.disowned === 'records' ? 'records' : batch.disowned
+  if (last === undefined || last.to < batch.from) stretches.push(batch)
+  else stretches[stretches.length - 1] = { ...last, to: batch.to, end: batch.end, disowned }
 }

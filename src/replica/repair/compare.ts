@@ -16,6 +16,7 @@ import type { ScrubPace } from '../../log/operations/scrub/pace.ts'
 import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Stretch } from '../../log/segment/scan-segment.ts'
 import type { Segment } from '../../log/segment/segment.ts'
+import { addDisowned } from '../../log/segment/segment-damage.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'
@@ -178,7 +179,8 @@ class ReplicaComparison {
     await log.repair.readIntact(range, (one) => eachFingerprint(log, one, range, (print) => own.push(print)))
     for (const print of segment.isRemoved ? [] : own) {
       const { isOutvoted, others } = verdictOn(print, copies, this.#partition.replicas.length)
-      if (isOutvoted) extend(odd, print)
+      const { from, to, start, end, kind } = print
+      if (isOutvoted) addDisowned(odd, { from, to, start, end, disowned: kind === 'filler' ? kind : 'records' })
       else if (others.length > 0) this.#noteDifference(print, others)
     }
   }
@@ -236,10 +238,3 @@ function verdictOn(
 }
 
 const isSame = (one: Fingerprint, other: Fingerprint): boolean => one.start === other.start && one.crc === other.crc
-
-function extend(odd: Stretch[], { from, to, start, end, kind }: StoredFingerprint): void {
-  const last = odd.at(-1)
-  const disowned = kind === 'filler' ? 'filler' : 'records'
-  if (last === undefined || last.to < from) odd.push({ from, to, start, end, disowned })
-  else odd[odd.length - 1] = { ...last, to, end, disowned: last.disowned === 'records' ? 'records' : disowned }
-}

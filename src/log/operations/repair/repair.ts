@@ -87,7 +87,7 @@ export class Repair {
     ensureUnchanged()
   }
 
-  /** Counts valid batches as damage, because the other replicas have other records there. A scan forgets that. */
+  /** Counts valid batches as damage, because the other replicas have other records there. A restart forgets that. */
   disown(segment: Segment, stretches: readonly Stretch[]): void {
     const { log, roller } = this.#parts
     if (log.isClosed || segment.isRemoved || !segment.damage.isEmpty) return

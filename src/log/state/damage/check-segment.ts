@@ -3,8 +3,9 @@ import { isUnreadable } from '../../../base/disk.ts'
 import { takeMark } from '../../changes.ts'
 import type { Reading } from '../../files/disk-reader.ts'
 import { flippedBits } from '../../segment/flipped-bits.ts'
-import { type Scan, type ScanBounds, scanSegment } from '../../segment/scan-segment.ts'
+import { type Scan, type ScanBounds, type Stretch, scanSegment } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
+import { addDisowned } from '../../segment/segment-damage.ts'
 import type { LogState } from '../log-state.ts'
 
 /** The parts of a log that exist both while it is loaded and while it is open. */
@@ -29,6 +30,9 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const next = log.segments.next(segment)
   const endOffset = next?.baseOffset ?? options.endOffset
   const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), firstBatchIfReadable(next), epochAt)
+  // Disowned batches are valid. If the scan cleared them, a repair would copy them into the new file.
+  const wereDisowned = segment.damage.disowned
+  const stillDisowned: Stretch[] = []
   const scan = yield* scanSegment(
     {
       sizeBytes,
@@ -42,6 +46,10 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
     (batch, position, following) => {
       // Another epoch would make a truncated batch pass for the one that is to replace it.
       if (!log.truncated?.has(batch)) epochs.check(batch, position, following)
+      const { baseOffset: start, nextOffset: end } = batch
+      const disowned = wereDisowned.find((one) => one.start < end && start < one.end)?.disowned
+      if (disowned)
+        addDisowned(stillDisowned, { from: position, to: position + batch.sizeInBytes, start, end, disowned })
       visit?.(batch, position)
     },
   )
@@ -51,7 +59,9 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))
     last.start = last.end
   const isWhole = endOffset === undefined || (last.from === last.to && last.start === last.end)
-  segment.damage.set(isWhole ? scan.stretches : [...scan.stretches, last])
+  const stretches = [...scan.stretches, ...stillDisowned].sort((one, other) => one.from - other.from)
+  const isDisownedMeanwhile = wereDisowned.length === 0 && segment.damage.disowned.length > 0
+  if (!isDisownedMeanwhile) segment.damage.set(isWhole ? stretches : [...stretches, last])
   return scan
 }
 

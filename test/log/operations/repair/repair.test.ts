@@ -119,6 +119,31 @@ t.test('disowned records of the active segment are not served from memory, and h
   })
 })
 
+for (const when of ['as they are disowned', 'before the repair', 'during the repair'])
+  t.test(`a repair replaces all disowned records, although their segment is scanned ${when}`, async (t) => {
+    const [w, peer] = [new LogWorld(), new LogWorld()]
+    for (const key of 'xbyd') w.append(batchOf(100, { key }))
+    for (const key of 'abcd') peer.append(batchOf(100, { key }))
+    w.log.roll()
+    const { repair, segments } = w.log
+    const scanIf = (now: string) => when === now && repair.examine(segments[0]!)
+    const scanning = scanIf('as they are disowned')
+    repair.disown(
+      segments[0]!,
+      [0, 2].map((start) => ({ from: 100 * start, to: 100 * start + 100, start, end: start + 1, disowned: 'records' })),
+    )
+    const { ranges } = w.log.damage
+    await scanning
+    await scanIf('before the repair')
+    const read: CopySource['read'] = async (offset, end) => {
+      await scanIf('during the repair')
+      return copyOf(peer).read(offset, end)
+    }
+    t.strictSame(await repair.run({ read }, ranges), ranges)
+    const [own, right] = [w, peer].map(({ log }) => Array.from(log.batches(), (bytes) => BatchView.at(bytes).crc))
+    t.strictSame(own, right)
+  })
+
 t.test('an accepted loss keeps the leader epochs that began in it', async (t) => {
   const w = new LogWorld()
   for (const leaderEpoch of [1, 1, 1, 2, 2, 3]) w.append(batchOf(100), { leaderEpoch })
