@@ -10,7 +10,7 @@ import type { Segment } from '../segment/segment.ts'
 
 const FILE = 'own-segment-checkpoint'
 const VERSION = '0\n'
-const LINE = /^(\S+) (\d+)(?: (gone)| (\d+) (\d{1,4}) (\d+))?\n/gm
+const LINE = /^(\S+) (\d+)(?: (gone)| (\d+) (\d{1,4}) (\d+)(?: unsynced (\d+))?)?\n/gm
 /** No partition has this name, so the release that lacks this line ignores it. */
 const REGISTERED = '#broker-epoch'
 const MAX_BYTES = 64 * 1024 * 1024
@@ -20,7 +20,13 @@ const GROWTH_BYTES = 1024 * 1024
 const END_BYTES = 4096
 
 /** The checksum of a range of a segment file. Bytes behind the end of the file count as zeros. */
-type Sample = readonly [from: number, length: number, crc: number]
+interface Sample {
+  readonly from: number
+  readonly length: number
+  readonly crc: number
+  /** If this is set, the sample holds only for a file that a power failure has cut before this position. */
+  readonly unsyncedEnd: number | undefined
+}
 
 interface Listed {
   logStartOffset: number
@@ -44,8 +50,11 @@ export type SegmentEnds = Map<Segment, { writtenBytes: number; mark: Mark; lines
 /**
  * Lists the segments that a node has written, so that a start in development notices those of another run (ADR 30).
  * What a change adds is listed before it, and what it removes afterwards, so a kill never outdates the file. Its lines
- * are `PARTITION LOG_START`, `PARTITION BASE_OFFSET FROM LENGTH CRC32C` and `PARTITION BASE_OFFSET gone`, after
- * `#broker-epoch EPOCH`.
+ * are `PARTITION LOG_START`, `PARTITION BASE_OFFSET FROM LENGTH CRC32C [unsynced END]` and
+ * `PARTITION BASE_OFFSET gone`, after `#broker-epoch EPOCH`.
+ *
+ * The file is never synced. It gets its new size before each write, and a journal keeps that size in order with the
+ * changes to the segments. Lines that a power failure takes thus leave zeros, and such a list proves nothing.
  */
 export class OwnSegments {
   /** The registration of this run, which `list` notes. */
@@ -60,7 +69,7 @@ export class OwnSegments {
   }
 
   /** Returns whether a stored log has a segment that is not listed, or hides records below a start that is not. */
-  hasForeignFiles({ dir, logStartOffset, segments }: ListedLog): boolean {
+  hasForeignFiles({ dir, logStartOffset, segments }: ListedLog, { clean } = { clean: true }): boolean {
     const kind = parseDirName(path.basename(dir))?.kind
     const hasBytes = segments.some(({ sizeBytes }) => sizeBytes > 0)
     const stored = hasBytes && (kind === 'log' || kind === 'future') && this.#read(path.dirname(dir))
@@ -69,7 +78,11 @@ export class OwnSegments {
     const listed = stored.logs.get(nameOf(dir))
     if (listed === undefined) return true
     if (logStartOffset > Math.max(listed.logStartOffset, filled[0]!.baseOffset)) return true
-    return !filled.every((segment) => listed.samples.get(segment.baseOffset)?.some((sample) => fits(segment, sample)))
+    const applies = (segment: Segment, { unsyncedEnd: end }: Sample) =>
+      end === undefined || (!clean && isCut(segment, end))
+    return !filled.every((segment) =>
+      listed.samples.get(segment.baseOffset)?.some((sample) => applies(segment, sample) && fits(segment, sample)),
+    )
   }
 
   /** Returns whether the list is from before this registration, which a program that keeps no list has then made. */
@@ -94,7 +107,7 @@ export class OwnSegments {
       const lines = Buffer.from(head + logs.map((log) => linesOf(log.dir, contentOf(log, ends))).join(''))
       // A rename would need a sync. The version comes last, so that a list which a kill has cut is none.
       file.truncate(0)
-      if (lines.length > 0) file.write(VERSION.length, [lines])
+      append(file, VERSION.length, lines)
       file.write(0, [Buffer.from(VERSION)])
       const bytes = VERSION.length + lines.length
       this.#sizes.set(logDir, { bytes, wholeBytes: bytes })
@@ -148,7 +161,7 @@ export class OwnSegments {
     if (size.bytes === 0) return
     this.#write(logDir, {}, (file) => {
       const lines = Buffer.from(linesOf(dir, fields()))
-      if (lines.length > 0) file.write(size.bytes, [lines])
+      append(file, size.bytes, lines)
       size.bytes += lines.length
     })
   }
@@ -178,11 +191,20 @@ export class OwnSegments {
   }
 }
 
+function append(file: DiskFile, position: number, lines: Buffer): void {
+  if (lines.length === 0) return
+  file.truncate(position + lines.length)
+  file.write(position, [lines])
+}
+
+const isCut = (segment: Segment, end: number): boolean =>
+  segment.sizeBytes < end || !segment.peek(Math.max(0, end - BATCH_OVERHEAD), BATCH_OVERHEAD).some(Boolean)
+
 /** A preallocated segment has only zeros until its first write, and a power failure may tear that write. */
 const hasHeader = (segment: Segment): boolean =>
   segment.sizeBytes >= BATCH_OVERHEAD && segment.peek(0, BATCH_OVERHEAD).some(Boolean)
 
-function fits(segment: Segment, [from, length, crc]: Sample): boolean {
+function fits(segment: Segment, { from, length, crc }: Sample): boolean {
   const bytes = segment.peek(from, length)
   // A torn header after a listed end is no further batch.
   if (length > BATCH_OVERHEAD && segment.sizeBytes < from + length) bytes.fill(0, length - BATCH_OVERHEAD)
@@ -225,14 +247,16 @@ function endOf(segment: Segment, end = segment.writtenBytes): string[] {
   if (end === 0) return []
   const from = Math.max(0, end - END_BYTES)
   const bytes = segment.peek(from, end - from + BATCH_OVERHEAD).fill(0, end - from)
-  return [`${segment.baseOffset} ${from} ${bytes.length} ${crc32c(bytes)}`]
+  const line = `${segment.baseOffset} ${from} ${bytes.length} ${crc32c(bytes)}`
+  if (end <= segment.flushedBytes) return [line]
+  return [line, `${segment.baseOffset} 0 ${BATCH_OVERHEAD} ${crc32c(segment.peek(0, BATCH_OVERHEAD))} unsynced ${end}`]
 }
 
 function parse(text: string): List | undefined {
-  if (!text.startsWith(VERSION)) return undefined
+  if (!text.startsWith(VERSION) || text.includes('\0')) return undefined
   const logs = new Map<string, Listed>()
   const list: List = { logs }
-  for (const [, name, offset, isGone, from, length, crc] of text.matchAll(LINE)) {
+  for (const [, name, offset, isGone, from, length, crc, end] of text.matchAll(LINE)) {
     if (name === REGISTERED) {
       list.brokerEpoch = Number(offset)
       continue
@@ -244,7 +268,8 @@ function parse(text: string): List | undefined {
     else {
       const samples = log.samples.get(Number(offset)) ?? []
       log.samples.set(Number(offset), samples)
-      samples.push([Number(from), Number(length), Number(crc)])
+      const unsyncedEnd = end === undefined ? undefined : Number(end)
+      samples.push({ from: Number(from), length: Number(length), crc: Number(crc), unsyncedEnd })
     }
   }
   return list

@@ -196,7 +196,7 @@ export class Flusher {
 
   async #flushSmallFiles(trusted: number): Promise<void> {
     const { epochs, gaps, topicIdFile, producers, segments, truncated, logEndOffset } = this.#log
-    const files = [epochs.save(trusted), gaps.save(segments, logEndOffset), topicIdFile.sync()]
+    const files = [epochs.save(trusted), gaps.save(logEndOffset), topicIdFile.sync()]
     // Recovery loads a producer snapshot and replays the log from there. Replaying the active segment is acceptable, so
     // sync only the newest snapshot up to that segment's base offset.
     const snapshot = producers.snapshots.latest(segments.active.baseOffset)

@@ -120,7 +120,7 @@ export class Roller {
       gaps.allow({ from: logEndOffset, to: baseOffset })
       gaps.saveNow()
     }
-    gaps.ensureFile()
+    gaps.segmentsChanged(isCompacted(this.#log.config))
     this.#log.unsyncedMarks?.add(active)
     this.addSegment(baseOffset)
     this.#flusher.flush(baseOffset).catch(() => {

@@ -168,3 +168,31 @@ t.test('a log with records that the list lacks is from another run', async (t) =
     t.equal(environment.ownSegments.hasForeignFiles(log), !isListed)
   }
 })
+
+t.test('a list whose last lines a power failure has taken disowns nothing', async (t) => {
+  for (const change of [(w: LogWorld) => append(w, 4), (w: LogWorld) => w.log.advanceLogStart(1)]) {
+    const w = listedLog()
+    append(w, 2)
+    // The journal has all that was done to the list before the first write whose data is lost.
+    let journaled: Buffer | undefined
+    w.disk.observer = ({ kind, path }) => {
+      if (kind === 'write' && path === FILE) journaled ??= w.disk.copy().readFile(FILE)
+    }
+    change(w)
+    await w.log.flush()
+    w.disk.tamper(FILE, journaled!)
+    t.notOk(isForeignAfterKill(w))
+  }
+})
+
+t.test('a segment may end before its listed end only if a power failure can have taken the rest', async (t) => {
+  for (const state of ['unsynced', 'synced', 'stopped']) {
+    const w = listedLog()
+    append(w, 3)
+    if (state === 'synced') await w.log.flush()
+    list(w)
+    w.log.abandon()
+    w.disk.open(segmentFile(DIR, 0, '.log')).truncate(200)
+    t.equal(w.open({ clean: state === 'stopped' }).hadForeignFiles, state !== 'unsynced', state)
+  }
+})

@@ -11,6 +11,7 @@ import type { Job } from '../../state/job-slot.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { ProducerState } from '../../state/producers/producer-state.ts'
 import type { Roller } from '../../state/roll.ts'
+import { isCompacted } from '../../topic-config.ts'
 import type { RemoteHistory } from '../remote/remote-part.ts'
 import { installHistory, prepareOffload, saveRemoteRange } from '../remote/remote-part.ts'
 
@@ -282,6 +283,7 @@ export class LogTruncator {
     ownSegments?.beforeEnd(dir, compacted)
     compacted.renameTo(SWAP_SUFFIX)
     segments.replace(old, compacted)
+    this.#log.gaps.segmentsChanged(isCompacted(this.#log.config))
     tail.releaseBelow(segments.next(compacted)!.baseOffset)
     for (const { baseOffset } of old) {
       if (baseOffset !== compacted.baseOffset) producers.snapshots.markDeleted(baseOffset)

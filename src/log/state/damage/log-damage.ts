@@ -109,7 +109,7 @@ export class LogDamage {
   update(logStartOffset: number): boolean {
     const known = this.#ranges
     this.#ranges = this.find(logStartOffset)
-    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt(this.#segments)
+    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt()
     const added = this.#ranges.filter((range) => !isAmong(range, known))
     if (added.length === 0) return false
     for (const range of added) this.#report(range)

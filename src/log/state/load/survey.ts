@@ -101,7 +101,8 @@ export class Survey {
     // On Node 20, a literal that begins with a spread is ten times as slow, and the first group creates 50 logs.
     const facts: LogFacts = Object.assign({}, NO_FACTS, options, files.isNew && { clean: true })
     const home = { disk: environment.disk, dir, isClosed: false }
-    const [segments, gaps, epochs] = [new Segments(), new SegmentGaps(home), new LeaderEpochs(home)]
+    const segments = new Segments()
+    const [gaps, epochs] = [new SegmentGaps(home, segments), new LeaderEpochs(home)]
     const truncated = facts.isMetadataLog ? undefined : new TruncatedBatches(home)
     this.#files = files
     this.#snapshots = files.offsets(SNAPSHOT_SUFFIX)
@@ -124,7 +125,7 @@ export class Survey {
     this.unflushed = facts.clean ? [] : segments.from(facts.recoveryPoint)
     this.ownSegments = facts.isMetadataLog ? undefined : environment.ownSegments
     const stored = { dir, logStartOffset: this.logStartOffset, segments: [...this.outdated, ...segments.all] }
-    this.hasForeignFiles = this.ownSegments?.hasForeignFiles(stored) ?? false
+    this.hasForeignFiles = this.ownSegments?.hasForeignFiles(stored, facts) ?? false
     this.#judgeGapList()
   }
 
@@ -161,10 +162,22 @@ export class Survey {
     if (isMetadataLog) return
     if (lastWriter === 'others' || !isVerified) gaps.doubtedTo = NONE
     else if (isCompactedByOthers) gaps.doubtedTo = compactedTo
-    else if (gaps.predates(compactedTo)) gaps.doubtedTo = NONE
+    else if (gaps.predates(compactedTo) || gaps.unnamedSegments.some((one) => this.#isAsWritten(one)))
+      gaps.doubtedTo = NONE
     if (gaps.doubtedTo > 0) gaps.noteCompaction(compactedTo)
     // Replicas compact at different times, so a comparison would make each upgraded one copy the log anew.
     if (clean && lastWriter === 'others' && this.listed.length === 0) gaps.trustedTo = compactedTo
+  }
+
+  /** Tells a segment that a roll or a compaction has left from one that was cut short, and has kept its indexes. */
+  #isAsWritten(segment: Segment): boolean {
+    const to = this.parts.segments.next(segment)?.baseOffset
+    if (to === undefined) return true
+    if (segment === this.madeUp) return false
+    const isWhole =
+      segment.sizeBytes > 0 ? segment.indexesFit : !this.#wasIndexed(segment, { from: segment.baseOffset, to })
+    segment.closeFile()
+    return isWhole
   }
 
   *#findSuspects(): FilesReading<void> {

@@ -1,13 +1,16 @@
 import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
 import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
+import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 
 /**
  * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more
  * than one segment has `segment-gap-checkpoint` even without gaps. If that file is verified and up to date, any other
- * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell. A last entry without
- * offsets says where the last compaction has ended, so that `cleaner-offset-checkpoint` exposes an earlier copy.
+ * gap is a hole: a segment was removed or cut short. Otherwise only the other replicas can tell.
+ *
+ * Two kinds of entries without offsets expose a copy from another time than the segments. `END END` says where the last
+ * compaction has ended. In a compacted log, `BASE+BYTES+1 BASE` names each segment, the active one with 0 bytes.
  */
 export class SegmentGaps {
   /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
@@ -19,11 +22,16 @@ export class SegmentGaps {
   /** False for the metadata log, which has no legal gaps. */
   needsFile = true
   readonly #file: SideFile<GapList>
+  readonly #segments: Segments
+  /** The sizes of the segments that the file has named at the start, by base offset. */
+  #named: ReadonlyMap<number, number> | undefined
+  #namesSegments = false
   #legal: readonly SegmentGap[] = []
   #compactedTo = 0
   #isUnsaved = false
 
-  constructor(home: LogHome) {
+  constructor(home: LogHome, segments: Segments) {
+    this.#segments = segments
     this.#file = new SideFile(home, SIDE_FILES.gaps)
   }
 
@@ -33,12 +41,31 @@ export class SegmentGaps {
     const entries = list?.gaps ?? []
     this.#legal = entries.filter(({ from, to }) => from < to)
     this.#compactedTo = entries.find(({ from, to }) => from === to)?.to ?? 0
+    const named = entries.filter(({ from, to }) => from > to)
+    this.#namesSegments = named.length > 0
+    if (this.#namesSegments) this.#named = new Map(named.map(({ from, to }) => [to, from - to - 1]))
     return list?.isVerified ?? false
   }
 
   /** Returns whether the file is from before the compaction that has ended at `offset`. */
   predates(offset: number): boolean {
     return this.#file.exists && this.#compactedTo < offset
+  }
+
+  /** The segments that the file lacks, or has with another size. There are none if it names no segments at all. */
+  get unnamedSegments(): Segment[] {
+    const named = this.#named
+    if (named === undefined) return []
+    return this.#segments.all.filter((one) =>
+      one === this.#segments.active ? !named.has(one.baseOffset) : named.get(one.baseOffset) !== one.sizeBytes,
+    )
+  }
+
+  /** Call it when a segment begins or is replaced. The file exists after the next `save`, even without gaps. */
+  segmentsChanged(isCompacted: boolean): void {
+    if (!this.needsFile) return
+    this.#isUnsaved ||= isCompacted || this.#namesSegments || !this.#file.exists
+    this.#namesSegments = isCompacted
   }
 
   /** Notes where a compaction has ended. The list must be saved before `cleaner-offset-checkpoint` gets that offset. */
@@ -85,14 +112,15 @@ export class SegmentGaps {
   allow(gap: SegmentGap): void {
     if (this.has(gap)) return
     this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
+    this.#namesSegments = true
     this.#isUnsaved = true
   }
 
   /** Call it when each gap of the log is either listed or known to be a hole. */
-  endDoubt(segments: Segments): void {
+  endDoubt(): void {
     if (this.doubtedTo === 0) return
     this.doubtedTo = 0
-    this.#isUnsaved ||= (segments.count > 1 || this.#file.exists) && !this.#file.has(this.#list)
+    this.#isUnsaved ||= (this.#segments.count > 1 || this.#file.exists) && !this.#file.has(this.#list)
   }
 
   /**
@@ -110,11 +138,6 @@ export class SegmentGaps {
     this.#file.saveNow(this.#list)
   }
 
-  /** Ensures that the file exists after the next `save`, even if there are no gaps to list. */
-  ensureFile(): void {
-    if (this.needsFile && !this.#file.exists) this.#isUnsaved = true
-  }
-
   get isUnsaved(): boolean {
     return this.#isUnsaved
   }
@@ -124,9 +147,10 @@ export class SegmentGaps {
    * except for the last one below `endOffset`, which shows that the log has gaps at all.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
-  async save(segments: Segments, endOffset: number): Promise<boolean> {
+  async save(endOffset: number): Promise<boolean> {
     if (!this.#isUnsaved) return false
     this.#isUnsaved = false
+    const segments = this.#segments
     const isNeeded = ({ from, to }: SegmentGap) =>
       from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
     const last = this.#legal.findLast(({ to }) => to <= endOffset)
@@ -136,7 +160,11 @@ export class SegmentGaps {
 
   get #list(): GapList {
     const end = this.#compactedTo > 0 ? [{ from: this.#compactedTo, to: this.#compactedTo }] : []
-    return { gaps: [...this.#legal, ...end], isVerified: this.doubtedTo === 0 }
+    const named = (this.#namesSegments ? this.#segments.all : []).map((one) => ({
+      from: one.baseOffset + (one === this.#segments.active ? 0 : one.sizeBytes) + 1,
+      to: one.baseOffset,
+    }))
+    return { gaps: [...this.#legal, ...end, ...named], isVerified: this.doubtedTo === 0 }
   }
 }
 

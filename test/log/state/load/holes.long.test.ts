@@ -262,3 +262,59 @@ t.test('a compaction that leaves no gap keeps the list of gaps up to date', asyn
   const { damage } = w.reopenUnclean({ recoveryPoint: 9, compactedTo: 9 })
   t.match(damage, { found: 1, ranges: [{ start: 3, end: 6, mayBeCompacted: false }] })
 })
+
+const GAP_LIST = `${DIR}/segment-gap-checkpoint`
+
+/** Starts on the segments of `disk` with another list of gaps, and returns the offsets that a single replica serves. */
+function servedWith(disk: MemoryDisk, list: Buffer, options: Partial<LogOptions>): number[] | 'damage' {
+  const copy = disk.copy()
+  copy.tamper(GAP_LIST, list)
+  const w = recover(copy, { lastWriter: 'us', ...options })
+  w.log.repair.acceptCompactedGaps()
+  return w.log.damage.found > 0 ? 'damage' : offsetsOf(w)
+}
+
+t.test('checkpoints that were copied before or after the segments make no gap a hole', async (t) => {
+  for (const keys of ['abxcdxefxg', 'abcxxxxyzg']) {
+    const w = await filled(keys)
+    const moment = () => ({ disk: w.disk.copy(), offsets: offsetsOf(w), compactedTo: w.log.compactedTo ?? 0 })
+    const moments = [moment()]
+    for (const more of ['', 'bdxyyy', 'acefgxy']) {
+      for (const key of more) w.append(batchOf(300, { key }))
+      w.log.highWatermark = w.log.logEndOffset
+      await w.log.flush()
+      moments.push(moment())
+      await compact(w)
+      moments.push(moment())
+    }
+    for (const [at, { disk, offsets }] of moments.entries())
+      for (const [listAt, { disk: other, compactedTo }] of moments.entries())
+        for (const recoveryPoint of [0, 9]) {
+          const served = servedWith(disk, other.peek(GAP_LIST), { compactedTo, recoveryPoint })
+          t.strictSame(served, offsets, `${keys}: segments of moment ${at}, list of ${listAt}`)
+        }
+  }
+})
+
+t.test('nor does a list from before a follower has fetched across a gap', async (t) => {
+  const w = await filled('abcdef')
+  const earlier = w.disk.peek(GAP_LIST)
+  w.log.appendAsFollower(batchOf(300, { baseOffset: 20 }), { leaderEpoch: 0 })
+  await w.log.close()
+  for (const clean of [true, false]) t.strictSame(servedWith(w.disk, earlier, { clean }), [0, 1, 2, 3, 4, 5, 20])
+})
+
+t.test('a segment of a compacted log that is lost or cut short is damage beyond doubt', async (t) => {
+  const w = await filled('abxcdxefxg')
+  await compact(w)
+  for (const key of 'hijklm') w.append(batchOf(300, { key, timestamp: NOW_MS + w.log.logEndOffset }))
+  await w.log.flush()
+  for (const base of [3, 9, 12])
+    for (const bytes of [undefined, 0, 300, 350])
+      for (const recoveryPoint of [0, 15]) {
+        const disk = w.disk.copy()
+        if (bytes !== undefined) disk.open(name(base)).truncate(bytes)
+        else for (const file of disk.paths().filter((path) => path.startsWith(name(base, '.')))) disk.remove(file)
+        t.equal(servedWith(disk, disk.peek(GAP_LIST), { compactedTo: 9, recoveryPoint }), 'damage', `${base} ${bytes}`)
+      }
+})
