@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { parseOptions } from '../sim/options.ts'
 import { KNOWN_BUGS } from './bugs.ts'
-import { patched, verdictOf } from './known-run.ts'
+import { patched, searchSeeds, verdictOf } from './known-run.ts'
 
 t.test('each bug of npm run planted-bugs can still be inserted, and the tests that it names exist', async (t) => {
   t.equal(new Set(KNOWN_BUGS.map(({ name }) => name)).size, KNOWN_BUGS.length)
@@ -18,4 +18,16 @@ t.test('a mutation test does not count a bug as detected just because a simulato
   const loss = { seed: 2, violation: { kind: 'a record changed', message: 'offset 7' } }
   t.match(verdictOf([crash], 1), { isFound: false, text: /^NOT found .* exited with code 1$/ })
   t.match(verdictOf([crash, loss], 2), { isFound: true, text: /by seed 2: a record changed/ })
+})
+
+t.test('a seed finds a bug only if it passes without it', async (t) => {
+  const violation = { kind: 'false alarm', message: 'damage' } as never
+  const failing =
+    (...bad: number[]) =>
+    async ([seed = 0]: readonly number[]) => [{ seed, violation: bad.includes(seed) ? violation : undefined }]
+  t.match(await searchSeeds([1, 2, 3], failing(2), failing(2)), {
+    isFound: false,
+    text: 'seed 2 fails without the bug',
+  })
+  t.match(await searchSeeds([1, 2, 3], failing(2, 3), failing(2)), { isFound: true, text: 'by seed 3' })
 })

@@ -28,10 +28,7 @@ export async function runKnownBugs(copy: Copy, bugs: readonly KnownBug[], limits
   let found = 0
   let missed = 0
   for (const bug of bugs) {
-    const sources = new Map(bug.patches.map(({ file }) => [file, copy.read(file)]))
-    for (const [file, source] of sources) await copy.write(file, patched(file, source, bug))
     const { isFound, isMissedBySimulator, text } = await find(copy, bug, limits)
-    for (const [file, source] of sources) await copy.write(file, source)
     console.log(`${bug.name}: ${text}`)
     if (isFound) found++
     if (isFound && isMissedBySimulator) missed++
@@ -42,12 +39,21 @@ export async function runKnownBugs(copy: Copy, bugs: readonly KnownBug[], limits
   return found === bugs.length
 }
 
+async function withBug<T>(copy: Copy, bug: KnownBug, run: () => T | Promise<T>): Promise<T> {
+  const sources = new Map(bug.patches.map(({ file }) => [file, copy.read(file)]))
+  for (const [file, source] of sources) await copy.write(file, patched(file, source, bug))
+  const result = await run()
+  for (const [file, source] of sources) await copy.write(file, source)
+  return result
+}
+
 async function find(copy: Copy, bug: KnownBug, limits: SimulatorLimits): Promise<Verdict> {
-  if (bug.tests) return findByTests(copy, bug.tests)
+  const byTests = (tests: readonly string[]) => withBug(copy, bug, () => findByTests(copy, tests))
+  if (bug.tests) return byTests(bug.tests)
   if (!bug.ownTests) return findBySimulator(copy, bug, limits)
   const simulated = await findBySimulator(copy, bug, { ...limits, seeds: Math.min(limits.seeds, MEASURED_SEEDS) })
   if (simulated.isFound) return simulated
-  const { isFound, text } = findByTests(copy, bug.ownTests)
+  const { isFound, text } = await byTests(bug.ownTests)
   return { isFound, isMissedBySimulator: true, text: `${simulated.text}; in its own tests ${text}` }
 }
 
@@ -83,24 +89,48 @@ function findByTests(copy: Copy, tests: readonly string[]): Verdict {
   return title === undefined ? { isFound: false, text: 'NOT found' } : { isFound: true, text: `found by "${title}"` }
 }
 
-async function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: SimulatorLimits): Promise<Verdict> {
-  const tasks = Array.from({ length: seeds }, (_, index) => parseOptions(bug.simulatorFlags ?? [], seed + index))
-  let done = 0
-  const failed: SeedReport[] = []
-  const report = (result: SeedReport) => {
-    done++
-    if (result.violation) failed.push(result)
-    return failed.length > 0
+type Result = Pick<SeedReport, 'seed' | 'violation'>
+/** Runs seeds until one fails, and returns the results of those that have ended. */
+type Simulate = (seeds: readonly number[]) => Promise<readonly Result[]>
+
+function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: SimulatorLimits): Promise<Verdict> {
+  const simulate: Simulate = async (some) => {
+    const tasks = some.map((one) => parseOptions(bug.simulatorFlags ?? [], one))
+    const results: Result[] = []
+    const report = (result: SeedReport) => {
+      results.push(result)
+      return results.some(({ violation }) => violation)
+    }
+    await runPool({ jobs, tasks, worker: copy.compiled('test/sim/worker.ts'), report })
+    return results
   }
-  await runPool({ jobs, tasks, worker: copy.compiled('test/sim/worker.ts'), report })
-  return verdictOf(failed, done)
+  const all = Array.from({ length: seeds }, (_, index) => seed + index)
+  return searchSeeds(all, (some) => withBug(copy, bug, () => simulate(some)), simulate)
+}
+
+/** Looks for a seed that fails with the bug, and passes without it. */
+export async function searchSeeds(seeds: readonly number[], planted: Simulate, sound: Simulate): Promise<Verdict> {
+  const left = new Set(seeds)
+  const credited: Result[] = []
+  let notes = ''
+  while (left.size > 0 && credited.length === 0) {
+    for (const result of await planted([...left])) {
+      left.delete(result.seed)
+      if (!result.violation) continue
+      const [without] = await sound([result.seed])
+      if (without!.violation) notes += `; seed ${result.seed} fails without the bug too`
+      else credited.push(result)
+    }
+  }
+  const { isFound, text } = verdictOf(credited, seeds.length - left.size)
+  return { isFound, text: text + notes }
 }
 
 /**
  * Decides whether the simulator has detected a deliberately inserted bug. A crashed or hung worker process proves
  * nothing: the inserted code may simply have failed to load.
  */
-export function verdictOf(failed: readonly Pick<SeedReport, 'seed' | 'violation'>[], seeds: number): Verdict {
+export function verdictOf(failed: readonly Result[], seeds: number): Verdict {
   const finding = failed.find(({ violation }) => violation?.kind !== 'crash')
   const { seed, violation } = finding ?? failed[0] ?? {}
   const why = violation && `seed ${seed}: ${violation.kind}: ${violation.message.split('\n')[0]!.slice(0, 200)}`
