@@ -46,7 +46,7 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
   if (twice !== undefined) throw new ConfigError(`--sasl gives ${twice.user} two passwords: keep one of them.`)
   const mechanisms = [...new Set(logins.map(({ mechanism }) => mechanism))]
   const dir = clientDir === undefined ? makeTemporaryDirectory() : resolve(clientDir)
-  const ca = tls ? inDirectory(dir, () => keptCa(dir)) : undefined
+  const ca = tls ? inDirectory(dir, () => keptCa(dir, { flush: clientDir !== undefined })) : undefined
   const sasl = logins.length === 0 ? undefined : { users, mechanisms }
   const security = localSecurity(
     { tls, sasl, isCluster: isLocalCluster || hasProcesses, ca },
@@ -88,18 +88,37 @@ function inDirectory<T>(dir: string, use: () => T): T {
 
 const writeSecret = (path: string, text: string) => writeFileSync(path, text, { mode: 0o600 })
 
-function keptCa(dir: string): ReturnType<typeof newCa> {
+function keptCa(dir: string, { flush }: { flush: boolean }): ReturnType<typeof newCa> {
   const [certPath, keyPath] = [join(dir, 'ca.pem'), join(dir, 'ca.key')]
-  if (existsSync(certPath) || existsSync(keyPath)) {
-    const kept = { cert: readFileSync(certPath, 'utf8'), key: readFileSync(keyPath, 'utf8') }
-    if (!isLocalCa(kept)) throw new Error('its ca.pem and ca.key are not those that --tls has made')
-    return kept
+  const kept = { cert: contentOf(certPath), key: contentOf(keyPath) }
+  const isUnfinished = kept.cert === '' || (kept.cert === undefined && !kept.key)
+  if (!isUnfinished) {
+    const { cert = '', key = '' } = kept
+    if (isIntactCa({ cert, key })) return { cert, key }
+    throw new Error(
+      'its ca.pem and ca.key are not those that --tls has made; remove both to get new ones, or name another directory',
+    )
   }
   const ca = newCa()
-  writeSecret(keyPath, ca.key)
-  writeFileSync(certPath, ca.cert)
+  // An empty ca.pem tells the next start that this one has not finished, and that no client has the certificate.
+  writeFileSync(certPath, '', { flush })
+  writeFileSync(keyPath, ca.key, { mode: 0o600, flush })
+  writeFileSync(certPath, ca.cert, { flush })
   return ca
 }
+
+function isIntactCa(kept: ReturnType<typeof newCa>): boolean {
+  try {
+    return isLocalCa(kept)
+  } catch {
+    // OpenSSL cannot parse one of the files, and its message names neither.
+    return false
+  }
+}
+
+/** A power failure leaves an unsynced file empty, or full of zeros. */
+const contentOf = (path: string): string | undefined =>
+  existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\0', '') : undefined
 
 function writeClientFiles(dir: string, { protocol, tls }: LocalSecurity, login: Login | undefined): void {
   const [ca, client] = [join(dir, 'ca.pem'), join(dir, 'client.pem')]

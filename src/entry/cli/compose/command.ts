@@ -70,7 +70,7 @@ function replaceFile(file: string, bytes: Buffer): void {
   const temporary = `${target}.${process.pid}.tmp`
   try {
     const { mode } = statSync(target)
-    writeFileSync(temporary, bytes, { mode, flag: 'wx' })
+    writeFileSync(temporary, bytes, { mode, flag: 'wx', flush: true })
     // The umask may have removed permissions from the new file.
     if (statSync(temporary).mode !== mode) chmodSync(temporary, mode)
     renameSync(temporary, target)

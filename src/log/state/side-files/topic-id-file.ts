@@ -31,7 +31,7 @@ export class TopicIdFile {
   read(logger: Logger): void {
     try {
       const text = readOrDamage(this.#home.disk, this.#path).toString()
-      if (text === '') throw new DecodeError('it is empty, as after a power failure')
+      if (text.replaceAll('\0', '') === '') throw new DecodeError('it is empty, as after a power failure')
       this.topicId = decodePartitionMetadata(text)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
