@@ -17,6 +17,8 @@ export const ApiVersionsRequest = message(
     clientSoftwareVersion: string.since(3).ignorable(),
     clusterId: string.since(5).nullable().default(null).ignorable(),
     nodeId: int32.since(5).default(-1).ignorable(),
+    // Odradek's own field, which only nodes send: the port of the connection's own end.
+    clientPort: int32.default(-1).tag(10_000, 3).ignorable(),
   },
 )
 export type ApiVersionsRequest = typeof ApiVersionsRequest.T
@@ -36,6 +38,8 @@ export const ApiVersionsResponse = message(
     // metadata record that its broker has applied.
     nodeId: int32.default(-1).tag(10_000, 3).ignorable(),
     appliedOffset: int53.default(-1).tag(10_001, 3).ignorable(),
+    // The port from which the connection has arrived. A proxy makes it differ from that in the request.
+    clientPort: int32.default(-1).tag(10_002, 3).ignorable(),
   },
 )
 export type ApiVersionsResponse = typeof ApiVersionsResponse.T

@@ -15,6 +15,7 @@
  *   its own ids differ. A controller does not compare the ids. A request that has only one of the two ids gets
  *   INVALID_REQUEST.
  * - Another Odradek node gets this node's id on every listener, or INCONSISTENT_CLUSTER_ID if it expects another cluster.
+ *   The two compare the client's port, which shows a proxy between them (ADR 11).
  *
  * Version notes:
  * - v3 uses the flexible encoding, but its response header stays at v0 (KIP-511).
@@ -25,7 +26,7 @@ import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-a
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { isSameClusterId } from '../../protocol/wire/uuid.ts'
-import { isFromNode } from '../base/request.ts'
+import { type ClientConnection, isFromNode } from '../base/request.ts'
 import { FEATURE } from '../metadata/features.ts'
 import { handlerFor } from './handler.ts'
 import type { HandlerDispatcher } from './handlers.ts'
@@ -47,7 +48,8 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
     requiredClusterAccess: 'none',
     listeners: ['broker', 'controller'],
 
-    handle({ clientSoftwareName, clientSoftwareVersion, clusterId = null, nodeId = -1 }, { apiVersion, connection }) {
+    handle(request, { apiVersion, connection }) {
+      const { clientSoftwareName, clientSoftwareVersion, clusterId = null, nodeId = -1, clientPort = -1 } = request
       if (apiVersion >= 3) {
         if (!isSoftwareName(clientSoftwareName) || !isSoftwareName(clientSoftwareVersion))
           throw new ProtocolError(ErrorCode.INVALID_REQUEST)
@@ -65,6 +67,7 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
       const answer = {
         errorCode: ErrorCode.NONE,
         ...(isNode ? { nodeId: services.nodeId, appliedOffset: services.appliedOffset() } : undefined),
+        ...comparePorts(clientPort, connection),
         apiKeys: dispatcher.served.filter(
           ({ apiKey }) => !TELEMETRY.includes(apiKey) || services.telemetry.hasSubscriptions,
         ),
@@ -80,5 +83,11 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
 
     refuse: (_request, errorCode) => ({ errorCode, apiKeys: [] }),
   })
+
+function comparePorts(sent: number, connection: ClientConnection): { clientPort: number } | undefined {
+  if (sent < 0) return undefined
+  connection.isProxied = sent !== connection.remote.port
+  return { clientPort: connection.remote.port }
+}
 
 const isSoftwareName = (name: string): boolean => name.length <= MAX_SOFTWARE_NAME && SOFTWARE_NAME.test(name)

@@ -50,6 +50,8 @@ export interface ClientConnection {
   readonly isEndedByClient?: boolean
   /** True once a request has shown that the connection comes from another node, which may be one of Apache Kafka. */
   isOfNode?: boolean
+  /** True if another Odradek node has connected through a proxy, so that a close says nothing about its process. */
+  isProxied?: boolean
   /** Continues the work for a request of this API: at once, or when the connection's turn has come (ADR 35). */
   resume?(apiKey: number, task: () => void): void
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */

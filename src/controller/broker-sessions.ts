@@ -84,6 +84,11 @@ export class BrokerSessions {
     return this.#sessions.get(brokerId)?.connection?.isOpen ?? false
   }
 
+  /** Returns whether a broker's last heartbeat has come through a proxy, whose end also closes that connection. */
+  isProxied(brokerId: number): boolean {
+    return this.#sessions.get(brokerId)?.connection?.isProxied ?? false
+  }
+
   /** Ends the session of a broker that has shut down, so that a broker with the same id can register immediately. */
   endAfterShutdown(brokerId: number): void {
     const session = this.#sessions.get(brokerId)

@@ -69,7 +69,7 @@ export const controllerConfig = configTable({
   }),
   'odradek.fast.failover.enable': boolean({
     default: true,
-    doc: 'Whether the controller fences a broker as soon as its port refuses connections, before its session expires.',
+    doc: 'Whether the controller fences a broker as soon as its port refuses connections, before its session expires. Not behind a proxy.',
   }),
   'odradek.step.back.enable': boolean({
     default: true,

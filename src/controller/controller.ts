@@ -483,7 +483,8 @@ export class Controller {
    */
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)
-    if (broker?.epoch !== epoch || broker.fenced || this.#sessions.isConnected(id)) return
+    if (broker?.epoch !== epoch || broker.fenced || this.#sessions.isConnected(id) || this.#sessions.isProxied(id))
+      return
     if (this.#sessions.endStale(broker, askedMs)) await this.#fence(broker, 'its port refuses connections')
   }
 

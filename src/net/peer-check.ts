@@ -26,7 +26,7 @@ const NOT_MINE: ReadonlySet<number> = new Set([
 const DOUBT_MS = 2000
 /** The id in a request to a bootstrap server. -1 would be invalid beside a cluster id. */
 const ANY_NODE = -2
-/** The most addresses whose last warning is remembered. */
+/** The most addresses whose last warning, or whose proxy, is remembered. */
 const MAX_REPORTED = 1000
 
 export interface PeerChecksOptions {
@@ -44,6 +44,8 @@ export class PeerChecks {
   readonly #options: PeerChecksOptions
   /** The last message about each address, until the address leads to the right node. */
   readonly #reported = new Map<string, string>()
+  /** Whether the last connection to each address has passed a proxy. */
+  readonly #proxied = new Map<string, boolean>()
 
   constructor(options: PeerChecksOptions) {
     this.#options = options
@@ -58,9 +60,10 @@ export class PeerChecks {
     let doubtedSinceMs: number | undefined
     return {
       expected: { clusterId: clusterId(), nodeId: address.id < 0 ? ANY_NODE : address.id },
-      greeted: (response, version) => {
+      greeted: (response, version, localPort) => {
         const error = wrongPeer(address, response)
         if (error !== undefined) return this.#report(key, 'warn', error)
+        if (address.id >= 0 && response.clientPort >= 0) this.#noteRoute(address, response.clientPort !== localPort)
         // A node that looks for the leader would never learn of it from itself.
         const isOwnBootstrap = address.id < 0 && response.nodeId === nodeId
         isConfirmed = version >= 5 && response.nodeId >= 0 && !isOwnBootstrap
@@ -81,6 +84,24 @@ export class PeerChecks {
         return this.#report(key, 'info', new PeerError('EWRONGNODE', text))
       },
     }
+  }
+
+  /**
+   * Returns whether a proxy listens at this address in place of the node (ADR 11). Apache Kafka and earlier releases do not
+   * tell, so an unknown address counts as proxied if any other is.
+   */
+  isProxied(address: HostPort): boolean {
+    return this.#proxied.get(formatHostPort(address)) ?? [...this.#proxied.values()].includes(true)
+  }
+
+  #noteRoute(address: NodeAddress, isProxied: boolean): void {
+    const where = formatHostPort(address)
+    if (isProxied && !this.#proxied.get(where))
+      this.#options.logger.info(
+        `${where} leads to node ${address.id} through a proxy; only a timeout shows its failure`,
+      )
+    if (this.#proxied.size >= MAX_REPORTED) this.#proxied.clear()
+    this.#proxied.set(where, isProxied)
   }
 
   #report(key: string, level: 'info' | 'warn', error: PeerError): PeerError {

@@ -40,7 +40,7 @@ export interface PeerTraffic {
 export interface PeerCheck {
   /** The ids for ApiVersions (KIP-1242). */
   readonly expected: { readonly clusterId: string; readonly nodeId: number }
-  greeted(response: ApiVersionsResponse, version: number): PeerError | undefined
+  greeted(response: ApiVersionsResponse, version: number, localPort: number): PeerError | undefined
   /** Gets each response that `send` returns. */
   answered(response: unknown): PeerError | undefined
 }
@@ -83,6 +83,7 @@ export interface PeerOptions {
  * - EOVERLOAD: too many requests are waiting to be sent.
  * - ETLS: the TLS connection failed.
  * - EAUTH: this client or the server could not be authenticated.
+ * - EPROXYREFUSED: the proxy in front of another node has refused the connection; that node may be running.
  * - EWRONGNODE, EWRONGCLUSTER: the address has not led to the expected node.
  */
 export class PeerError extends NetworkError {
@@ -288,11 +289,13 @@ export class Peer {
     const { check, software = { name: NODE_SOFTWARE_NAME, version: '0' } } = this.#options
     const { name: clientSoftwareName, version: clientSoftwareVersion } = software
     const api = apiByKey(ApiVersionsRequest.key) as Api
-    const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...check?.expected } : {}
+    const clientPort = this.#socket.local.port
+    const ofNode = check && { ...check.expected, clientPort }
+    const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...ofNode } : {}
     const frame = await this.#exchange(api, version, body, timeoutMs)
     const unsupported = frame.length >= 6 && frame.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
     const response = this.#decode(api, unsupported ? 0 : version, frame) as ApiVersionsResponse
-    const wrong = check?.greeted(response, version)
+    const wrong = check?.greeted(response, version, clientPort)
     if (wrong !== undefined) throw wrong
     return response
   }

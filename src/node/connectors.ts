@@ -1,7 +1,9 @@
 import type { Logger } from '../base/logger.ts'
+import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { type ClientSecurity, Connector, type NodeConnector } from '../net/connector.ts'
 import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../net/listener.ts'
+import { PeerError } from '../net/peer.ts'
 import { PeerChecks } from '../net/peer-check.ts'
 import type { OwnCredentials } from '../security/sasl-settings.ts'
 import { ConfigError } from './config/config.ts'
@@ -19,6 +21,7 @@ export interface NodeConnectors {
   readonly toBrokers: NodeConnector
   readonly toControllers: NodeConnector
   readonly names: NameProblems
+  isProxied(address: HostPort): boolean
 }
 
 interface ConnectorParts {
@@ -45,7 +48,12 @@ export function nodeConnectors(
     })
     return {
       connect: (address, options) =>
-        unchecked.connect(address, { ...options, check: checks.of(address), onLookup: names.note }),
+        unchecked
+          .connect(address, { ...options, check: checks.of(address), onLookup: names.note })
+          .catch((error: unknown) => {
+            const isOfProxy = error instanceof PeerError && error.code === 'ECONNREFUSED' && checks.isProxied(address)
+            throw isOfProxy ? new PeerError('EPROXYREFUSED', error.message, error.cause) : error
+          }),
       warn: warnOccasionally(system, logger),
     }
   }
@@ -53,6 +61,7 @@ export function nodeConnectors(
     toBrokers: connector(interBroker, sasl.toBrokers),
     toControllers: connector(controller, sasl.toControllers),
     names,
+    isProxied: (address) => checks.isProxied(address),
   }
 }
 

@@ -28,6 +28,9 @@ export interface BrokerWatchOptions {
    * has crashed. A client listener is less reliable for that: a proxy in front of it would keep accepting connections.
    */
   readonly listener: string | undefined
+  /** Exchanges ApiVersions with a broker if this node can, from which `isProxied` learns. */
+  greet(broker: BrokerImage): Promise<void>
+  isProxied(address: HostPort): boolean
   /** Called if a broker's address refuses connections. `askedMs` is the monotonic time at which the attempt began. */
   onRefused(broker: BrokerImage, askedMs: number): void
 }
@@ -96,6 +99,7 @@ class WatchedBroker {
    * machine.
    */
   #wasReached = false
+  #isGreeted = false
   /** When the broker began to refuse connections, on the monotonic clock. */
   #refusedSinceMs: number | undefined
   #isClosed = false
@@ -144,7 +148,7 @@ class WatchedBroker {
     // unfenced after a while, the controller gives up: the broker is then probably alive, and merely unreachable from
     // this controller.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
-    else this.#options.onRefused(this.broker, askedMs)
+    else if (!this.#options.isProxied(this.#address)) this.#options.onRefused(this.broker, askedMs)
   }
 
   #keep(socket: Socket): void {
@@ -164,6 +168,17 @@ class WatchedBroker {
       },
     })
     if (this.#isClosed) socket.destroy()
+    else if (!this.#isGreeted) void this.#greet()
+  }
+
+  async #greet(): Promise<void> {
+    this.#isGreeted = true
+    try {
+      await this.#options.greet(this.broker)
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      this.#isGreeted = false
+    }
   }
 
   #retryLater(): void {

@@ -15,6 +15,7 @@ import type { NodeResources } from '../node-resources.ts'
 import { metadataDirOf } from '../storage/data-dirs.ts'
 import { askLogEnds } from './ask-log-ends.ts'
 import { BrokerWatch } from './broker-watch.ts'
+import { type BrokerAccess, connectToBroker } from './connect-to-broker.ts'
 import { ControllerRegistration } from './controller-registration.ts'
 import { ControllerRole } from './controller-role.ts'
 import { hasEnded } from './former-broker.ts'
@@ -89,18 +90,20 @@ export class ControllerPart {
   }
 }
 
+const accessOf = ({ setup, listeners, connectors }: NodeResources): BrokerAccess => ({
+  nodeId: setup.config.values['node.id'],
+  listener: listeners.interBroker,
+  connector: connectors.toBrokers,
+  config: setup.config.values,
+})
+
 function controllerRole({ resources, measurements }: ControllerPartOptions): ControllerRole {
-  const { system, setup, live, listeners, logs, quorum, connectors, onFatal } = resources
+  const { system, setup, live, logs, quorum, onFatal } = resources
   const logger = resources.logger.child({}, 'odradek.controller')
   const { loader } = quorum
   const nodeId = setup.config.values['node.id']
   const image = () => loader.image
-  const access = {
-    nodeId,
-    listener: listeners.interBroker,
-    connector: connectors.toBrokers,
-    config: setup.config.values,
-  }
+  const access = accessOf(resources)
   return new ControllerRole({
     logger,
     onFault: onFatal,
@@ -138,7 +141,8 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
  * Detects crashed brokers by connecting to their addresses. The detection begins only when this node's metadata is up
  * to date, because an outdated address may now belong to another process.
  */
-function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role: ControllerRole): BrokerWatch {
+function watchBrokers(resources: NodeResources, role: ControllerRole): BrokerWatch {
+  const { system, setup, listeners, quorum, connectors } = resources
   const { values } = setup.config
   const watch = new BrokerWatch({
     system,
@@ -146,6 +150,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     // A node that is only a controller has no inter-broker listener of its own, so it takes that listener's name from
     // inter.broker.listener.name.
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
+    greet: async (broker) => (await connectToBroker(broker, 'watch', accessOf(resources)))?.close(),
+    isProxied: connectors.isProxied,
     onRefused: (broker, askedMs) => {
       // If this node is no longer the active controller, it can leave the broker alone, because the next active
       // controller will check the broker again. Errors are dropped, because the controller logs its own failures.

@@ -22,7 +22,14 @@ for (const wasCurrent of [true, false])
       const sockets: Socket[] = []
       const listening = await memory.network.listen(ADDRESS, (socket) => sockets.push(socket))
       let refusals = 0
-      const watch = new BrokerWatch({ system, nodeId: 1, listener: undefined, onRefused: () => refusals++ })
+      const watch = new BrokerWatch({
+        system,
+        nodeId: 1,
+        listener: undefined,
+        greet: async () => {},
+        isProxied: () => false,
+        onRefused: () => refusals++,
+      })
       watch.apply({ cluster: { brokers: new Map([[2, BROKER]]) } } as never)
       await memory.time.run(2000)
       hasDns = false
