@@ -36,6 +36,8 @@ import { namesSoak } from './names/names.ts'
 import { LAYOUTS } from './nodes.ts'
 import { oldMetadataSoak } from './old-metadata.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
+import { powerSoak } from './power/power.ts'
+import { proxiesSoak } from './proxies.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
 import { slowSyncsSoak } from './slow-syncs.ts'
@@ -93,6 +95,8 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   months: () => monthsSoak(run(1)),
   names: () => namesSoak(run(1), rest),
   'old-metadata': () => oldMetadataSoak(run(1)),
+  power: () => powerSoak(run(1), Number(values.count ?? 60), rest),
+  proxies: () => proxiesSoak(run(1), count, rest),
   registry: () => registrySoak(run(1), count),
   'slow-syncs': () => slowSyncsSoak(count, syncMs),
   small: () => smallSoak(run(1), rest, values.short),

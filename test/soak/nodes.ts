@@ -48,8 +48,8 @@ export interface NodesOptions {
    * cluster with a single node.
    */
   readonly listener?: string | undefined
-  /** Returns extra configs for a node. The argument is the node's `listeners` setting. */
-  readonly configOf?: ((listeners: string) => Readonly<Record<string, string>>) | undefined
+  /** Returns extra configs for a node. The first argument is the node's `listeners` setting. */
+  readonly configOf?: ((listeners: string, id: number) => Readonly<Record<string, string>>) | undefined
   /** Address on which a node listens. Default 127.0.0.1. */
   readonly host?: (id: number) => string
   /** If true, all nodes have the same ports, as pods do. They need different hosts then. */
@@ -306,7 +306,7 @@ export class Nodes {
       'controller.listener.names': 'CONTROLLER',
       'log.dirs': join(this.dir, `node-${id}`),
       ...this.#options.config,
-      ...this.#options.configOf?.(listeners.join(',')),
+      ...this.#options.configOf?.(listeners.join(','), id),
     }
     mkdirSync(this.dir, { recursive: true })
     const file = join(this.dir, `server-${id}.properties`)

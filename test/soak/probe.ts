@@ -8,18 +8,20 @@ const PAUSE_MS = 40
 const RETRY_MS = 20
 
 /**
- * Continuously sends small Produce requests with acks=all to every partition of a topic, to measure when each partition
+ * Continuously sends small Produce requests to every partition of a topic, to measure when each partition
  * is unavailable.
  */
 export class Probe {
   readonly ledger: Ledger
   readonly #client: ClusterClient
+  readonly #acks: number
   /** For each partition, the times at which each acknowledged request was sent and answered. */
   readonly #answers: { sentMs: number; answeredMs: number }[][]
   #running: Promise<unknown> | undefined
   #ending = false
 
-  constructor(client: ClusterClient, ledger: Ledger) {
+  constructor(client: ClusterClient, ledger: Ledger, { acks } = { acks: -1 }) {
+    this.#acks = acks
     this.#client = client
     this.ledger = ledger
     this.#answers = Array.from({ length: ledger.partitions }, () => [])
@@ -80,7 +82,9 @@ export class Probe {
         if (leader < 0) leader = (await this.#client.partition(topic, partition)).leader
         if (leader >= 0) {
           const { first, values } = this.ledger.take(partition, 1)
-          const { errorCode, baseOffset } = await this.#client.produce(leader, topic, partition, values)
+          const { errorCode, baseOffset } = await this.#client.produce(leader, topic, partition, values, {
+            acks: this.#acks,
+          })
           if (errorCode === ErrorCode.NONE) {
             this.ledger.acknowledge(partition, first, 1, Number(baseOffset))
             this.#answers[partition]!.push({ sentMs, answeredMs: performance.now() })
