@@ -41,6 +41,8 @@ export const BrokerHeartbeatRequest = message(
       lastEpoch: int32,
       endOffset: int53,
       damagedOffsets: int53,
+      // Where the few epochs before `lastEpoch` end.
+      earlierEpochs: array({ epoch: int32, endOffset: int53 }).tag(10_000, 0),
     }).tag(10_000, 0),
     // Odradek's own field, from which the controller decides whether a broker steps back.
     health: struct({

@@ -92,6 +92,14 @@ export function choose(
   return { leader, absent, waitMs: Math.min(...limitsMs), awaitsClean: false }
 }
 
+/** Returns whether the most complete log is known to have all records of another. */
+function isPrefix(other: LogEnd | undefined, best: LogEnd | undefined): boolean {
+  if (other === undefined || best === undefined) return false
+  if (other.lastEpoch === best.lastEpoch) return true
+  if (other.lastEpoch < 0) return other.endOffset <= best.endOffset
+  return best.earlierEpochs.some(({ epoch, endOffset }) => epoch === other.lastEpoch && other.endOffset <= endOffset)
+}
+
 /** Returns the record that makes `leader` the leader of a partition that has no clean replica, or none that runs. */
 export function electMostComplete(
   image: MetadataImage,
@@ -104,13 +112,12 @@ export function electMostComplete(
   const directories = partition.directories.map((id, at) => (at === place ? online[at]! : id))
   const canLead = (id: number) => isAcceptable(image, { ...partition, directories }, id)
   assert(canLead(leader), `broker ${leader} cannot lead ${topic.name}-${partition.index}`)
-  const isPrefix = (id: number) => ends.has(id) && ends.get(id)!.lastEpoch === ends.get(leader)?.lastEpoch
   return changePartition({
     ...topicChange(image, topic, config),
     partition,
     election: 'UNCLEAN',
     favored: [leader],
-    mayHaveMore: partition.replicas.filter((id) => !isPrefix(id)),
+    mayHaveMore: partition.replicas.filter((id) => !isPrefix(ends.get(id), ends.get(leader))),
     directories,
     isAcceptable: canLead,
   })!

@@ -21,7 +21,8 @@ function recovering(away: number[] = [], config: Partial<DecisionConfig> = {}, s
   return {
     lines,
     report: (id: number, end: Partial<LogEnd> = {}, epoch = id) =>
-      recovery.report(image, { id, epoch }, [{ ...usual, ...end }]),
+      recovery.report(image, { id, epoch }, [{ ...usual, earlierEpochs: [], ...end }]),
+    elected: () => partitionIn(replayed(image, recovery.elections(image, 0))),
     leaderAt: (nowMs: number) => partitionIn(replayed(image, recovery.elections(image, nowMs))).leader,
     restart(id: number, epoch: number) {
       image = replayed(image, [brokerRecord({ ...image.cluster.brokers.get(id)!, epoch }, 30)])
@@ -41,6 +42,20 @@ t.test('logs are compared by last epoch, length and damage, and the last leader 
   t.equal(leaderOf({}, {}, { endOffset: 11, damagedOffsets: 5 }), 3)
   t.equal(leaderOf({ lastEpoch: 3, endOffset: 99 }, { lastEpoch: -1, endOffset: 0 }, {}), 3)
   t.equal(leaderOf({}, { lastEpoch: -1, endOffset: 20 }, {}), 2, 'retention has emptied the longest log')
+})
+
+t.test('an election risks no records of a log that is a prefix of the elected one', async (t) => {
+  for (const [lastEpoch, endOffset, mayHaveMore] of [
+    [-1, 0, false],
+    [2, 8, false],
+    [2, 9, true],
+    [3, 8, true],
+  ] as const) {
+    const { report, elected } = recovering()
+    for (const id of [1, 2]) report(id, { earlierEpochs: [{ epoch: 2, endOffset: 8 }] })
+    report(3, { lastEpoch, endOffset })
+    t.strictSame(elected().lastKnownElr, mayHaveMore ? [1, 3] : [], `epoch ${lastEpoch} up to ${endOffset}`)
+  }
 })
 
 t.test('a report counts only for its broker epoch and leader epoch', async (t) => {

@@ -4,6 +4,7 @@ import type { Partition } from '../../replica/partition.ts'
 
 /** Keeps a heartbeat far below the size limits. The controller asks for the partitions that are left out. */
 const MAX_LOG_ENDS = 50_000
+const MAX_EPOCHS = 4
 
 export const awaitsElection = ({ leader, replicas }: Pick<PartitionImage, 'leader' | 'replicas'>): boolean =>
   leader === NO_LEADER && replicas.length > 1
@@ -14,6 +15,7 @@ export function logEndsOf(partitions: Iterable<Partition>): LogEnd[] {
   for (const partition of partitions) {
     if (partition.state !== 'follower' || !awaitsElection(partition)) continue
     const { topicId, index, leaderEpoch, log } = partition
+    const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < log.logEndOffset).slice(-MAX_EPOCHS)
     ends.push({
       topicId,
       partition: index,
@@ -21,6 +23,9 @@ export function logEndsOf(partitions: Iterable<Partition>): LogEnd[] {
       lastEpoch: log.epochOf(log.logEndOffset - 1),
       endOffset: log.logEndOffset,
       damagedOffsets: log.damage.ranges.reduce((sum, { start, end }) => sum + end - start, 0),
+      earlierEpochs: epochs
+        .slice(1)
+        .map(({ startOffset }, at) => ({ epoch: epochs[at]!.epoch, endOffset: startOffset })),
     })
     if (ends.length === MAX_LOG_ENDS) break
   }

@@ -40,6 +40,7 @@ export async function askLogEnds(
       lastEpoch: low,
       endOffset,
       damagedOffsets: 0,
+      earlierEpochs: [],
     }))
   } finally {
     peer.close()
