@@ -22,7 +22,13 @@ import { includes, voterOf } from './voters.ts'
 /** AddRaftVoter: an observer that has caught up and supports the current kraft.version becomes a voter (KIP-853). */
 
 /** The fields of the ApiVersions request that the leader sends to a new voter. */
-const SOFTWARE = { clientSoftwareName: 'odradek', clientSoftwareVersion: 'raft', clusterId: null, nodeId: -1 }
+const SOFTWARE = {
+  clientSoftwareName: 'odradek',
+  clientSoftwareVersion: 'raft',
+  clusterId: null,
+  nodeId: -1,
+  clientPort: -1,
+}
 const FEATURE = 'kraft.version'
 
 export function handleAddRaftVoterRequest(

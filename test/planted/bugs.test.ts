@@ -21,10 +21,10 @@ t.test('a mutation test does not count a bug as detected just because a simulato
 })
 
 t.test('a seed finds a bug only if it passes without it', async (t) => {
-  const violation = { kind: 'false alarm', message: 'damage' } as never
+  const violation = { kind: 'false alarm', message: 'damage' }
   const failing =
     (...bad: number[]) =>
-    async ([seed = 0]: readonly number[]) => [{ seed, violation: bad.includes(seed) ? violation : undefined }]
+    async ([seed = 0]: readonly number[]) => [{ seed, ...(bad.includes(seed) && { violation }) }]
   t.match(await searchSeeds([1, 2, 3], failing(2), failing(2)), {
     isFound: false,
     text: 'seed 2 fails without the bug',

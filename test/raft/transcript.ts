@@ -208,6 +208,7 @@ export const API_VERSIONS = {
   finalizedFeatures: [],
   zkMigrationReady: false,
   appliedOffset: -1,
+  clientPort: -1,
   nodeId: -1,
 }
 

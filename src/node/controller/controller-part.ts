@@ -15,7 +15,7 @@ import type { NodeResources } from '../node-resources.ts'
 import { metadataDirOf } from '../storage/data-dirs.ts'
 import { askLogEnds } from './ask-log-ends.ts'
 import { BrokerWatch } from './broker-watch.ts'
-import { type BrokerAccess, connectToBroker } from './connect-to-broker.ts'
+import { connectToBroker } from './connect-to-broker.ts'
 import { ControllerRegistration } from './controller-registration.ts'
 import { ControllerRole } from './controller-role.ts'
 import { hasEnded } from './former-broker.ts'
@@ -90,7 +90,7 @@ export class ControllerPart {
   }
 }
 
-const accessOf = ({ setup, listeners, connectors }: NodeResources): BrokerAccess => ({
+const accessOf = ({ setup, listeners, connectors }: NodeResources) => ({
   nodeId: setup.config.values['node.id'],
   listener: listeners.interBroker,
   connector: connectors.toBrokers,
