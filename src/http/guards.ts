@@ -29,7 +29,9 @@ export const sameOrigin: Guard = ({ method, headers }) => {
   // Prefer the browser's Sec-Fetch-Site header, which works even behind a proxy that rewrites Host. Browsers send
   // Sec-Fetch-Site only over HTTPS or to loopback addresses, so if the header is missing, compare Origin with Host.
   if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
-  throw new HttpError(403, 'web pages of other sites may not use this server')
+  const hint =
+    site === 'none' ? '; a proxy must keep the Host header with its port (nginx: proxy_set_header Host $http_host)' : ''
+  throw new HttpError(403, `web pages of other sites may not use this server${hint}`)
 }
 
 /**

@@ -32,7 +32,9 @@ export class Access {
     this.#hasUsers = target.mechanisms.length > 0
     const others =
       password === null
-        ? localHost('A console without a login answers only to localhost.')
+        ? localHost(
+            'A console without a login answers only to localhost. For other names, set odradek.console.password.',
+          )
         : passwordGuard(REALM, password, target.system.clock)
     this.guard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
   }

@@ -68,9 +68,16 @@ export async function openConsole(options: ConsoleOptions): Promise<OpenConsole>
     guard: allOf(access.guard, access.controlsGuard),
     failure: (error) => failure(error, 400),
   }
+  const files = fileRoutes()
+  // A browser sends Origin for a module script, and it differs from a Host that a proxy has rewritten.
+  const script: RouteTable = {
+    routes: files.filter(({ path }) => path.endsWith('.js')),
+    guard: (request) => access.guard({ ...request, headers: { ...request.headers, origin: undefined } }),
+    failure: (error) => failure(error, 500),
+  }
   const pages: RouteTable = {
     routes: [
-      ...fileRoutes(),
+      ...files,
       { method: 'GET', path: '/openapi.json', run: () => jsonReply(consoleOpenApi(VERSION)) },
       { method: 'GET', path: '/api/about', run: async (request) => answer(await about(options, access, request)) },
       ...ENDPOINTS.map((each) => unlessReadOnly(routeOf(each, options, access), each.onlyReads)),
@@ -79,7 +86,7 @@ export async function openConsole(options: ConsoleOptions): Promise<OpenConsole>
     hasAllPaths: true,
     failure: (error) => failure(error, 500),
   }
-  const server = await openHttpServer({ at, key, tls, tables: [controls, pages] })
+  const server = await openHttpServer({ at, key, tls, tables: [controls, script, pages] })
   const close = async () => {
     await server.close()
     await Promise.all([access.sessions.close(), options.thread?.close()])

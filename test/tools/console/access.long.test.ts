@@ -61,6 +61,18 @@ t.test(
   },
 )
 
+t.test('behind a proxy that rewrites Host, the page loads, and a refused change names the header', async (t) => {
+  await using broker = await startBroker({ console: true, config: { 'odradek.console.password': 'a long secret' } })
+  const origin = 'http://kafka.example:8080'
+  const headers = { origin, authorization: `Basic ${btoa('me:a long secret')}` }
+  const script = `${broker.consoleUrl}/page.js`
+  t.equal(await statusOf(script, headers), 200)
+  t.equal(await statusOf(script, { origin }), 401)
+  t.equal(await statusOf(script, { ...headers, 'sec-fetch-site': 'cross-site' }), 403)
+  const change = await fetch(`${broker.consoleUrl}/api/topics`, { method: 'POST', headers })
+  t.match([change.status, await change.text()], [403, /a proxy must keep the Host header/])
+})
+
 t.test('a console that other machines can reach needs a login', async (t) => {
   const config = { 'odradek.console.listener': '0.0.0.0:0' }
   await t.rejects(startBroker({ config }), /so it needs a login. Set odradek.console.password/)
