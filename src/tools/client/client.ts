@@ -10,8 +10,9 @@ import type { ClientSecurity } from '../../net/connector.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { type Peer, PeerError, type SendOptions } from '../../net/peer.ts'
 import { ClientError } from './client-error.ts'
+import { ensureCluster, OtherCluster, replaced } from './cluster-id.ts'
 import { COORDINATOR_PENDING, isCoordinatorPending, retrying } from './retry.ts'
-import { connect, Servers } from './servers.ts'
+import { connect, type KnownBroker, Servers } from './servers.ts'
 
 /** The default request timeout. The first request on a connection uses the connect timeout instead. */
 const REQUEST_TIMEOUT_MS = 30_000
@@ -51,7 +52,7 @@ export interface ClientOptions {
    */
   readonly retry?: { readonly forMs: number; onFirst(reason: string): void } | undefined
   /** Lets clients of one cluster share the brokers' addresses, so that a new client can connect through any of them. */
-  readonly knownBrokers?: Map<number, HostPort>
+  readonly knownBrokers?: Map<number, KnownBroker>
   /** How the commands that messages advise reach this cluster. The default is the address of a live broker. */
   readonly reach?: Reach | undefined
   /** Called for each request, with its pending response. */
@@ -199,7 +200,9 @@ export class Client {
   #reconnecting: Promise<void> | undefined
   #isAccepted = false
   #hangUps = 0
-  #clusterId: string | null = null
+  /** Undefined before the first Metadata response, and null if the brokers give no id. */
+  #clusterId: string | null | undefined
+  #acceptsOtherCluster = false
   readonly #options: Settings
   readonly #open: Open
   readonly #connections = new Map<string, Promise<Connection>>()
@@ -260,7 +263,8 @@ export class Client {
 
   async #reconnect(servers: Servers): Promise<void> {
     try {
-      this.#bootstrap = new Connection(await servers.connectNext(), this.timeoutMs, this.#options.onRequest)
+      const peer = await servers.connectNext(this.#acceptsOtherCluster ? null : (this.#clusterId ?? null))
+      this.#bootstrap = new Connection(peer, this.timeoutMs, this.#options.onRequest)
       this.#allTopics = undefined
       if (this.#isClosed) this.#bootstrap.close()
     } finally {
@@ -291,7 +295,7 @@ export class Client {
     })
     this.#ensureSameCluster(response.clusterId)
     this.#brokers = new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]))
-    this.#options.servers?.learn(this.#brokers)
+    this.#options.servers?.learn(this.#brokers, response.clusterId)
     return response.topics.map(({ errorCode, name, ...topic }) => {
       check(errorCode, `Topic ${name}`)
       return { ...topic, name: name ?? '' }
@@ -308,14 +312,14 @@ export class Client {
 
   /** Lets the next Metadata response be that of another cluster, for a caller that keeps no offsets. */
   acceptOtherCluster(): void {
-    this.#clusterId = null
+    this.#acceptsOtherCluster = true
   }
 
   /** A broker without a data directory restarts as a new cluster, in which the old offsets mean other records. */
   #ensureSameCluster(clusterId: string | null): void {
-    this.#clusterId ??= clusterId
-    if (clusterId !== null && !isSameClusterId(clusterId, this.#clusterId!))
-      throw new ClientError(`Cluster ${this.#clusterId} has been replaced by cluster ${clusterId} at the same address.`)
+    if (this.#acceptsOtherCluster || !this.#clusterId) this.#clusterId = clusterId
+    this.#acceptsOtherCluster = false
+    if (clusterId !== null && !isSameClusterId(clusterId, this.#clusterId!)) throw replaced(this.#clusterId!, clusterId)
   }
 
   /** Sends a request to the bootstrap server. */
@@ -380,7 +384,7 @@ export class Client {
     if (!address) throw new ClientError(`Broker ${nodeId} is not available.`, ErrorCode.BROKER_NOT_AVAILABLE)
     const known = this.#connections.get(key)
     if (known !== undefined) return known
-    const connection = this.#open(nodeId, address).then(
+    const connection = this.#openInCluster(nodeId, address).then(
       (transport) => new Connection(transport, this.timeoutMs, this.#options.onRequest),
     )
     this.#connections.set(key, connection)
@@ -389,6 +393,19 @@ export class Client {
     }
     connection.then((open) => open.onClose(forget), forget)
     return connection
+  }
+
+  async #openInCluster(nodeId: number, address: HostPort): Promise<Transport> {
+    const transport = await this.#open(nodeId, address)
+    const { servers } = this.#options
+    try {
+      if (servers !== undefined) await ensureCluster(transport, address, this.#clusterId ?? null)
+    } catch (error) {
+      // The address is not to blame if the bootstrap server has become another cluster too.
+      if (error instanceof OtherCluster) await this.topics([])
+      throw error
+    }
+    return transport
   }
 
   /**
@@ -430,6 +447,7 @@ export class Client {
 
   async #askForCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
     const { keyType, about, probe } = COORDINATORS[kind]
+    if (this.#clusterId === undefined && this.#options.servers !== undefined) await this.topics([])
     const request = { keyType, coordinatorKeys: [key] }
     const response = await this.send(API_KEY.FIND_COORDINATOR, request, { version: 4 })
     const { errorCode, nodeId, host, port } = response.coordinators[0]!

@@ -10,6 +10,7 @@ import type { ClientSecurity } from '../../net/connector.ts'
 import { VERSION } from '../../node/version.ts'
 import { saslClient } from '../../security/sasl-client.ts'
 import { Client, type ClientOptions } from '../client/client.ts'
+import type { KnownBroker } from '../client/servers.ts'
 
 const MAX_SESSIONS = 200
 /**
@@ -62,7 +63,7 @@ export class Sessions {
   readonly #current = new Map<string, Promise<Client>>()
   /** All open Kafka clients. When a client is replaced, it stays open for a while so that its requests can finish. */
   readonly #open = new Map<Client, Timer>()
-  readonly #knownBrokers = new Map<number, HostPort>()
+  readonly #knownBrokers = new Map<number, KnownBroker>()
   #isClosed = false
 
   constructor(target: Target) {
