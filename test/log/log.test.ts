@@ -2,8 +2,10 @@ import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
+import { silentLogger } from '../../src/base/logger.ts'
 import type { FetchSlice, Log } from '../../src/log/log.ts'
 import { rollJitterMs } from '../../src/log/state/roll.ts'
+import { TopicIdFile } from '../../src/log/state/side-files/topic-id-file.ts'
 import { batch, batchOf, configWith, cutAtOnce, DIR, LogWorld, NOW_MS, TOPIC_ID } from './world.ts'
 
 const DAY = 86_400_000
@@ -28,6 +30,17 @@ t.test('a new partition has the same files as in Apache Kafka', async (t) => {
   await w.log.flush()
   t.equal(w.file('leader-epoch-checkpoint').toString(), '0\n1\n0 0\n')
   t.equal(w.file('partition.metadata').toString(), `version: 0\ntopic_id: ${TOPIC_ID}`)
+})
+
+t.test('a partition.metadata of zeros is reported as empty', async (t) => {
+  const { disk } = new LogWorld({}, { topicId: TOPIC_ID })
+  disk.tamper(`${DIR}/partition.metadata`, Buffer.alloc(43))
+  const reasons: unknown[] = []
+  new TopicIdFile({ disk, dir: DIR, isClosed: false }).read({
+    ...silentLogger,
+    warn: (_, fields) => reasons.push(fields),
+  })
+  t.strictSame(reasons, [{ reason: 'it is empty, as after a power failure' }])
 })
 
 t.test('a log refuses a topic id that differs from its own', async (t) => {

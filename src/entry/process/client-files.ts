@@ -91,7 +91,7 @@ const writeSecret = (path: string, text: string) => writeFileSync(path, text, { 
 function keptCa(dir: string, { flush }: { flush: boolean }): ReturnType<typeof newCa> {
   const [certPath, keyPath] = [join(dir, 'ca.pem'), join(dir, 'ca.key')]
   const kept = { cert: contentOf(certPath), key: contentOf(keyPath) }
-  const isUnfinished = kept.cert === '' || (kept.cert === undefined && !kept.key)
+  const isUnfinished = kept.cert === '' || kept.key === '' || (kept.cert ?? kept.key) === undefined
   if (!isUnfinished) {
     const { cert = '', key = '' } = kept
     if (isIntactCa({ cert, key })) return { cert, key }

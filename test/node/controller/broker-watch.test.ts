@@ -42,3 +42,25 @@ for (const wasCurrent of [true, false])
       t.equal(await ended, false, 'nor does it let another process take the id')
     },
   )
+
+t.test('a refusal does not fence a broker whose greeting has shown a proxy', async (t) => {
+  const system = createMemorySystem(1)
+  const sockets: Socket[] = []
+  const listening = await system.network.listen(ADDRESS, (socket) => sockets.push(socket))
+  let [greetings, refusals] = [0, 0]
+  const watch = new BrokerWatch({
+    system,
+    nodeId: 1,
+    listener: undefined,
+    greet: async () => void greetings++,
+    isProxied: () => greetings > 0,
+    onRefused: () => refusals++,
+  })
+  watch.apply({ cluster: { brokers: new Map([[2, BROKER]]) } } as never)
+  await system.time.run(2000)
+  await listening.close()
+  for (const socket of sockets) socket.destroy()
+  await system.time.run(10_000)
+  watch.close()
+  t.strictSame({ greetings, refusals }, { greetings: 1, refusals: 0 })
+})
