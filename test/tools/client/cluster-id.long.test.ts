@@ -3,7 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { ensureCluster } from '../../../src/tools/client/cluster-id.ts'
 import { runCommand } from '../../entry/cli/command.ts'
-import { freePorts } from '../../ports.ts'
+import { freePortRow } from '../../ports.ts'
 import { TcpProxy } from '../../tcp-proxy.ts'
 import { valuesOf } from '../controls/setup.ts'
 import { connect } from '../findings/setup.ts'
@@ -14,7 +14,7 @@ async function setUp(t: Test) {
   const near = await startBroker({ topics })
   const advertised = await new TcpProxy(0, near.port).start()
   const config = { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${advertised.port}` }
-  const farPort = (await freePorts(1))[0]!
+  const farPort = await freePortRow(1)
   const far = await startBroker({ port: farPort, topics, config })
   const tunnel = await new TcpProxy(0, farPort).start()
   t.teardown(() => Promise.all([tunnel, advertised, near, far].map((one) => one.stop())))
@@ -36,6 +36,8 @@ t.test('no command reads or changes the cluster to which an advertised address l
     t.match(await run(...words), { code: 1, stderr: error }, words[0])
   t.strictSame(valuesOf(await near.messages('orders')), ['near'])
   const { stdout } = await run('doctor', '--json')
+  t.equal(process.exitCode, 2)
+  process.exitCode = 0
   t.match(stdout, 'advertised-address')
   t.match(stdout, error)
 
