@@ -217,3 +217,14 @@ t.test('a controller registration is stored in the metadata image', async (t) =>
   t.equal((await reply).errorCode, ErrorCode.NONE)
   t.match(controller.image.cluster.controllers.get(1), { id: 1, incarnationId })
 })
+
+t.test('a refused connection fences no broker whose heartbeats have come through a proxy', async (t) => {
+  for (const isProxied of [true, false]) {
+    const controller = controllerOver(new ImmediateLog(), { image: clusterOf(1, 2) })
+    const broker = () => controller.image.cluster.brokers.get(2)!
+    const closed = { isOpen: false, isProxied } as never
+    await controller.brokerHeartbeat(heartbeatOf(2, BigInt(broker().epoch), controller.image.offset), closed)
+    await controller.fenceEndedBroker(broker(), Number.POSITIVE_INFINITY)
+    t.equal(broker().fenced, !isProxied)
+  }
+})
