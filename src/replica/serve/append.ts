@@ -315,7 +315,9 @@ export class ProduceOperation implements WriteWaiter {
     // The leadership may have gone and come back while the request waited for a write. The offsets may then hold
     // other records.
     if (code === ErrorCode.NONE && partition.log.wasCutSince(mark)) code = ErrorCode.NOT_LEADER_OR_FOLLOWER
-    if (code === ErrorCode.NONE) {
+    if (code === ErrorCode.NONE && partition.log.damage.wasGivenUpSince(mark, result.baseOffset, lastOffset)) {
+      markLost(result, ErrorCode.KAFKA_STORAGE_ERROR)
+    } else if (code === ErrorCode.NONE) {
       if (partition.highWatermark <= lastOffset) return false
       const { maximalIsr } = partition.leaderState!
       if (maximalIsr.length < partition.effectiveMinIsr) result.errorCode = ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND

@@ -56,6 +56,23 @@ t.test('a repair waits for the only replica that has the range', async (t) => {
   for (const id of [1, 2]) t.same(c.bytes(id), c.bytes(3))
 })
 
+t.test('a record that is given up before any follower has it is not acknowledged', async (t) => {
+  const c = await clusterWithTopic()
+  for (const id of [2, 3]) await c.node(id).stop()
+  const answers = [...'abcdef'].map((value) => c.append([value]))
+  await c.run(10)
+  const { log } = c.node(1).partition()
+  c.node(1).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  zero(c, 1, 2, 3)
+  await c.settled(log.repair.examine(log.segments[0]!).then(() => acceptLoss(log)))
+  for (const id of [2, 3]) await c.start(id)
+  await c.run(ROUNDS_MS)
+  t.strictSame(
+    (await Promise.all(answers)).map(({ errorCode }) => errorCode),
+    answers.map((_, offset) => (offset === 2 ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NONE)),
+  )
+})
+
 /** Holds back the answers of a replica until the returned function is called. */
 function holdReads(c: Cluster, id: number): () => void {
   const { log } = c.node(id).partition()

@@ -14,6 +14,7 @@ export function* forgetLostBatches(log: LogState, filler: BatchView): DiskWork {
   const { snapshots } = log.producers
   const isLost = ({ lastOffset }: { lastOffset: number }) =>
     filler.baseOffset <= lastOffset && lastOffset < filler.nextOffset
+  log.damage.noteGivenUp({ start: filler.baseOffset, end: filler.nextOffset })
   log.producers.forgetBatches(isLost)
   for (const offset of snapshots.offsets.filter((offset) => offset > filler.baseOffset)) {
     yield

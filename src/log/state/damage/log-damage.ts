@@ -1,7 +1,9 @@
 import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { Comparison, RepairedRange } from '../../../../protocol/observations.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { Logger } from '../../../base/logger.ts'
+import { type Mark, markChange } from '../../changes.ts'
 import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
@@ -56,6 +58,7 @@ export class LogDamage {
   readonly #file: SideFile<GapList>
   readonly #unansweredFile: SideFile<readonly number[]>
   readonly #proven: SegmentGap[] = []
+  #lastGivenUp: readonly (Offsets & { readonly at: Mark })[] | undefined
   #ranges: readonly DamagedRange[] = []
 
   constructor(logger: Logger, home: LogHome, { segments, gaps }: { segments: Segments; gaps: SegmentGaps }) {
@@ -98,6 +101,15 @@ export class LogDamage {
   noteRepair(range: RepairedRange): void {
     this.repaired++
     this.lastRepairs = [...this.lastRepairs, range].slice(-MAX_LAST_REPAIRS)
+  }
+
+  noteGivenUp({ start, end }: Offsets): void {
+    this.#lastGivenUp = [...(this.#lastGivenUp ?? []), { start, end, at: markChange() }].slice(-MAX_LAST_REPAIRS)
+  }
+
+  /** Returns whether a filler has taken the place of any of these offsets since `mark`. */
+  wasGivenUpSince(mark: Mark, first: number, last: number): boolean {
+    return this.#lastGivenUp?.some(({ start, end, at }) => at > mark && start <= last && first < end) ?? false
   }
 
   /** Returns the ranges that the segments have now. */
