@@ -57,7 +57,6 @@ export function declarations() {
   if (status !== 0) process.exit(status ?? 1)
   rmSync('dist/types', { recursive: true, force: true })
   listNames()
-  copyTypes('src/entry/runners/fixture-types')
   copyTypes('src/index')
   // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
   for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])

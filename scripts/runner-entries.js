@@ -2,7 +2,7 @@
 // types are written here, since they refer to packages that only the user's project has.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 
-/** `testOf` gives the type of the runner's `test`, for the types of its context and of the broker under its name. */
+/** `testOf` gives the type of the runner's `test`, for the type of its context. */
 const RUNNERS = {
   vitest: {
     module: 'vitest',
@@ -12,28 +12,35 @@ const RUNNERS = {
   jest: {
     module: '@jest/globals',
     hasOwnTypes: true,
-    testOf: (context, running) => `Fixtures.JestTest<${context}> & ${running}`,
+    testOf: (context) => `Fixtures.JestTest<${context}>`,
   },
   'node-test': {
     module: 'node:test',
-    testOf: (context, running) => `Fixtures.NodeTest<Runner.TestContext & ${context}, Runner.TestOptions> & ${running}`,
+    testOf: (context) => `Fixtures.NodeTest<Runner.TestContext & ${context}, Runner.TestOptions>`,
+  },
+  tap: {
+    module: 'tap',
+    // Its builds for `import` and `require` have separate hooks.
+    isDual: true,
+    testOf: (context) => `Fixtures.NodeTest<Runner.Test & ${context}, Runner.TestOpts, unknown>`,
   },
   playwright: {
     module: '@playwright/test',
     testOf: (context) =>
       `Runner.TestType<Runner.PlaywrightTestArgs & Runner.PlaywrightTestOptions & ${context}, ` +
-      'Runner.PlaywrightWorkerArgs & Runner.PlaywrightWorkerOptions>',
+      `Runner.PlaywrightWorkerArgs & Runner.PlaywrightWorkerOptions & ${context}>`,
   },
 }
 
 /** The first signature knows the URLs of the options that are given. */
 function signaturesOf(kind, testOf) {
   const name = kind.toLowerCase()
+  const contextOf = (running) => `Fixtures.${kind}Context<${running}, GroupId, Fixtures.InstancesOf<Services>>`
   const signature = (parameters, options, running) =>
     `/** Returns the runner's \`test\`, whose tests share a ${name} and its services. */
-export declare function with${kind}<${parameters}GroupId extends string = never>(
-  ${options} & Fixtures.FixtureOptions<${running}, GroupId>,
-): ${testOf(`Fixtures.${kind}Context<${running}, GroupId>`, `{ readonly ${name}: ${running} }`)};
+export declare function with${kind}<${parameters}GroupId extends string = never, Instances = Record<GroupId, unknown>, Services = Record<GroupId, unknown>>(
+  ${options} & Fixtures.FixtureOptions<${running}, GroupId, Instances> & { services?: Services },
+): ${testOf(contextOf(running))} & Fixtures.ForHooks<${contextOf(running)}>;
 `
   const [options, running] = [`Odradek.${kind}Options`, `Odradek.Running${kind}`]
   const names = `Name extends keyof ${options} | keyof Fixtures.FixtureOptions<never> = never, `
@@ -59,7 +66,10 @@ export function writeRunnerEntries() {
     // An import of a CommonJS file does not give its `module.exports` in every runner.
     const load = "const library = createRequire(import.meta.url)('../index.cjs')"
     const imports = `import { createRequire } from 'node:module'\nimport * as runner from '${runner.module}'\n`
-    write('mjs', runner.isEsmOnly ? `${imports}${load}\nexport ${fixtures}` : `export * from './${name}.cjs'\n`)
+    write(
+      'mjs',
+      runner.isEsmOnly || runner.isDual ? `${imports}${load}\nexport ${fixtures}` : `export * from './${name}.cjs'\n`,
+    )
     if (runner.isEsmOnly) continue
     write('d.cts', typesOf(runner, 'cjs'))
     const requires = `const library = require('../index.cjs')\nconst runner = require('${runner.module}')\n`

@@ -2,6 +2,7 @@
 export type { Fault, FaultOptions, Faults, HitOptions } from './api/faults/fault.ts'
 export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
+export type { Running } from './entry/library/common.ts'
 export { connect } from './entry/library/connect.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './entry/library/errors.ts'
 export type {
@@ -23,6 +24,15 @@ export type {
 } from './entry/library/remote-types.ts'
 export { type BrokerOptions, type RunningBroker, startBroker } from './entry/library/start-broker.ts'
 export { type ClusterOptions, type RunningCluster, startCluster } from './entry/library/start-cluster.ts'
+export type {
+  BrokerContext,
+  ClusterContext,
+  CommandService,
+  FixtureOptions,
+  ServiceControls,
+  StartedService,
+  StopService,
+} from './entry/runners/fixture-types.ts'
 export { VERSION } from './node/version.ts'
 export type { AcceptedToken, TokenJudge, TokenValidator } from './security/oauth/token-validator.ts'
 export type * from './tools/chaos/controls.ts'

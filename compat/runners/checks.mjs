@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
+import { APPLICATION_CHECKS } from './application-checks.mjs'
 import { FIXTURE_CHECKS } from './fixture-checks.mjs'
 
 const page = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8').split(
@@ -27,11 +28,15 @@ const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolv
 
 /**
  * Each check has a name, the recipes that it needs, the arguments of node, and perhaps a command to run node with.
- * A name that begins with `suite/` is a file of that folder. Without names it runs all files of `suite`.
+ * A name with a folder is a file beside this one. Without names it runs all files of `suite`.
  */
 const CHECKS = [
   ['Vitest: a running application', ['billing.test.ts', 'billing.cjs'], [...VITEST, 'billing']],
-  ['Vitest: NestJS', ['nest.test.ts'], [...VITEST, 'nest']],
+  [
+    'Vitest: an existing application',
+    ['shop.test.ts', 'applications/shop.cjs', 'applications/mailer.py'],
+    [...VITEST, '--testTimeout=30000', 'shop'],
+  ],
   [
     'Vitest: a shared broker',
     ['global-setup.mjs', 'suite/shared.config.mjs', 'suite/connect.test.mjs'],
@@ -42,14 +47,14 @@ const CHECKS = [
   ['Vitest: fake timers', [], [...VITEST, 'vitest.test']],
   ['Vitest: fake timers, in a thread', [], [...VITEST, '--pool=threads', 'vitest.test']],
   ...Object.entries(JESTS).flatMap(([release, jest]) => [
-    [`Jest ${release}: a running application`, ['billing.test.js', 'billing.cjs'], [jest, 'billing']],
+    [`Jest ${release}: a running application`, ['suite/billing.test.js', 'billing.cjs'], [jest, 'billing']],
     [`Jest ${release}: fake timers`, [], [jest, 'jest.test']],
     [`Jest ${release}: a broker that outlives its test file`, [], [jest, 'late-stop']],
   ]),
   ['Mocha: a broker in hooks', ['orders.spec.js'], [...MOCHA, 'orders.spec.js']],
   ['Mocha: fake timers', [], [...MOCHA, 'mocha.spec.js']],
   ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
-  ['node:test: a shared broker', ['shared.test.mjs'], RUN_SHARED],
+  ['node:test: a shared broker', ['suite/shared.test.mjs'], RUN_SHARED],
   ['node:test: a cluster', ['suite/cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
   ['Playwright: a web server', ['playwright.config.js', 'shop.spec.js', 'suite/shop.js'], RUN_PLAYWRIGHT, OWN_NETWORK],
   ['node:test: fake timers', [], ['--test', 'node.test.mjs']],
@@ -65,7 +70,8 @@ const EXAMPLE_CHECKS = [
 
 const ROUNDS = Number(process.env.ROUNDS ?? 1)
 const wanted = process.argv.slice(2)
-const isWanted = (name) => wanted.length === 0 || wanted.some((part) => name.includes(part))
+const isLeftOut = (name) => process.env.EXCEPT && new RegExp(process.env.EXCEPT).test(name)
+const isWanted = (name) => !isLeftOut(name) && (wanted.length === 0 || wanted.some((part) => name.includes(part)))
 const results = []
 
 function report(name, isOk, output) {
@@ -91,19 +97,15 @@ for (const [index, [name, files, args, wrapper]] of CHECKS.entries()) {
   const cwd = resolve(`check-${index}`)
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'package.json'), '{ "scripts": { "test": "node --test existing.test.mjs" } }')
-  writeFileSync(
-    join(cwd, 'tsconfig.json'),
-    '{ "compilerOptions": { "experimentalDecorators": true, "target": "es2022" } }',
-  )
   if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
   for (const file of files) {
-    if (file.startsWith('suite/')) cpSync(new URL(file, import.meta.url), join(cwd, basename(file)))
+    if (file.includes('/')) cpSync(new URL(file, import.meta.url), join(cwd, basename(file)))
     else writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
   }
   for (let round = 0; round < ROUNDS; round++) run(name, args, cwd, wrapper)
 }
 for (const [name, args] of EXAMPLE_CHECKS) if (isWanted(name)) run(name, args, resolve('example'))
-for (const [name, check] of FIXTURE_CHECKS.filter(([one]) => isWanted(one))) {
+for (const [name, check] of [...FIXTURE_CHECKS, ...APPLICATION_CHECKS].filter(([one]) => isWanted(one))) {
   try {
     check()
     report(name, true)

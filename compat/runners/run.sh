@@ -1,7 +1,8 @@
 #!/bin/bash
-# Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha, node:test and Playwright: the
+# Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha, node:test, tap and Playwright: the
 # recipes of docs/testing.md, the fixtures, a broker with every option under fake timers, and examples/orders.
-# Arguments choose the checks by a part of their name. ROUNDS=20 runs each recipe 20 times.
+# Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
+# ROUNDS=20 runs each recipe 20 times.
 # RELEASE=717165b takes the recipes, the example and the checks of that commit, and runs them on this build.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -20,6 +21,10 @@ npm install ./odradek-*.tgz
 # Jest 29 is that of another suite. Jest 29 and 30 load each other's packages when they share node_modules.
 (cd "$here/../registry" && source ../lib/install.sh)
 ln -s "$here/../registry" jest-29
+# tap is the repository's own, and confluent-kafka that of another suite.
+ln -s "$here/../../node_modules/tap" node_modules/tap
+(cd "$here/../python" && source ../lib/venv.sh)
+export PATH=$here/../python/target/bin:$PATH
 # The example is copied out of the package and installed as its README says.
 example=node_modules/odradek/examples/orders
 if [ -n "${RELEASE:-}" ]; then

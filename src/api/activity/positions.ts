@@ -10,6 +10,8 @@ const STEP_WITHIN_MS = 2000
 /** A wait must also have looked this often, since on a busy machine the broker itself may use up that time. */
 const STEP_WITHIN_LOOKS = 50
 const STARTED_WITHIN_MS = 30_000
+/** kafkajs lets a Fetch wait for 5 seconds. */
+const FETCHES_WITHIN_MS = 6000
 const MAX_TRACKED = 10_000
 
 interface TopicPartition {
@@ -159,6 +161,16 @@ export class Positions implements Facts {
       if (missing !== undefined) first ??= `member ${memberId} has not fetched from ${missing} yet`
     }
     return first
+  }
+
+  /** Whether a client keeps fetching a partition, and only beyond this offset. */
+  fetchesPast(clientId: string, place: TopicPartition, offset: number): boolean {
+    const sinceMs = this.#clock.monotonicMs() - FETCHES_WITHIN_MS
+    const readers = [...this.#fetches].flatMap(([link, { atMs, cursors }]) => {
+      const cursor = link.clientId === clientId ? cursors.get(partitionKey(place)) : undefined
+      return cursor?.isAsked ? [atMs > sinceMs && cursor.offset > offset] : []
+    })
+    return readers.length > 0 && readers.every(Boolean)
   }
 
   #claimsOf(groups: readonly Group[]): Map<string, Claims> {

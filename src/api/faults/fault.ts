@@ -4,7 +4,7 @@ import type { ApiName, ErrorName } from './names.ts'
 export interface HitOptions {
   /**
    * The timeout for `Fault.hit(n)`, which waits until the fault has affected n requests. The promise rejects when the
-   * timeout expires. By default there is no timeout.
+   * timeout expires. The default is the option `waitTimeoutMs`, and without that there is no timeout.
    */
   readonly timeoutMs?: number
 }

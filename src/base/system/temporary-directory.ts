@@ -49,9 +49,11 @@ export function makeTemporaryDirectory(): string {
  * Returns whether a path is in a temporary directory of this process. Files in such a directory need not survive a
  * crash, because they are never read after one.
  */
-export function isTemporary(path: string): boolean {
-  for (const dir of locks.keys()) if (path === dir || path.startsWith(dir + sep)) return true
-  return false
+export const isTemporary = (path: string): boolean => temporaryDirectoryOf(path) !== undefined
+
+export function temporaryDirectoryOf(path: string): string | undefined {
+  for (const dir of locks.keys()) if (path === dir || path.startsWith(dir + sep)) return dir
+  return undefined
 }
 
 export async function removeTemporaryDirectory(dir: string): Promise<void> {

@@ -1,6 +1,5 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isAlive } from '../../base/system/lock-holder.ts'
 
 const LOOK_AGAIN_MS = 50
@@ -101,7 +100,7 @@ export const waitForTree = (tree: ProcessTree, withinMs: number, abort?: AbortSi
 async function pollUntil(withinMs: number, isDone: (waitedMs: number) => boolean): Promise<boolean> {
   for (let waitedMs = 0; !isDone(waitedMs); waitedMs += LOOK_AGAIN_MS) {
     if (waitedMs >= withinMs) return false
-    await sleep(LOOK_AGAIN_MS)
+    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS))
   }
   return true
 }

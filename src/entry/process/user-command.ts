@@ -1,14 +1,16 @@
-// What `odradek run` and `odradek chaos` have in common when they start the user's command.
+// What `odradek run`, `odradek chaos` and the fixtures have in common when they start the user's command.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeAddresses } from './ready-line.ts'
 
-export const bootstrapOf = (nodes: readonly NodeAddresses[]): string =>
+type Addresses = Pick<NodeAddresses, 'bootstrap' | 'controls'>
+
+export const bootstrapOf = (nodes: readonly Addresses[]): string =>
   nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',')
 
 /** Returns the environment variables that tell the command where the cluster is. */
 export function variablesOf(
-  nodes: readonly NodeAddresses[],
+  nodes: readonly Addresses[],
   registry?: string | null,
   clientDir?: string,
 ): Record<string, string> {

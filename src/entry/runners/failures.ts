@@ -1,5 +1,11 @@
 // Puts a fixture's verdict into the errors that a test runner prints.
-import type { Verdict } from './fixture.ts'
+
+/** Why a test has failed, to be shown in the runner's report. */
+export interface Verdict {
+  /** Says which services have crashed. It is set only if the test has passed otherwise. */
+  readonly crash: string | undefined
+  readonly report: string
+}
 
 /** Returns an error whose stack is only its text, since no line of the test has caused it. */
 export function errorOf({ crash, report }: Verdict): Error {

@@ -3,12 +3,64 @@
 /** Stops a service. */
 export type StopService = (() => unknown) | AsyncDisposable
 
-export interface FixtureOptions<Running, GroupId extends string = string> {
+/** Environment variables. `undefined` removes one. */
+export type Variables = Readonly<Record<string, string | undefined>>
+
+export type Environment<Running> = Variables | ((running: Running) => Variables | Promise<Variables>)
+
+/** TypeScript infers the result of a `start` with an untyped parameter only after it has checked `stop` and `ready`. */
+// biome-ignore lint/suspicious/noExplicitAny: with `unknown`, those functions would not compile
+type IfKnown<Instance> = unknown extends Instance ? any : Instance
+
+interface ServiceBase<Running, Instance> {
+  /** The ids of its consumer groups, or patterns for them. The fixture waits for their partitions and commits. */
+  groups?: readonly (string | RegExp)[]
+  /** A URL that must answer with a status below 500, or a function that must neither throw nor return false. */
+  ready?: string | URL | ((instance: IfKnown<Instance>, running: Running) => unknown)
+}
+
+/** A service in the process of the tests. */
+export interface StartedService<Running, Instance = unknown> extends ServiceBase<Running, Instance> {
+  start(running: Running): Instance | PromiseLike<Instance>
+  /** Without it, an `AsyncDisposable` is disposed of, and any other instance is never stopped or replaced. */
+  stop?(instance: IfKnown<Instance>): unknown
+  command?: undefined
+}
+
+export interface RunningCommand {
+  readonly pid: number
+  /** The last 10,000 characters of its standard output and standard error. */
+  readonly output: string
+}
+
+/** A service in a process of its own, which finds the broker in `KAFKA_BOOTSTRAP_SERVERS`. */
+export interface CommandService<Running> extends ServiceBase<Running, RunningCommand> {
+  /** A line for the shell, or a program and its arguments. */
+  command: string | readonly string[]
+  cwd?: string | URL
+  env?: Environment<Running>
+  start?: undefined
+}
+
+/** Starts a service whose name is its group id, and returns what stops it. */
+interface StartService<Running> {
+  (running: Running): StopService | Promise<StopService>
+  command?: undefined
+}
+
+export type ServiceOption<Running, Instance = unknown> =
+  | StartService<Running>
+  | StartedService<Running, Instance>
+  | CommandService<Running>
+
+export interface FixtureOptions<Running, Name extends string = string, Instances = Record<Name, unknown>> {
   /**
-   * For each group id, a function that starts the service with that group, and returns what stops it. A test during
-   * which a service crashes fails, and the next test gets a new instance.
+   * The services of the application, by name. A test during which one crashes fails, and the next test gets a new
+   * instance.
    */
-  services?: Readonly<Record<GroupId, (running: Running) => StopService | Promise<StopService>>>
+  services?: { readonly [One in keyof Instances]: ServiceOption<Running, Instances[One]> }
+  /** Variables that `process.env` has from before the start of the services to the end. */
+  env?: Environment<Running>
   /**
    * What happens between two tests. `clear`, the default, empties the topics while the services run. `reset` stops them,
    * returns to the state after the start, and starts them again. With `nothing`, tests may run concurrently.
@@ -17,25 +69,49 @@ export interface FixtureOptions<Running, GroupId extends string = string> {
 }
 
 /** Lets a test stop a service on purpose. The next test gets it running again. */
-export interface ServiceControls {
+export interface ServiceControls<Instance = unknown> {
+  /** What its latest `start` has returned. */
+  readonly instance: Instance
   stop(): Promise<void>
-  /** Resolves when its group has its partitions. Does nothing if the service runs. */
+  /** Ends the processes of a `command` without notice. */
+  kill(): Promise<void>
+  /** Resolves when it is ready, and its groups have their partitions. Does nothing if the service runs. */
   start(): Promise<void>
 }
 
-export interface BrokerContext<Running, GroupId extends string = string> {
-  broker: Running
-  services: Readonly<Record<GroupId, ServiceControls>>
+/** The types of `instance` for the option `services`. */
+export type InstancesOf<Given> = {
+  [One in keyof Given]: Given[One] extends { start(running: never): infer Result }
+    ? Awaited<Result>
+    : Given[One] extends { command: string | readonly string[] }
+      ? RunningCommand
+      : unknown
 }
 
-export interface ClusterContext<Running, GroupId extends string = string> {
+type Services<Instances> = { readonly [One in keyof Instances]: ServiceControls<Instances[One]> }
+
+export interface BrokerContext<Running, Name extends string = string, Instances = Record<Name, unknown>> {
+  broker: Running
+  services: Services<Instances>
+}
+
+export interface ClusterContext<Running, Name extends string = string, Instances = Record<Name, unknown>> {
   cluster: Running
-  services: Readonly<Record<GroupId, ServiceControls>>
+  services: Services<Instances>
+}
+
+/** The members of `test` through which hooks and plain tests reach the context. */
+export type ForHooks<Context> = Readonly<Context> & {
+  /** Resolves with the context, also in a hook that the runner calls before the fixture's own has ended. */
+  started(): Promise<Context>
 }
 
 /** The `test` of Jest, whose function gets the context as its last argument. */
 export interface JestTest<Context> {
   (name: string, body: (context: Context) => unknown, timeoutMs?: number): void
+  each<Row extends readonly [unknown, ...unknown[]]>(
+    table: readonly Row[],
+  ): (name: string, body: (...args: [...Row, Context]) => unknown, timeoutMs?: number) => void
   each<Row>(
     table: readonly Row[],
   ): (name: string, body: (...args: [...RowArguments<Row>, Context]) => unknown, timeoutMs?: number) => void
@@ -48,11 +124,16 @@ export interface JestTest<Context> {
 
 type RowArguments<Row> = Row extends readonly unknown[] ? Row : [Row]
 
-/** The `test` of node:test, whose context has more members. */
-export interface NodeTest<Context, Options> {
-  (name: string, body?: (context: Context) => unknown): Promise<void>
-  (name: string, options: Options, body?: (context: Context) => unknown): Promise<void>
-  readonly only: NodeTest<Context, Options>
-  readonly skip: NodeTest<Context, Options>
-  readonly todo: NodeTest<Context, Options>
+/** The `test` of node:test or tap, whose context has more members. */
+export interface Subtest<Context, Options, Result = void> {
+  (name: string, body?: (context: WithSubtests<Context, Options, Result>) => unknown): Promise<Result>
+  (name: string, options: Options, body?: (context: WithSubtests<Context, Options, Result>) => unknown): Promise<Result>
+}
+
+type WithSubtests<Context, Options, Result> = { test: Subtest<Context, Options, Result> } & Context
+
+export interface NodeTest<Context, Options, Result = void> extends Subtest<Context, Options, Result> {
+  readonly only: NodeTest<Context, Options, Result>
+  readonly skip: NodeTest<Context, Options, Result>
+  readonly todo: NodeTest<Context, Options, Result>
 }

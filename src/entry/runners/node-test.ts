@@ -1,13 +1,16 @@
+import { AsyncResource } from 'node:async_hooks'
 import type * as NodeTest from 'node:test'
 import { Script } from 'node:vm'
 import { attach, errorOf } from './failures.ts'
-import { type Fixture, HOOK_TIMEOUT_MS } from './fixture.ts'
+import { type EndTest, type Fixture, HOOK_TIMEOUT_MS } from './fixture.ts'
 
 type Define = (...args: unknown[]) => unknown
 type Context = NodeTest.TestContext & { readonly error?: (Error & { cause?: unknown }) | null }
 type Body = (context: Context, done?: (error?: unknown) => void) => unknown
 
 const HOOK = { timeout: HOOK_TIMEOUT_MS }
+/** node:test skips the `after` hooks that follow a failed one, and an open broker would keep the process alive. */
+const LAST_HOOKS_WITHIN_MS = 20_000
 
 /** The limit of `--test-timeout`. Before Node 24 that holds for a whole file. */
 function defaultLimitMs(): number | undefined {
@@ -25,22 +28,54 @@ function callFromCallerOf(entry: Define, define: Define, args: unknown[]): unkno
   return new Script(source, { filename, lineOffset: Number(line) - 2 }).runInThisContext()(define, args)
 }
 
+/** This hook also runs when the runner has ended the test. */
+function endAfter(t: Context, end: EndTest): void {
+  t.after(async () => {
+    const { error } = t
+    const verdict = await end(Boolean(error), t.name)
+    if (verdict === undefined) return
+    if (!error) throw errorOf(verdict)
+    if (!attach(error.cause, verdict)) error.cause = errorOf({ ...verdict, crash: error.message })
+  }, HOOK)
+}
+
+/** `after` hooks run in the order of their definition. Returns a function that moves the broker's stop to their end. */
+function closeLast(fixture: Fixture, after: typeof NodeTest.after): () => void {
+  let timer: NodeJS.Timeout | undefined
+  let moves = 0
+  after(async () => {
+    if (moves === 0) return fixture.close()
+    await fixture.stopServices()
+    timer = setTimeout(() => fixture.close(), LAST_HOOKS_WITHIN_MS)
+  }, HOOK)
+  // node:test finds the suite of a hook by the asynchronous context.
+  return AsyncResource.bind(() => {
+    const move = ++moves
+    after(async () => {
+      if (move !== moves) return
+      clearTimeout(timer)
+      await fixture.close()
+    }, HOOK)
+  })
+}
+
 export function nodeTest(fixture: Fixture, { test, before, beforeEach, after }: typeof NodeTest): unknown {
   before(() => fixture.open(), HOOK)
-  beforeEach(() => fixture.prepare(), HOOK)
-  after(() => fixture.close(), HOOK)
+  const moveClose = closeLast(fixture, after)
+  beforeEach(async (t) => {
+    // A failed start is reported by its own hook.
+    await fixture.started().catch(() => {})
+    // Bun passes its hooks no test, and takes no hook while tests run.
+    if (process.versions.bun) return fixture.prepare()
+    moveClose()
+    if (fixture.isInTest) Object.assign(t, fixture.context)
+    endAfter(t as Context, await fixture.enter())
+  }, HOOK)
 
   const wrap = (body: Body, limitMs: number | undefined) => async (t: Context) => {
     let isOver = false
     const { context, end } = await fixture.begin(() => (isOver ? undefined : (limitMs ?? defaultLimitMs())))
-    // This hook also runs when the runner has ended the test.
-    t.after(async () => {
-      const { error } = t
-      const verdict = await end(Boolean(error))
-      if (verdict === undefined) return
-      if (!error) throw errorOf(verdict)
-      if (!attach(error.cause, verdict)) error.cause = errorOf({ ...verdict, crash: error.message })
-    }, HOOK)
+    endAfter(t, end)
     Object.assign(t, context)
     const withDone = (): Promise<void> =>
       new Promise((resolve, reject) => body.call(t, t, (error) => (error ? reject(error) : resolve())))
@@ -62,6 +97,5 @@ export function nodeTest(fixture: Fixture, { test, before, beforeEach, after }: 
       return callFromCallerOf(adapted, define, wrapped)
     }
   const variants = (['only', 'skip', 'todo'] as const).map((name) => [name, adapt(test[name] as Define)])
-  const adapted = Object.assign(adapt(test as Define), Object.fromEntries(variants))
-  return Object.defineProperty(adapted, fixture.name, { get: () => fixture.running })
+  return Object.assign(adapt(test as Define), Object.fromEntries(variants))
 }

@@ -3,9 +3,10 @@ import { Fixture, type Options, type Starter } from './fixture.ts'
 import { jestTest } from './jest.ts'
 import { nodeTest } from './node-test.ts'
 import { playwrightTest } from './playwright.ts'
+import { tapTest } from './tap.ts'
 import { vitestTest } from './vitest.ts'
 
-const ADAPTERS = { vitest: vitestTest, jest: jestTest, 'node-test': nodeTest, playwright: playwrightTest }
+const ADAPTERS = { vitest: vitestTest, jest: jestTest, 'node-test': nodeTest, playwright: playwrightTest, tap: tapTest }
 
 type With = (options?: Options) => unknown
 
@@ -20,8 +21,14 @@ export function fixturesFor(
 ): Record<'withBroker' | 'withCluster', With> {
   const using =
     (starter: Starter): With =>
-    (options) =>
-      ADAPTERS[name](new Fixture(starter, options), runner)
+    (options) => {
+      const fixture = new Fixture(starter, options)
+      return Object.defineProperties(ADAPTERS[name](fixture, runner), {
+        [starter.name]: { get: () => fixture.running },
+        services: { get: () => fixture.context.services },
+        started: { value: () => fixture.started() },
+      })
+    }
   return {
     withBroker: using({ name: 'broker', start: library.startBroker }),
     withCluster: using({ name: 'cluster', start: library.startCluster }),

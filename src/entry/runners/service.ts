@@ -1,75 +1,199 @@
-import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
+import { pause } from '../../base/time.ts'
+import type { TestRun } from '../../tools/controls/test-run.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
-import type { ServiceControls, StopService } from './fixture-types.ts'
+import type { ServiceControls, ServiceOption, Variables } from './fixture-types.ts'
+import { type Instance, startInstance, whyNotReady } from './instance.ts'
+import { ServiceGroups } from './service-groups.ts'
 
 const START_WITHIN_MS = 60_000
-/** kafkajs stops only after the backoff of its retry. */
-const STOP_WITHIN_MS = 20_000
+/** kafkajs stops only after the backoff of its retry, and not at all while a handler hangs. */
+const STOP_WITHIN_MS = { usual: 20_000, stuck: 3000, dead: 1000 }
+/** The time in which the broker notices that a client has died. */
+const NOTICED_WITHIN_MS = 1000
+const ASK_AGAIN_MS = 50
 
-export type StartService = (running: Running) => StopService | Promise<StopService>
+export interface ServiceHost {
+  readonly running: Running
+  readonly run: TestRun
+  readonly variables: Variables
+  readonly waitTimeoutMs: number | undefined
+  /** Counts the running services that list a group id. */
+  membersOf(groupId: string): number
+}
 
 /** A service of the application, which a fixture starts and stops. */
 export class Service {
-  readonly groupId: string
+  readonly name: string
+  readonly groups: ServiceGroups
+  readonly controls: ServiceControls
   /** Whether the next test gets a new instance. */
   isSpent = false
-  readonly #start: StartService
-  readonly #running: Running
-  readonly #run: TestRun
-  readonly #joinMs: number
-  #stop: (() => unknown) | undefined
+  /** Whether it has not finished its records in time. */
+  isStuck = false
+  readonly #option: ServiceOption<Running>
+  readonly #host: ServiceHost
+  #instance: Instance | undefined
+  #latest: Instance | undefined
+  /** An instance that had crashed when the test stopped or replaced it. */
+  #crashed: Instance | undefined
+  #stopping: Promise<unknown> | undefined
+  #hasFailedToStop = false
 
-  constructor(groupId: string, start: StartService, running: Running, waitTimeoutMs = 0) {
-    this.groupId = groupId
-    this.#start = start
-    this.#running = running
-    this.#run = testRuns.get(running.faults)!
-    this.#joinMs = Math.max(waitTimeoutMs, DEFAULT_TIMEOUT_MS)
-  }
-
-  readonly controls: ServiceControls = {
-    stop: async () => {
-      await this.#running.expectStop(this.groupId)
-      await this.stop()
-    },
-    start: async () => {
-      await this.launch()
-      await this.declare()
-    },
+  constructor(name: string, option: ServiceOption<Running>, host: ServiceHost) {
+    this.name = name
+    this.#option = option
+    this.#host = host
+    this.groups = new ServiceGroups(typeof option === 'function' ? [name] : (option.groups ?? []), host.run.sources)
+    const latest = (): unknown => this.#latest?.value
+    this.controls = {
+      get instance() {
+        return latest()
+      },
+      stop: async () => {
+        if (!this.#latest?.stop) throw new TypeError(`services.${name} cannot be stopped, since it has no option stop`)
+        this.#expectStop()
+        await this.stop()
+      },
+      kill: async () => {
+        const { process } = this.#latest ?? {}
+        if (!process)
+          throw new TypeError(`services.${name} runs in the process of the test: only a command can be killed`)
+        this.#expectStop()
+        await this.#end(process.kill, STOP_WITHIN_MS.usual)
+      },
+      start: async () => {
+        if (await this.#hasDied()) await this.#removeDead()
+        await this.launch()
+        await this.declare()
+      },
+    }
   }
 
   get isRunning(): boolean {
-    return this.#stop !== undefined
+    return this.#instance !== undefined
   }
 
-  /** Calls the user's function, unless the service runs. */
+  get hasExited(): boolean {
+    return this.#instance?.process?.exit() !== undefined
+  }
+
+  /** Describes an exit of its process that the test has not asked for. */
+  get crash(): string | undefined {
+    const exit = (this.#crashed ?? this.#instance)?.process?.exit()
+    return exit && (this.#crashed || !this.isExcused) ? `service ${this.name} ${exit}` : undefined
+  }
+
+  get output(): string {
+    return (this.#crashed ?? this.#latest)?.process?.output() ?? ''
+  }
+
+  get isExcused(): boolean {
+    return this.#host.run.sources.known.isExcused(this.name) || this.groups.isExcused
+  }
+
+  forgetCrash(): void {
+    this.#crashed = undefined
+  }
+
+  /** Starts an instance, unless one runs, and waits for `ready`. */
   async launch(): Promise<void> {
+    await this.#stopping
     if (this.isRunning) return
-    const starting = (async () => this.#start(this.#running))()
-    const result = await this.#run.within(START_WITHIN_MS, starting, `service ${this.groupId} has not started`)
-    const stop = typeof result === 'function' ? result : result?.[Symbol.asyncDispose]?.bind(result)
-    if (typeof stop !== 'function')
-      throw new TypeError(
-        `services: ${this.groupId} must return a function that stops it, such as () => consumer.disconnect()`,
-      )
-    this.#stop = stop
+    const { running, run, variables } = this.#host
+    await this.groups.beforeStart(this.#hasFailedToStop)
+    run.sources.known.endExcuse(this.name)
+    const starting = startInstance(this.name, this.#option, running, variables, () => this.#onExit())
+    const instance = await run
+      .within(this.#limitMs(START_WITHIN_MS), starting, () => `service ${this.name} has not started`)
+      .catch((error) => {
+        starting.then((late) => late.stop?.()).catch(() => {})
+        throw error
+      })
+    this.#instance = this.#latest = instance
     this.isSpent = true
+    this.isStuck = this.#hasFailedToStop = false
+    await this.#awaitReady(instance)
   }
 
+  /** Waits until its groups have their partitions. */
   async declare(): Promise<void> {
-    const { groupId } = this
-    await this.#running.waitForGroup(groupId, { service: true, timeoutMs: this.#joinMs }).catch((error: Error) => {
-      throw new WaitTimeout(
-        `services: ${groupId} must be the group id of its service, which has not joined. ${error.message}`,
-      )
+    const { name } = this
+    const { running, membersOf } = this.#host
+    // A function has connected when it returns, while a process has yet to load.
+    const timeoutMs = this.#limitMs(this.#instance?.process ? START_WITHIN_MS : DEFAULT_TIMEOUT_MS)
+    await this.groups.declare(running, timeoutMs, membersOf).catch((error: Error) => {
+      if (!(error instanceof WaitTimeout)) throw error
+      const problem =
+        typeof this.#option === 'function'
+          ? `${name} must be the group id of its service, which has not joined. For another group or none, write ${name}: { start, stop, groups }`
+          : `${name} has not joined all of its groups`
+      throw new WaitTimeout(`services: ${problem}. If it needs more time, raise waitTimeoutMs. ${error.message}`)
     })
     this.isSpent = false
   }
 
+  /** An instance that nothing can stop runs on. */
   async stop(): Promise<void> {
-    const stop = this.#stop
-    this.#stop = undefined
-    if (stop) await this.#run.within(STOP_WITHIN_MS, (async () => stop())(), `service ${this.groupId} has not stopped`)
+    const { stop, process } = this.#instance ?? {}
+    if (stop === undefined) await this.#stopping
+    else if (!this.isStuck) await this.#end(stop, STOP_WITHIN_MS.usual)
+    else await this.#end(process?.kill ?? stop, STOP_WITHIN_MS[process ? 'usual' : 'stuck'])
+  }
+
+  async #end(how: () => unknown, limitMs: number): Promise<void> {
+    if (!this.isRunning) return
+    this.#instance = undefined
+    const ending = this.#host.run.within(limitMs, (async () => how())(), () => `service ${this.name} has not stopped`)
+    this.#stopping = ending.catch(() => {
+      this.#hasFailedToStop = true
+    })
+    await ending
+  }
+
+  #limitMs(leastMs: number): number {
+    return Math.max(leastMs, this.#host.waitTimeoutMs ?? 0)
+  }
+
+  #onExit(): void {
+    if (this.isExcused) this.groups.expectStop()
+    this.#host.run.sources.view.waits.checkFailure()
+  }
+
+  #expectStop(): void {
+    if (this.crash) this.#crashed ??= this.#instance
+    this.groups.expectStop()
+  }
+
+  async #hasDied(): Promise<boolean> {
+    if (!this.isRunning || !this.isExcused) return this.hasExited
+    const isDead = (): boolean => this.hasExited || this.groups.isDisconnected
+    await this.#host.run.sources.view.waits.atMost(NOTICED_WITHIN_MS, isDead)
+    return isDead()
+  }
+
+  /** The user's function may wait for an exit that is already past. */
+  async #removeDead(): Promise<void> {
+    const { stop, process } = this.#instance ?? {}
+    this.#expectStop()
+    if (stop) await this.#end(process?.kill ?? stop, STOP_WITHIN_MS.dead).catch(() => {})
+  }
+
+  async #awaitReady(instance: Instance): Promise<void> {
+    const { running, run } = this.#host
+    let cause: string | undefined = 'ready has not answered'
+    let isOver = false
+    const ask = async (): Promise<void> => {
+      for (; !isOver; await pause(run.system.timers, ASK_AGAIN_MS)) {
+        cause = await whyNotReady(this.#option, instance, running)
+        if (cause === undefined) return
+      }
+    }
+    try {
+      const timeoutMs = this.#limitMs(START_WITHIN_MS)
+      await run.sources.view.waits.for(ask(), () => [`service ${this.name} is not ready`, cause], { timeoutMs })
+    } finally {
+      isOver = true
+    }
   }
 }

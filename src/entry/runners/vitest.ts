@@ -1,10 +1,12 @@
 import { attach, errorOf } from './failures.ts'
-import { type Fixture, HOOK_TIMEOUT_MS, type RunningTest } from './fixture.ts'
+import { type EndTest, type Fixture, HOOK_TIMEOUT_MS } from './fixture.ts'
 
-type Hook = (work: () => Promise<void>, timeoutMs: number) => void
+type Hook = (work: (context: never) => Promise<void>, timeoutMs: number) => void
 type Use = (value: unknown) => Promise<void>
 
 interface Task {
+  readonly name: string
+  readonly context: object
   readonly timeout?: number
   readonly concurrent?: boolean
   readonly result?: { readonly hooks?: Readonly<Record<string, string>>; readonly errors?: readonly unknown[] }
@@ -18,30 +20,86 @@ export interface Vitest {
   readonly afterAll: Hook
 }
 
-export function vitestTest(fixture: Fixture, { test, beforeAll, beforeEach, afterAll }: Vitest): unknown {
-  beforeAll(() => fixture.open(), HOOK_TIMEOUT_MS)
-  beforeEach(() => fixture.prepare(), HOOK_TIMEOUT_MS)
-  afterAll(() => fixture.close(), HOOK_TIMEOUT_MS)
-  // Vitest reads from the source of these functions which fixtures they need.
-  const odradek = async ({ task }: { task: Task }, use: Use): Promise<void> => {
-    if (task.concurrent) fixture.refuseConcurrency()
-    const earlierErrors = task.result?.errors?.length ?? 0
-    const isInHook = (): boolean => Object.values(task.result?.hooks ?? {}).includes('run')
-    const running = await fixture.begin(() => (isInHook() ? undefined : task.timeout))
-    await use(running)
+interface TestContext {
+  readonly task: Task
+  onTestFinished(work: () => Promise<void>, timeoutMs: number): void
+}
+
+/** Before Vitest 4.1, the fixtures of all `test` functions of a file share one namespace. */
+let fixtures = 0
+
+/** Returns what ends the attempt that begins now. */
+function endOf(task: Task, end: EndTest): () => Promise<void> {
+  const earlierErrors = task.result?.errors?.length ?? 0
+  return async () => {
     const error = task.result?.errors?.[earlierErrors]
-    const verdict = await running.end(error !== undefined)
+    const verdict = await end(error !== undefined, task.name)
     if (verdict && !attach(error, verdict)) throw errorOf(verdict)
   }
-  const member =
-    (name: string) =>
-    ({ odradek }: { odradek: RunningTest }, use: Use): Promise<void> => {
-      odradek.noteStart()
-      return use(odradek.context[name])
-    }
-  return test.extend({
-    odradek: [odradek, { auto: true }],
-    [fixture.name]: member(fixture.name),
-    services: member('services'),
+}
+
+/** Vitest does not tell when the function of a test begins, but that function first reads its context. */
+function onRead(context: object, name: string, listener: () => void): void {
+  let value: unknown = Reflect.get(context, name)
+  Object.defineProperty(context, name, {
+    configurable: true,
+    enumerable: true,
+    get() {
+      listener()
+      return value
+    },
+    set(next) {
+      value = next
+    },
   })
+}
+
+// Vitest reads from the source of hooks and fixtures which fixtures they need.
+export function vitestTest(fixture: Fixture, { test, beforeAll, beforeEach, afterAll }: Vitest): unknown {
+  let isInDescribe = false
+  beforeAll(function () {
+    // biome-ignore lint/complexity/noArguments: the place of the suite depends on the version, and Vitest refuses a rest parameter
+    isInDescribe = ![...arguments].some((suite) => suite?.filepath)
+    return fixture.open()
+  }, HOOK_TIMEOUT_MS)
+  beforeEach(async ({ task, onTestFinished }: TestContext) => {
+    onTestFinished(endOf(task, await fixture.enter()), HOOK_TIMEOUT_MS)
+  }, HOOK_TIMEOUT_MS)
+  afterAll(() => fixture.stopServices().then(() => fixture.close()), HOOK_TIMEOUT_MS)
+
+  // This outlasts the user's fixtures of file scope. With `isolate: false`, it also serves the files that import `test`
+  // later, and so lack the hooks above.
+  // biome-ignore lint/correctness/noEmptyPattern: Vitest demands the pattern
+  const ofFile = async ({}, use: Use): Promise<void> => {
+    if (isInDescribe) return use(fixture)
+    try {
+      await fixture.open()
+      await use(fixture)
+    } finally {
+      await fixture.close()
+    }
+  }
+  const names = [fixture.name, 'services']
+  const ofTest = async ({ task }: TestContext, use: Use): Promise<void> => {
+    if (task.concurrent) fixture.refuseConcurrency()
+    const isInHook = (): boolean => Object.values(task.result?.hooks ?? {}).includes('run')
+    const running = await fixture.begin(() => (isInHook() ? undefined : task.timeout))
+    const end = endOf(task, running.end)
+    for (const name of names) onRead(task.context, name, running.noteStart)
+    await use(running)
+    await end()
+  }
+  const file = { [`odradekFile${++fixtures}`]: [ofFile, { scope: 'file', auto: true }] }
+  const withScope = (scope: 'test' | 'file'): object => {
+    // biome-ignore lint/correctness/noEmptyPattern: Vitest demands the pattern
+    const members = names.map((name) => [name, [({}, use: Use) => use(fixture.context[name]), { scope, auto: false }]])
+    return { odradek: [ofTest, { auto: true }], ...Object.fromEntries(members) }
+  }
+  try {
+    // Since Vitest 4.1, which has `aroundAll`, `test.beforeAll` gets the fixtures of file scope.
+    return test.extend({ ...file, ...withScope('aroundAll' in test ? 'file' : 'test') })
+  } catch {
+    // Those versions refuse that scope in a `describe`.
+    return test.extend(withScope('test'))
+  }
 }

@@ -45,6 +45,7 @@ import type {
 import type { HttpChaos } from './http/chaos-routes.ts'
 import type { Controlled } from './http/http-routes.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
+import type { Report } from './report/report.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 import { createTestRun, testRuns } from './test-run.ts'
@@ -143,7 +144,7 @@ export class Instruments {
       wait: withCallSite((hit, progress, waitOptions) => {
         checkOptionNames(waitOptions, ['timeoutMs'])
         this.#comingWrites.beginWatch()
-        return waits.for(hit, progress, waitOptions)
+        return waits.for(hit, progress, this.#timed(waitOptions))
       }),
     })
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
@@ -168,7 +169,8 @@ export class Instruments {
     testRuns.set(
       this.#faults,
       createTestRun({
-        sources: this.#sources,
+        sources: { ...this.#sources, positions: this.#positions },
+        report: () => this.#report(),
         system,
         logger,
         isWriting: () => this.#writes > 0,
@@ -267,6 +269,15 @@ export class Instruments {
     return findingsOf(this.#view, this.#system, this.#options.members !== undefined, options)
   }
 
+  async #report(): Promise<Report> {
+    return (await import('./report/report.ts')).reportOf({
+      ...this.#sources,
+      ...this.#test,
+      listedTopics: this.#options.initialData().topics.map(({ name }) => name),
+      findings: () => this.#findings(),
+    })
+  }
+
   #createControls(): Omit<TestControls, 'topic'> {
     const view = this.#view
     const { clock } = this.#system
@@ -284,13 +295,7 @@ export class Instruments {
         if (!this.hasNodeFaults) await view.waits.patiently(FINDINGS_WAIT_MS, () => lateBroker(view, isUnthrottled))
         return this.#findings(options)
       },
-      report: async () =>
-        (await import('./report/report.ts')).reportOf({
-          ...sources,
-          ...this.#test,
-          listedTopics: this.#options.initialData().topics.map(({ name }) => name),
-          findings: () => this.#findings(),
-        }),
+      report: async () => (await this.#report())(),
       produce: (...args) => this.#produce(...args),
       messages: ((topic: string, options?: object) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>

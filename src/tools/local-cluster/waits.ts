@@ -56,6 +56,7 @@ type Tell = (text: string, history?: readonly string[]) => void
 interface PendingWait {
   report(): void
   abort(when: string): void
+  fail(cause: string): void
 }
 
 /**
@@ -67,6 +68,8 @@ export class Waits {
   historyOf: (subject: Subject) => Promise<string[]> = async () => []
   /** Returns the time that the running test has left for its waits, if that is known. */
   leftMs: () => number | undefined = () => undefined
+  /** Returns why no wait can succeed any more, such as the exit of a service. */
+  failure: () => string | undefined = () => undefined
   readonly #timers: Timers
   readonly #report: Tell
   readonly #untilMs: number
@@ -190,6 +193,7 @@ export class Waits {
       const wait: PendingWait = {
         report: () => report(describe('')),
         abort: (when) => end(reject)(new Error(describe(when))),
+        fail: (cause) => end(reject)(new Error(`${[progress()].flat()[0]}: ${cause}`)),
       }
       const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
       const timeOut = () => end((when: string) => tell(when, fail))(limit)
@@ -207,7 +211,14 @@ export class Waits {
       result.then(end(resolve), end(reject))
       if (!(timeoutMs >= 0))
         end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${ownMs}`))
+      this.checkFailure()
     })
+  }
+
+  /** Rejects the pending waits if there is a `failure`. */
+  checkFailure(): void {
+    const cause = this.failure()
+    if (cause !== undefined) for (const wait of this.#pending) wait.fail(cause)
   }
 
   reportPending(): void {

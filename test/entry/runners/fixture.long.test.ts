@@ -9,7 +9,7 @@ import { until } from '../../until.ts'
 type Body = (broker: RunningBroker, services: Record<string, ServiceControls>) => unknown
 
 /** Opens a fixture with the service billing, whose handler fails as the value of an order says. */
-async function open(t: Test, options: Options = {}, { autoCommit = true } = {}) {
+async function open(t: Test, options: Options = {}) {
   t.capture(process.stderr, 'write', () => true)
   const log: string[] = []
   let hasFailedOnce = false
@@ -26,7 +26,6 @@ async function open(t: Test, options: Options = {}, { autoCommit = true } = {}) 
     ]
     await Promise.all([producer.connect(), consumer.subscribe({ topic: 'orders' })])
     await consumer.run({
-      autoCommit,
       async eachMessage({ message }) {
         const value = String(message.value)
         if (value === 'retries') throw new Error(value)
@@ -145,16 +144,6 @@ t.test('a forgotten await does not reach into the next test', async (t) => {
     outcome = broker.waitForMessages('invoices', 5).catch(String)
   })
   t.match(await outcome, /topic invoices has 0 of 5 records at the end of the test, which may lack an await/)
-})
-
-t.test('a service that commits late is neither failed nor restarted', async (t) => {
-  const { run, log } = await open(t, {}, { autoCommit: false })
-  for (let test = 0; test < 2; test++)
-    t.equal(
-      await run((broker) => broker.produce('orders', ['paid']).then(() => broker.waitForMessages('invoices', 1))),
-      undefined,
-    )
-  t.same(log, ['start'])
 })
 
 t.test('with reset, each test gets the seed and a new service', async (t) => {

@@ -109,6 +109,7 @@ t.test('waitTimeoutMs is the time limit of each wait that has none, also over HT
     () => broker.waitForMessages('orders', 1),
     () => broker.topic('orders').waitForMessages(1),
     () => broker.waitForGroup('billing'),
+    () => broker.faults.delay('Produce', 1).hit(),
     () => broker.waitForNoLag('billing'),
     () => broker.waitForIdle({ quietMs: 60_000 }),
     () => broker.waitForPartition('orders', 0, { leader: 7 }),

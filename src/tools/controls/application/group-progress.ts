@@ -3,7 +3,7 @@ import { GROUP_METADATA_TOPIC } from '../../../api/internal-topics.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { findGroups, findOffsets } from '../../local-cluster/groups.ts'
-import type { Cause } from '../../local-cluster/waits.ts'
+import { type Cause, wordsOf } from '../../local-cluster/waits.ts'
 import type { CommittedOffset } from '../controls.ts'
 import type { Journals } from '../journals.ts'
 import { isShareGroup, shareOffsets } from '../share-groups.ts'
@@ -33,6 +33,9 @@ export function missingInput(view: ClusterView, group: GroupInfo | undefined): s
   const missing = group?.state === 'NotReady' && group.topics.find((name) => view.findTopic(name) === undefined)
   return missing ? view.describeMissing(missing) : undefined
 }
+
+export const behindText = (groupId: string, cause: Cause): string =>
+  `group ${groupId} has not caught up: ${wordsOf(cause)}`
 
 export const leftWith = (record: string): string => `it left with ${record} received and not committed`
 
@@ -84,6 +87,30 @@ export class GroupProgress {
     if (this.#isRebalancing && !isLeftBehind) return []
     const current = new Set(isLeftBehind ? [] : this.#group?.members.flatMap(({ topics }) => topics))
     return known.inputsOf(this.#groupId).filter(({ topic }) => !current.has(topic) && !this.#isOwnChangelog(topic))
+  }
+
+  /** Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet. */
+  get readsNothing(): boolean {
+    return this.#group?.state === 'Stable' && !this.#group.topics.some((name) => this.#sources.view.findTopic(name))
+  }
+
+  /** Whether the group began after a record, such as one of a seed, and has received nothing since. */
+  async beganAfter({ topic, partition, offset, end }: Unread): Promise<boolean> {
+    const { deliveriesOf } = await import('./deliveries.ts')
+    const { starts, received } = deliveriesOf(this.#sources.journals, this.#groupId, topic)
+    return (starts[partition] ?? 0) >= end && !received[partition]?.some((read) => read.end > offset)
+  }
+
+  /** Returns the first uncommitted record of its topics for which `counts` holds. */
+  async firstOpen(counts: (unread: Unread) => Promise<boolean>): Promise<Unread | string | undefined> {
+    for (const topic of this.topics) {
+      const found = await firstUnread(this.#sources.view, topic, async (leader) => {
+        const unread = await unreadFrom(leader, this.#commitIn(topic, leader.index))
+        return unread && (await counts(unread)) ? unread : undefined
+      })
+      if (found !== undefined) return found
+    }
+    return undefined
   }
 
   /** Says why the group's topics are not known, if they are not. */

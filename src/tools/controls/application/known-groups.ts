@@ -59,7 +59,9 @@ export interface KnownGroup {
 /** Remembers the topics of each group, which its coordinator forgets when the members leave. */
 export class KnownGroups implements Facts {
   /** The services of a fixture, whose declarations outlast a reset. */
-  lasting: readonly string[] = []
+  readonly lasting = new Set<string>()
+  /** Whether a client of an application has ever connected. */
+  hasSeenClient = false
   readonly #view: ClusterView
   readonly #groups = new BoundedMap<string, KnownGroup>(MAX_GROUPS)
   readonly #ofLink = new WeakMap<Link, Map<string, Member>>()
@@ -108,6 +110,29 @@ export class KnownGroups implements Facts {
   expectStop(groupId: string): void {
     const group = this.#meet(groupId)
     group.stopping = new Set(group.members.keys())
+  }
+
+  endExcuse(groupId: string): void {
+    const group = this.find(groupId)
+    if (group) group.stopping = undefined
+  }
+
+  /** Ends the declaration of a service whose next instance may have another group id. */
+  retire(groupId: string): void {
+    for (const table of [this.#services, this.lasting]) table.delete(groupId)
+    this.expectStop(groupId)
+  }
+
+  /** The present, on the scale of `KnownGroup.joinedAt`. */
+  get moment(): number {
+    return this.#changes
+  }
+
+  /** Returns the groups with a connected member that have got an assignment after a moment. */
+  assignedAfter(moment: number): string[] {
+    return this.all.flatMap(({ groupId, assignedAt }) =>
+      assignedAt > moment && this.hasOpenLink(groupId) ? groupId : [],
+    )
   }
 
   isExcused(groupId: string): boolean {
@@ -170,11 +195,11 @@ export class KnownGroups implements Facts {
   reset(): void {
     this.#missing.clear()
     for (const topic of this.topicsOfTest) this.#ofTest.set(topic, false)
-    for (const groupId of this.services) if (!this.lasting.includes(groupId)) this.#services.delete(groupId)
+    for (const groupId of this.services) if (!this.lasting.has(groupId)) this.#services.delete(groupId)
     for (const group of this.#groups.values()) {
       for (const table of [group.inputs, group.members]) table.clear()
       group.isEvicted = true
-      if (!this.lasting.includes(group.groupId)) group.stopping = undefined
+      if (!this.lasting.has(group.groupId)) group.stopping = undefined
     }
   }
 
@@ -182,6 +207,10 @@ export class KnownGroups implements Facts {
   describeMissingTopic(): string | undefined {
     const last = [...this.#missing].findLast(([topic]) => this.#view.findTopic(topic) === undefined)
     return last && `client ${last[1]} has asked for ${last[0]}, but ${this.#view.describeMissing(last[0])}`
+  }
+
+  connected({ role }: Link): void {
+    this.hasSeenClient ||= role === 'application'
   }
 
   askedForMissing({ role, clientId }: Link, topic: string): void {

@@ -1,91 +1,201 @@
-// Finds out at the end of a test how its services have fared.
-import type { Clock, Timers } from '../../../base/time.ts'
-import { pause } from '../../../base/time.ts'
+// Waits at the end of a test until its services have finished, and finds out how they have fared.
+import type { Positions } from '../../../api/activity/positions.ts'
+import { type Clock, pause, type Timers } from '../../../base/time.ts'
+import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { findGroup } from '../../local-cluster/groups.ts'
-import { wasExpelled } from './deliveries.ts'
-import { GroupProgress, type GroupSources } from './group-progress.ts'
+import { commitAdvice } from './commit-advice.ts'
+import { behindText, GroupProgress, type GroupSources } from './group-progress.ts'
+import type { Unread } from './unread.ts'
 
-/** The time for a handler and its commit, from the end of the test. */
+/** The time for a handler and its commit, for a group that is not awaited. */
 const COMMIT_MS = 1000
 /** The time for the same after a record was delivered again. */
 const RETRY_MS = 1500
-/** The time for a service to come back, and the most that a test's end may take. */
-const MAX_MS = 3000
+/** The time for a service to come back, or to get past a record that it fails at. */
+const RECOVERY_MS = 3000
+/** A commit that comes this long after the last write is due to an interval, or to a slow handler without output. */
+const LATE_MS = 2000
 /** The pause between two looks is this share of the time so far, since most services are about to commit. */
 const PAUSE = { share: 0.1, leastMs: 1, mostMs: 20 }
 /** Counting the deliveries reads the journals. */
 const COUNT_EVERY_MS = 100
 
-export interface ServiceHealth {
-  /** False also if the test expects the crash. */
-  readonly hasCrashed: boolean
-  /** Whether the next test should get a new instance of the service. */
-  readonly isSpent: boolean
+export interface HealthSources extends GroupSources {
+  readonly positions: Positions
 }
 
-/**
- * Gives the services a short time to finish their records. One has crashed if its client is gone, or if it keeps fetching
- * a record that it does not commit. After a failed test, each service that is behind is spent.
- */
+export interface WatchedGroup {
+  readonly groupId: string
+  /** How long its commits are awaited. With 0, it gets only the time in which a crash shows. */
+  readonly limitMs: number
+}
+
+export type GroupHealth =
+  /** `advice` names the setting, if the commit was late. */
+  | { readonly state: 'finished'; readonly hasCommitted: boolean; readonly advice?: string }
+  /** It is behind, and was not awaited. */
+  | { readonly state: 'behind' }
+  /** It needs a new instance through no fault of its own. */
+  | { readonly state: 'spent' }
+  /** Its client is gone, or keeps fetching a record that it does not commit. */
+  | { readonly state: 'crashed'; readonly cause?: string }
+  | { readonly state: 'unfinished'; readonly cause: string }
+  /** It works, but its commits will never show an end. */
+  | { readonly state: 'endless'; readonly reason: string }
+
+/** Returns a text that changes with each write to these topics. */
+export const contentsOf = (view: ClusterView, topics = view.hasBroker ? view.topics : []): string =>
+  topics
+    .map(({ id, name, partitions }) => [
+      id,
+      Array.from(partitions.keys(), (index) => view.findLeader(name, index)?.partition.log.logEndOffset),
+    ])
+    .join()
+
 export async function healthOf(
-  sources: GroupSources,
+  sources: HealthSources,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
-  groupIds: readonly string[],
+  groups: readonly WatchedGroup[],
   hasTestFailed: boolean,
-): Promise<ServiceHealth[]> {
+): Promise<GroupHealth[]> {
   const startMs = clock.monotonicMs()
-  const watches = groupIds.map((groupId) => new ServiceWatch(sources, groupId, hasTestFailed))
-  const pauseMs = (): number => Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * (clock.monotonicMs() - startMs))
-  for (; ; await pause(timers, pauseMs())) {
-    const found: (ServiceHealth | undefined)[] = []
-    for (const watch of watches) found.push(await watch.look(clock.monotonicMs() - startMs))
-    if (found.every((health) => health !== undefined)) return found
+  const watches = groups.map((group) => new GroupWatch(sources, group, hasTestFailed))
+  for (;;) {
+    const atMs = clock.monotonicMs() - startMs
+    const found: (GroupHealth | undefined)[] = []
+    for (const watch of watches) found.push(await watch.look(atMs))
+    // A service may have written to one that was asked before it.
+    if (found.every((health) => health !== undefined) && !watches.some((watch) => watch.hasNewInput(atMs))) return found
+    await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
   }
 }
 
-class ServiceWatch {
-  readonly #sources: GroupSources
-  readonly #groupId: string
-  readonly #hasTestFailed: boolean
-  #untilMs = COMMIT_MS
-  #counted: { readonly atMs: number; readonly repeats: number } | undefined
-  #isRepeating = false
+/** Remembers when a text has last changed. */
+class Changes {
+  text: string | undefined
+  lastMs = -Infinity
 
-  constructor(sources: GroupSources, groupId: string, hasTestFailed: boolean) {
+  note(text: string, atMs: number): void {
+    if (text !== (this.text ?? text)) this.lastMs = atMs
+    this.text = text
+  }
+}
+
+class GroupWatch {
+  readonly #sources: HealthSources
+  readonly #groupId: string
+  readonly #limitMs: number
+  readonly #hasTestFailed: boolean
+  readonly #input = new Changes()
+  readonly #commits = new Changes()
+  readonly #writes = new Changes()
+  /** For each first uncommitted record, whether the group began after it. */
+  readonly #skipped = new Map<string, boolean>()
+  #counted: { readonly atMs: number; readonly repeats: number } | undefined
+  #repeated: { readonly firstMs: number; readonly lastMs: number } | undefined
+  #presentMs = 0
+  #advice: string | undefined
+
+  constructor(sources: HealthSources, { groupId, limitMs }: WatchedGroup, hasTestFailed: boolean) {
     this.#sources = sources
     this.#groupId = groupId
+    this.#limitMs = limitMs
     this.#hasTestFailed = hasTestFailed
   }
 
-  /** Returns undefined while it is too early to say. */
-  async look(atMs: number): Promise<ServiceHealth | undefined> {
-    const { view, known } = this.#sources
-    const groupId = this.#groupId
-    if (known.isExcused(groupId)) return { hasCrashed: false, isSpent: true }
-    const group = await findGroup(view, groupId)
-    const progress = await GroupProgress.of(this.#sources, groupId, group)
-    if (progress === undefined) return atMs < MAX_MS ? undefined : { hasCrashed: false, isSpent: true }
-    if (known.goneSince(groupId, group) !== undefined) {
-      // The coordinator has removed members whose clients run, as after `clock.advance` or `reset`.
-      const wasRemoved = () => known.find(groupId)!.isEvicted || wasExpelled(this.#sources.journals, groupId)
-      if (known.hasOpenLink(groupId) && wasRemoved()) return { hasCrashed: false, isSpent: true }
-      return atMs < MAX_MS && !this.#hasTestFailed ? undefined : { hasCrashed: true, isSpent: true }
-    }
-    const lag = (await progress.unknownTopics()) ?? (await progress.lag(progress.topics))
-    if (lag === undefined) return { hasCrashed: false, isSpent: false }
-    if (!this.#hasTestFailed) await this.#count(progress, atMs)
-    if (atMs < this.#untilMs) return undefined
-    const isFailing = this.#isRepeating && (await progress.repeats()).isUnusual
-    return { hasCrashed: isFailing, isSpent: this.#isRepeating || this.#hasTestFailed }
+  hasNewInput(atMs: number): boolean {
+    return atMs < this.#limitMs && this.#inputNow() !== this.#input.text
   }
 
-  async #count(progress: GroupProgress, atMs: number): Promise<void> {
+  /** Returns undefined while it is too early to say. */
+  async look(atMs: number): Promise<GroupHealth | undefined> {
+    const { view, known } = this.#sources
+    const groupId = this.#groupId
+    this.#input.note(this.#inputNow(), atMs)
+    if (known.isExcused(groupId)) return { state: 'spent' }
+    const group = await findGroup(view, groupId)
+    const progress = await GroupProgress.of(this.#sources, groupId, group)
+    if (progress === undefined) return atMs < RECOVERY_MS ? undefined : { state: 'spent' }
+    if (known.goneSince(groupId, group) !== undefined) return this.#whenGone(atMs)
+    this.#presentMs = atMs
+    const open = progress.readsNothing
+      ? undefined
+      : ((await progress.unknownTopics()) ?? (await progress.firstOpen((one) => this.#isOwed(progress, one, atMs))))
+    if (open === undefined)
+      return {
+        state: 'finished',
+        hasCommitted: this.#commits.text !== undefined && progress.offsets.length > 0,
+        ...(this.#advice && { advice: this.#advice }),
+      }
+    this.#commits.note(JSON.stringify(progress.offsets), atMs)
+    await this.#count(progress, open, atMs)
+    return this.#whenBehind(progress, open, atMs)
+  }
+
+  async #whenGone(atMs: number): Promise<GroupHealth | undefined> {
+    const { known, journals } = this.#sources
+    const groupId = this.#groupId
+    if (!known.isService(groupId)) return { state: 'finished', hasCommitted: false }
+    const { wasExpelled } = await import('./deliveries.ts')
+    // The coordinator has removed members whose clients run, as after `clock.advance` or `reset`.
+    if (known.hasOpenLink(groupId) && (known.find(groupId)!.isEvicted || wasExpelled(journals, groupId)))
+      return { state: 'spent' }
+    return atMs < this.#presentMs + RECOVERY_MS && !this.#hasTestFailed ? undefined : { state: 'crashed' }
+  }
+
+  async #whenBehind(progress: GroupProgress, open: Unread | string, atMs: number): Promise<GroupHealth | undefined> {
+    const cause = async (): Promise<string> =>
+      behindText(this.#groupId, typeof open === 'string' ? open : ((await progress.lag([open.topic])) ?? 'it is busy'))
+    const repeated = this.#repeated
+    if (repeated !== undefined) {
+      if (atMs < Math.min(repeated.firstMs + RECOVERY_MS, repeated.lastMs + RETRY_MS)) return undefined
+      if ((await progress.repeats()).isUnusual) return { state: 'crashed', cause: await cause() }
+    }
+    if (atMs < (this.#limitMs || COMMIT_MS)) return undefined
+    if (this.#limitMs === 0) return { state: repeated ? 'spent' : 'behind' }
+    const reason = typeof open === 'object' && this.#whyEndless(progress, open, atMs)
+    return reason ? { state: 'endless', reason } : { state: 'unfinished', cause: await cause() }
+  }
+
+  #whyEndless({ offsets }: GroupProgress, open: Unread, atMs: number): string | undefined {
+    if (this.#commits.lastMs > 0 && this.#input.lastMs > atMs / 2) return `records keep coming to ${open.topic}`
+    const client = this.#clientAt(open)
+    // `clear()` moves only commits that exist.
+    if (client === undefined || offsets.some(({ topic }) => topic === open.topic)) return undefined
+    if (!this.#sources.positions.fetchesPast(client.clientId, open, open.offset)) return undefined
+    return `it reads ${open.topic} without a commit. For a commit right after the handler: ${commitAdvice(client)}`
+  }
+
+  async #isOwed(progress: GroupProgress, unread: Unread, atMs: number): Promise<boolean> {
+    if (atMs < COUNT_EVERY_MS) return true
+    const key = [unread.topic, unread.partition, unread.offset, unread.end].join()
+    if (!this.#skipped.has(key)) this.#skipped.set(key, await progress.beganAfter(unread))
+    return !this.#skipped.get(key)
+  }
+
+  async #count(progress: GroupProgress, open: Unread | string, atMs: number): Promise<void> {
     const before = this.#counted
     if (atMs - (before?.atMs ?? 0) < COUNT_EVERY_MS) return
     const { repeats } = await progress.repeats()
     this.#counted = { atMs, repeats }
-    if (before === undefined || repeats <= before.repeats) return
-    this.#isRepeating = true
-    this.#untilMs = Math.min(MAX_MS, atMs + RETRY_MS)
+    if (before !== undefined && repeats > before.repeats)
+      this.#repeated = { firstMs: this.#repeated?.firstMs ?? atMs, lastMs: atMs }
+    this.#writes.note(contentsOf(this.#sources.view), atMs)
+    const isLate = atMs - Math.max(0, this.#writes.lastMs, this.#commits.lastMs) > LATE_MS
+    this.#advice = isLate && typeof open === 'object' ? commitAdvice(this.#clientAt(open)) : undefined
+  }
+
+  #clientAt({ topic }: Unread) {
+    return this.#sources.known.find(this.#groupId)?.inputs.get(topic)?.client
+  }
+
+  #inputNow(): string {
+    const { view, known } = this.#sources
+    return view.hasBroker
+      ? contentsOf(
+          view,
+          known.inputsOf(this.#groupId).map(({ topic }) => view.topic(topic)),
+        )
+      : ''
   }
 }

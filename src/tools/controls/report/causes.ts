@@ -3,10 +3,11 @@
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
-import { wordsOf } from '../../local-cluster/waits.ts'
-import { GroupProgress } from '../application/group-progress.ts'
+import type { Cause } from '../../local-cluster/waits.ts'
+import { behindText, GroupProgress } from '../application/group-progress.ts'
 import { readElsewhere } from '../application/misdirected.ts'
 import { goneServices, goneText } from '../application/services.ts'
+import { describeRecord } from '../application/unread.ts'
 import type { SeenEvent } from '../controls.ts'
 import { heldBack } from '../waits/message-waits.ts'
 import type { TopicContent } from './records.ts'
@@ -15,29 +16,51 @@ import type { ReportSources } from './report.ts'
 /** Each group costs several requests and a read of the journals. */
 const MAX_GROUPS = 20
 
-export async function likelyCauses(
+export interface Observations {
+  /** What has kept the application from its work. */
+  readonly causes: string[]
+  /** What a healthy application may show too. */
+  readonly others: string[]
+}
+
+export async function observationsOf(
   sources: ReportSources,
   contents: readonly TopicContent[],
   events: readonly SeenEvent[],
-): Promise<string[]> {
-  const { view, known } = sources
+): Promise<Observations> {
+  const { view, known, coming } = sources
   const gone = await goneServices(sources)
+  const groups = await laggingGroups(
+    sources,
+    gone.map(({ groupId }) => groupId),
+  )
+  // These explain only why the application has done nothing.
+  const obstacles = [
+    ...unreadInput(sources),
+    known.describeMissingTopic(),
+    ...events.filter((event) => event.kind === 'began' && event.skipped).map(({ text }) => text),
+  ]
+  const hasWorked = coming.writersOfTest().size > 0 || events.some(({ kind }) => kind === 'received')
   const causes = [
     view.describeRefusal(),
     ...gone.map(goneText),
     ...misdirectedWrites(sources, contents),
-    ...unreadInput(sources),
-    known.describeMissingTopic(),
-    ...(await laggingGroups(
-      sources,
-      gone.map(({ groupId }) => groupId),
-    )),
-    ...contents.flatMap(({ filled }) => filled.map(heldBack)),
-    ...events.filter((event) => event.kind === 'began' && (event.skipped || event.abandoned)).map(({ text }) => text),
+    ...(hasWorked ? [] : obstacles),
+    ...groups.causes,
+    ...events.filter((event) => event.kind === 'began' && event.abandoned).map(({ text }) => text),
     ...lastingRefusals(events),
   ]
-  return [...new Set(causes.filter((cause) => cause !== undefined))]
+  const others = [
+    ...contents.flatMap(({ filled }) => filled.map(heldBack)),
+    ...(hasWorked ? obstacles : []),
+    ...groups.others,
+  ]
+  return { causes: distinct(causes), others: distinct(others) }
 }
+
+const distinct = (lines: readonly (string | undefined)[]): string[] => [
+  ...new Set(lines.filter((line) => line !== undefined)),
+]
 
 /** A topic that the options do not list, beside an empty one with almost its name. */
 function misdirectedWrites({ coming, listedTopics }: ReportSources, contents: readonly TopicContent[]): string[] {
@@ -60,22 +83,34 @@ function unreadInput({ known }: ReportSources): string[] {
   })
 }
 
-async function laggingGroups(sources: ReportSources, except: readonly string[]): Promise<string[]> {
+/** Lag alone is no cause: the commit of a healthy service is often on its way when a test fails. */
+async function laggingGroups(sources: ReportSources, except: readonly string[]): Promise<Observations> {
   const { view, known } = sources
   const named = known.all.flatMap(({ groupId, isNamed, inputs }) => (isNamed && inputs.size > 0 ? groupId : []))
   const running = (await groupsWithMembers(view)) ?? []
   const groupIds = [...new Set([...running, ...named.reverse()])].filter(
     (id) => !except.includes(id) && !known.isExcused(id),
   )
-  const lines: string[] = []
+  const found: Observations = { causes: [], others: [] }
   for (const groupId of groupIds.slice(0, MAX_GROUPS)) {
     const progress = await GroupProgress.of(sources, groupId, await findGroup(view, groupId))
-    const cause = running.includes(groupId)
-      ? ((await progress?.unknownTopics()) ?? (await progress?.lag(progress.topics)))
-      : await progress?.crash(progress.formerInputs)
-    if (cause !== undefined) lines.push(`group ${groupId} has not caught up: ${wordsOf(cause)}`)
+    if (progress === undefined || progress.readsNothing) continue
+    const hasLeft = !running.includes(groupId)
+    const cause = hasLeft
+      ? await progress.crash(progress.formerInputs)
+      : ((await progress.unknownTopics()) ?? (await progress.lag(progress.topics)))
+    if (cause === undefined) continue
+    if (hasLeft || (await progress.repeats()).isUnusual) found.causes.push(behindText(groupId, cause))
+    else found.others.push(await pendingText(groupId, progress, cause))
   }
-  return lines
+  return found
+}
+
+async function pendingText(groupId: string, progress: GroupProgress, cause: Cause): Promise<string> {
+  const open = await progress.firstOpen(async () => true)
+  return typeof open === 'object'
+    ? `group ${groupId} had yet to commit ${describeRecord(open)}`
+    : behindText(groupId, cause)
 }
 
 /** The refused writes after which their client has not written to that topic. */

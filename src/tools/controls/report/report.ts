@@ -1,5 +1,6 @@
 // Tells the author of a failed test what the broker has seen of it. It is loaded at the first use.
 
+import { stripVTControlCharacters } from 'node:util'
 import { OWN_CLIENT_ID } from '../../../clients/identity.ts'
 import type { EventKind } from '../../../journal/events.ts'
 import { textOf } from '../../../journal/text.ts'
@@ -8,11 +9,13 @@ import type { GroupSources } from '../application/group-progress.ts'
 import type { SeenEvent } from '../controls.ts'
 import { eventsOf } from '../events.ts'
 import type { MessageSources } from '../waits/message-waits.ts'
-import { likelyCauses } from './causes.ts'
+import { type Observations, observationsOf } from './causes.ts'
 import { linesOf, safeLine } from './lines.ts'
 import { contentsOf, recordLines } from './records.ts'
 
 const [SHORT, LONG] = [150, 450]
+const NO_CLIENT =
+  'no client has connected: an application needs bootstrapServers, which the option env of a fixture can pass'
 const QUIET_KINDS: readonly EventKind[] = ['connected', 'disconnected', 'cleared', 'removed']
 
 const isTelling = (event: SeenEvent): boolean =>
@@ -30,42 +33,73 @@ export interface ReportSources extends GroupSources, MessageSources {
   findings(): Promise<PublicFinding[]>
 }
 
-export async function reportOf(sources: ReportSources): Promise<string> {
-  const { view, since, warnings } = sources
+/** What a fixture knows beyond the broker, or has found out after the test. */
+export interface Additions {
+  readonly causes?: readonly string[]
+  readonly outputs?: readonly { readonly name: string; readonly output: string }[]
+}
+
+export type Report = (additions?: Additions) => string
+
+export async function reportOf(sources: ReportSources): Promise<Report> {
+  const { view, known, since } = sources
+  const warnings = [...sources.warnings]
   const events = eventsOf(sources.journals.read()).filter(isTelling)
   const writersOf = (topic: string): string[] =>
     events.flatMap((event) => (event.kind === 'wrote' && event.topic === topic ? writerOf(event) : []))
   // A report matters most when the cluster is broken, so each part may fail alone.
-  const part = (lines: () => Promise<string[]>): Promise<string[]> =>
-    lines().catch((error: Error) => [`(not read: ${safeLine(error.message, SHORT)})`])
+  const notRead = (error: Error): string[] => [`(not read: ${safeLine(error.message, SHORT)})`]
+  const part = (lines: () => Promise<string[]>): Promise<string[]> => lines().catch(notRead)
   const contents = view.hasBroker ? contentsOf(view) : []
+  const { causes, others } = await observationsOf(sources, contents, events).catch(
+    (error): Observations => ({ causes: [], others: notRead(error) }),
+  )
   const nodes = view.faultyNodes?.describe()
-  const causes = [...(nodes ? [nodes] : []), ...(await part(() => likelyCauses(sources, contents, events)))]
+  if (nodes) (view.hasBroker && view.faultyNodes!.hasQuorum() ? others : causes).unshift(nodes)
   const records = await part(() => recordLines(view, contents, writersOf))
   const findings = await part(async () => (await sources.findings()).map(({ kind, summary }) => `${kind}: ${summary}`))
   const texts = events.map((event) =>
     event.kind === 'wrote' ? textOf({ ...event, clientId: writerOf(event) }) : event.text,
   )
-  return [
-    `What the broker saw since ${since}`,
-    ...linesOf({ title: 'Likely cause', lines: causes, maxLines: 3, maxLength: LONG, rest: '' }),
-    ...linesOf({ title: 'Topics', lines: records, maxLines: Infinity, maxLength: SHORT, rest: '' }),
-    ...linesOf({
-      title: 'Clients',
-      lines: texts.length > 0 ? texts : ['none has written, received or committed'],
-      maxLines: 10,
-      maxLength: SHORT,
-      rest: 'activity.events()',
-      keepsLast: true,
-    }),
-    ...linesOf({
-      title: 'Warnings',
-      lines: warnings,
-      maxLines: 2,
-      maxLength: LONG,
-      rest: 'standard error',
-      keepsLast: true,
-    }),
-    ...linesOf({ title: 'Findings', lines: findings, maxLines: 2, maxLength: LONG, rest: 'findings()' }),
-  ].join('\n')
+  if (!known.hasSeenClient) texts.push(NO_CLIENT)
+  return ({ causes: added = [], outputs = [] } = {}) =>
+    [
+      `What the broker saw since ${since}`,
+      ...linesOf({
+        title: 'Likely cause',
+        lines: [...new Set([...added, ...causes])],
+        maxLines: 3,
+        maxLength: LONG,
+        rest: '',
+      }),
+      ...outputs.flatMap(({ name, output }) =>
+        linesOf({
+          title: `Output of ${name}`,
+          lines: stripVTControlCharacters(output).split(/\r?\n/).filter(Boolean),
+          maxLines: 15,
+          maxLength: SHORT,
+          rest: 'standard error',
+          keepsLast: true,
+        }),
+      ),
+      ...linesOf({ title: 'Topics', lines: records, maxLines: Infinity, maxLength: SHORT, rest: '' }),
+      ...linesOf({
+        title: 'Clients',
+        lines: texts.length > 0 ? texts : ['none has written, received or committed'],
+        maxLines: 10,
+        maxLength: SHORT,
+        rest: 'activity.events()',
+        keepsLast: true,
+      }),
+      ...linesOf({ title: 'Also seen', lines: others, maxLines: 3, maxLength: LONG, rest: '' }),
+      ...linesOf({
+        title: 'Warnings',
+        lines: warnings,
+        maxLines: 2,
+        maxLength: LONG,
+        rest: 'standard error',
+        keepsLast: true,
+      }),
+      ...linesOf({ title: 'Findings', lines: findings, maxLines: 2, maxLength: LONG, rest: 'findings()' }),
+    ].join('\n')
 }

@@ -5,7 +5,7 @@ import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import { missingCoordinator } from '../../local-cluster/readiness.ts'
 import { type Cause, checkNames, checkOptionNames, type Subject, wordsOf } from '../../local-cluster/waits.ts'
 import { judgeDepartures } from '../application/departed-groups.ts'
-import { GroupProgress, type GroupSources, NO_COORDINATOR } from '../application/group-progress.ts'
+import { behindText, GroupProgress, type GroupSources, NO_COORDINATOR } from '../application/group-progress.ts'
 import type { Checked, IdleWarnings } from '../application/idle-warnings.ts'
 import { goneServices, goneText } from '../application/services.ts'
 import type { IdleWaitOptions } from '../controls.ts'
@@ -153,10 +153,9 @@ class IdleWait {
     const group = await findGroup(view, groupId)
     if (this.#named === undefined && known.isLeftBehind(groupId, group)) return []
     this.#seen.add(groupId)
-    // Such as the workers of Kafka Connect, or a consumer whose topic no producer has created yet.
-    if (group?.state === 'Stable' && !group.topics.some((name) => view.findTopic(name))) return []
     const progress = await GroupProgress.of(this.#sources, groupId, group)
     if (progress === undefined) return NO_COORDINATOR
+    if (progress.readsNothing) return []
     const { topics } = progress
     return (
       (await progress.unknownTopics()) ??
@@ -228,7 +227,7 @@ interface Unfinished {
 }
 
 const behind = (groupId: string, cause: Cause): Unfinished => ({
-  cause: () => `group ${groupId} has not caught up: ${wordsOf(cause)}`,
+  cause: () => behindText(groupId, cause),
   subject: { groupId },
 })
 

@@ -1,15 +1,18 @@
 import { once } from 'node:events'
 import spawn from 'cross-spawn'
-import { ignoreWriteErrors } from '../../../base/system/output.ts'
-import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
-import type { KillableApplication } from '../../../tools/chaos/failures.ts'
-import { endTree, killTree, type ProcessTree, processTree } from '../process-tree.ts'
-import { whyNotStarted } from '../user-command.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { ignoreWriteErrors } from '../../base/system/output.ts'
+import { endTree, killTree, type ProcessTree, processTree } from './process-tree.ts'
+import { whyNotStarted } from './user-command.ts'
 
-/** The report of `odradek chaos` includes the most recent output of the user's command, up to this many characters. */
+/** A report includes the most recent output of the user's command, up to this many characters. */
 const KEPT_OUTPUT = 10_000
 
-/** Describes how the user's command ended, when it exited without being killed by `odradek chaos`. */
+class CommandError extends ExpectedError {}
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+/** Describes how the user's command ended, when it exited by itself. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null
@@ -19,12 +22,13 @@ export interface Exit {
 }
 
 /** Runs the user's command. Its output goes to standard error, so that standard output holds only the report. */
-export class Application implements KillableApplication {
+export class Application {
   readonly name: string
   /** The last part of what the command has printed since its latest start. */
   output = ''
+  pid: number | undefined
   readonly #command: readonly string[]
-  readonly #variables: Readonly<Record<string, string>>
+  readonly #variables: Variables
   readonly #onExit: (exit: Exit) => void
   #tree: ProcessTree | undefined
   /** Whether the running command was sent a signal, so that its exit is expected. */
@@ -34,24 +38,26 @@ export class Application implements KillableApplication {
    * Sets up the command without starting it. `onExit` is called when the command exits by itself, but not when `stop`
    * or `kill` ends it.
    */
-  constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
+  constructor(command: readonly string[], variables: Variables, onExit: (exit: Exit) => void) {
     this.name = command.join(' ')
     this.#command = command
     this.#variables = variables
     this.#onExit = onExit
   }
 
-  /** Starts the command. @throws ChaosError if it cannot be started */
-  async start(): Promise<void> {
+  /** Starts the command. @throws CommandError if it cannot be started */
+  async start(options: { readonly cwd?: string | URL | undefined; readonly shell?: boolean } = {}): Promise<void> {
     const [program = '', ...words] = this.#command
     // This `spawn` comes from the package cross-spawn. Unlike Node's own `spawn`, it can find and start Windows batch
     // files such as npm.cmd and mvn.cmd.
     const child = spawn(program, words, {
+      ...options,
       env: { ...process.env, ...this.#variables },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: process.platform !== 'win32',
     })
     this.output = ''
+    this.pid = child.pid
     for (const stream of [child.stdout!, child.stderr!])
       stream.on('data', (chunk: Buffer) => {
         ignoreWriteErrors(process.stderr).write(chunk)
@@ -62,7 +68,7 @@ export class Application implements KillableApplication {
     this.#tree = tree
     this.#isSignalled = false
     await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
-      throw new ChaosError(whyNotStarted(program, error), { cause: error })
+      throw new CommandError(whyNotStarted(program, error), { cause: error })
     })
     const exited = (code: number | null, signal: string | null) => {
       if (this.#tree === tree && !this.#isSignalled)

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict'
+import t from 'tap'
+import { type RunningCluster, startCluster } from '../../../src/index.ts'
+import { clientOf, QUICK, valuesOf } from '../../tools/controls/setup.ts'
+import { type Body, billingWith, openFixture, PATIENT } from './setup.ts'
+
+/** The fixture then waits for its least time. */
+const SOON = { waitTimeoutMs: 1 }
+
+const getsInvoice: Body = async (broker) => {
+  await broker.produce('orders', ['paid'])
+  assert.deepEqual(valuesOf(await broker.waitForMessages('invoices', 1, PATIENT)), ['paid'])
+}
+
+t.test('a service that commits seconds after its handler is awaited, and its setting is named once', async (t) => {
+  let handled = 0
+  const commit = () => consumers[0]!.commitOffsets([{ topic: 'orders', partition: 0, offset: String(++handled) }])
+  const { billing, consumers } = billingWith(() => void setTimeout(commit, 5000), { autoCommit: false })
+  const { run, stderr } = await openFixture(t, { services: { billing }, waitTimeoutMs: 60_000 })
+  t.same([await run(getsInvoice), await run(getsInvoice)], [undefined, undefined])
+  t.same([handled, consumers.length, stderr().match(/"a title".*leave autoCommit on/g)?.length], [2, 1, 1])
+})
+
+t.test('a service that never commits is awaited once, and not replaced', async (t) => {
+  const { billing, consumers } = billingWith(undefined, { autoCommit: false })
+  const { run, stderr } = await openFixture(t, { services: { billing }, ...SOON })
+  t.same([await run(getsInvoice), await run(getsInvoice)], [undefined, undefined])
+  t.same([consumers.length, stderr().match(/no longer waits for service billing/g)?.length], [1, 1])
+})
+
+t.test('a service whose handler hangs at its first record is replaced, and a warning names the test', async (t) => {
+  let release = (): void => {}
+  const hanging = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  const { billing, consumers } = billingWith((value) => value === 'hangs' && hanging)
+  const { run, stderr } = await openFixture(t, { services: { billing }, ...SOON })
+  t.equal(await run((broker) => broker.produce('orders', ['hangs'])), undefined)
+  t.match(stderr(), /billing has not finished the records of the test "a title" in time, and is replaced/)
+  t.same([await run(getsInvoice), consumers.length], [undefined, 2])
+  release()
+  await consumers[0]!.disconnect()
+})
+
+t.test('a seed is not awaited, outlasts a plain test that only reads, and is removed with one warning', async (t) => {
+  const topics = { orders: { seed: ['tea'] }, invoices: 1 }
+  const { run, stderr } = await openFixture(t, { topics, services: { billing: billingWith().billing } })
+  const counts: number[] = []
+  for (const isPlain of [true, false, false, false])
+    await run(async (broker) => counts.push((await broker.messages('orders')).length), { isPlain })
+  t.same(counts, [1, 1, 0, 0])
+  t.match(stderr(), /^.*removed the seed of orders.*between: 'reset'.*\n$/)
+})
+
+t.test('start() replaces a service after a crash that the test expects', async (t) => {
+  const { billing, consumers } = billingWith()
+  const { run } = await openFixture(t, { services: { billing } })
+  const failure = await run(async (broker, services) => {
+    await broker.expectStop('billing')
+    await consumers[0]!.disconnect()
+    await services.billing!.start()
+    await getsInvoice(broker, services)
+  })
+  t.same([failure, consumers.length], [undefined, 2])
+})
+
+t.test('the test after the loss of a node gets a new consumer, also if the node was back before', async (t) => {
+  const { billing, consumers } = billingWith()
+  const options = { services: { billing }, waitTimeoutMs: 60_000 }
+  const { run, fixture } = await openFixture(t, options, { name: 'cluster', start: startCluster })
+  const cluster = fixture.running as RunningCluster
+  for (const id of [1, 2, 3]) {
+    const node = cluster.node(id)
+    t.equal(await run(() => node.kill().then(() => (id === 3 ? node.start() : undefined))), undefined)
+    t.same([await run(getsInvoice), consumers.length], [undefined, id + 1])
+  }
+})
+
+t.test('40 tests that only expect a wrong value get no cause, beside a group without topics', async (t) => {
+  const emitter = async (broker: { bootstrapServers: string }) => {
+    const consumer = clientOf(broker).consumer({ groupId: 'emitter', ...QUICK })
+    await consumer.run({ eachMessage: async () => {} })
+    return () => consumer.disconnect()
+  }
+  const { run } = await openFixture(t, { services: { billing: billingWith().billing, emitter } })
+  for (let test = 0; test < 40; test++) {
+    const failure = await run(async (broker, services) => {
+      if (test % 2 === 1) await broker.produce('mails', ['that no group reads'])
+      await getsInvoice(broker, services)
+      assert.fail('a wrong value')
+    })
+    t.match(failure?.report, /^What the broker saw .*\nTopics:/)
+  }
+})
