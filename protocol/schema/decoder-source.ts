@@ -60,7 +60,9 @@ r.endTag(end)
   #array(element: Type, flexible: boolean): string {
     return this.function('array', element, () => {
       const read = this.#type(element, flexible, false)
-      return `(r, n) {\nif (n < 0) return null\nconst a = []\nfor (; n > 0; n--) a.push(${read})\nreturn a\n}`
+      // A first `push` allocates room for 17 elements.
+      const short = `if (n === 1) return [${read}]\nif (n === 2) return [${read}, ${read}]`
+      return `(r, n) {\nif (n < 0) return null\n${short}\nconst a = []\nfor (; n > 0; n--) a.push(${read})\nreturn a\n}`
     })
   }
 }

@@ -71,6 +71,7 @@ export function createLogEnvironment(
   const tails = new TailMemory(
     () => limits?.tailBytes ?? memory.limitOf('tails'),
     () => clock.monotonicMs(),
+    slabs,
   )
   const producerMemory = new ProducerMemory(clock, logger, () => memory.limitOf('producerIds'), limits?.undoChanges)
   const readAhead = new ReadAhead(slabs, clock, timers, () => memory.limitOf('readAhead'))

@@ -1,5 +1,7 @@
+import { BY_REFERENCE_BYTES } from '../../../protocol/wire/writer.ts'
 import { assert } from '../../base/assert.ts'
-import { hold, lend, release } from '../../base/slabs.ts'
+import { pushed } from '../../base/short-lists.ts'
+import { hold, lend, MIN_SLAB_BYTES, release, SlabPool } from '../../base/slabs.ts'
 import type { Segment } from '../segment/segment.ts'
 
 /** The most bytes of recent batches that one log keeps in memory. */
@@ -72,6 +74,7 @@ export interface Chunk {
 export class TailMemory {
   readonly nowMs: () => number
   readonly #limit: () => number
+  readonly #pool: SlabPool
   readonly #slabs = new Map<ArrayBufferLike, number>()
   #pinnedBytes = 0
   #oldest: Chunk | undefined
@@ -80,7 +83,8 @@ export class TailMemory {
   tails = 0
 
   /** Creates a memory budget of `limitBytes`. `nowMs` must return the time of the monotonic clock. */
-  constructor(limitBytes: () => number, nowMs: () => number = () => 0) {
+  constructor(limitBytes: () => number, nowMs: () => number = () => 0, pool = new SlabPool()) {
+    this.#pool = pool
     this.#limit = limitBytes
     this.nowMs = nowMs
   }
@@ -91,6 +95,14 @@ export class TailMemory {
 
   get shortTailBytes(): number {
     return Math.min(SHORT_TAIL_BYTES, ALL_SHORT_TAILS_BYTES / this.tails)
+  }
+
+  /**
+   * Returns a buffer for copies of small batches, which the caller must release. It outlives the young generation, so
+   * only a full collection would free a new one.
+   */
+  takeArena(bytes: number): Buffer {
+    return bytes < MIN_SLAB_BYTES ? Buffer.allocUnsafeSlow(bytes) : this.#pool.take(bytes)
   }
 
   add(chunk: Chunk): void {
@@ -143,7 +155,10 @@ export class TailMemory {
   }
 }
 
-/** Where an appended batch is held in memory while it waits to be written to the segment file. */
+/**
+ * Where an appended batch is held in memory while it waits to be written to the segment file. The tail may have evicted
+ * the chunk already, so its buffer is held once for the receiver, who must release it.
+ */
 export interface KeptBytes {
   chunk: Chunk
   start: number
@@ -185,7 +200,7 @@ export class Tail {
       tail: this,
       segment,
       position,
-      buffer: copy ? Buffer.from(new ArrayBuffer(this.#arenaFor(batch.length))) : batch,
+      buffer: copy ? this.#memory.takeArena(this.#arenaFor(batch.length)) : batch,
       used: 0,
       firstOffset,
       // Create the arrays with their first element, to save memory. Pushing onto an empty array makes V8 allocate 17
@@ -196,6 +211,8 @@ export class Tail {
       older: undefined,
       newer: undefined,
     }
+    const isFromPool = isNew && copy
+    if (!isFromPool) hold(chunk.buffer)
     const start = chunk.used
     if (copy) batch.copy(chunk.buffer, start)
     chunk.used += batch.length
@@ -292,9 +309,7 @@ export class Tail {
       const end = endBelow(chunk, upTo)
       const to = Math.min(end, from + limit - slice.bytes)
       if (to > from) {
-        const part = chunk.buffer.subarray(from, to)
-        lend(part)
-        slice.records.push(part)
+        slice.records = pushed(slice.records, partOf(chunk, from, to))
         slice.bytes += to - from
       }
       if (end < chunk.used || slice.bytes >= limit) break
@@ -322,6 +337,14 @@ export interface TailSlice {
   /** The position in the segment file at which these bytes begin. */
   position: number
   firstBatchBytes: number
+}
+
+/** An encoder copies a small part instead of passing it on, so nothing would give that part back. */
+function partOf({ buffer }: Chunk, from: number, to: number): Buffer {
+  const part = buffer.subarray(from, to)
+  if (part.length < BY_REFERENCE_BYTES) return Buffer.from(part)
+  lend(part)
+  return part
 }
 
 function mustCopy(batch: Buffer): boolean {

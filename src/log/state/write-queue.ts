@@ -1,4 +1,5 @@
-import { hold, release } from '../../base/slabs.ts'
+import { pushed } from '../../base/short-lists.ts'
+import { release } from '../../base/slabs.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Chunk, KeptBytes } from '../shared/tail.ts'
 
@@ -34,9 +35,16 @@ export class WriteQueue {
     if (last !== undefined && last.chunk === kept.chunk && last.end === kept.start) {
       last.end = kept.end
       last.lastOffset = lastOffset
+      release(kept.chunk.buffer)
     } else {
-      hold(kept.chunk.buffer)
-      this.#queued.push({ segment, position, lastOffset, chunk: kept.chunk, start: kept.start, end: kept.end })
+      this.#queued = pushed(this.#queued, {
+        segment,
+        position,
+        lastOffset,
+        chunk: kept.chunk,
+        start: kept.start,
+        end: kept.end,
+      })
     }
   }
 
@@ -49,12 +57,12 @@ export class WriteQueue {
     const queued = this.#queued
     for (let from = 0; from < queued.length; ) {
       const { segment, position } = queued[from]!
-      const buffers: Buffer[] = []
+      let buffers: Buffer[] = []
       let bytes = 0
       let to = from
       for (; to < queued.length && queued[to]!.segment === segment; to++) {
         const { chunk, start, end } = queued[to]!
-        buffers.push(chunk.buffer.subarray(start, end))
+        buffers = pushed(buffers, chunk.buffer.subarray(start, end))
         bytes += end - start
       }
       watcher.before(segment, position, buffers[0]!)

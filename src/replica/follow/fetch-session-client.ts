@@ -1,6 +1,7 @@
 import type { FetchRequest } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
+import { sortList } from '../../base/short-lists.ts'
 import { INITIAL_EPOCH, NO_SESSION, nextSessionEpoch } from '../fetch-session/session.ts'
 
 /** One partition of a follower's Fetch request. */
@@ -61,19 +62,25 @@ export class FetchSessionClient {
    * update or forget.
    */
   request(): SessionFields {
-    for (const [key, partition] of this.#wanted) this.#asked.set(key, partition)
-    for (const key of this.#unwanted.keys()) this.#asked.delete(key)
+    this.#wanted.forEach((partition, key) => void this.#asked.set(key, partition))
+    const gone = this.#takeUnwanted()
     const isFull = this.#epoch === INITIAL_EPOCH
-    const changed = [...(isFull ? this.#asked : this.#wanted).values()].sort((one, other) => one.rank - other.rank)
-    const gone = isFull ? [] : [...this.#unwanted.values()]
+    const changed = sortList([...(isFull ? this.#asked : this.#wanted).values()], byRank)
     this.#wanted = new Map()
-    this.#unwanted = new Map()
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
       topics: byTopic(changed),
-      forgottenTopicsData: forgotten(gone),
+      forgottenTopicsData: isFull ? [] : gone,
     }
+  }
+
+  #takeUnwanted(): SessionFields['forgottenTopicsData'] {
+    if (this.#unwanted.size === 0) return []
+    const gone = forgotten(this.#unwanted.values())
+    for (const key of this.#unwanted.keys()) this.#asked.delete(key)
+    this.#unwanted = new Map()
+    return gone
   }
 
   /**
@@ -106,6 +113,8 @@ export class FetchSessionClient {
     this.#epoch = INITIAL_EPOCH
   }
 }
+
+const byRank = (one: AskedPartition, other: AskedPartition): number => one.rank - other.rank
 
 function isSame(one: AskedPartition | undefined, other: AskedPartition): boolean {
   return (
@@ -152,7 +161,7 @@ function byTopic(partitions: Iterable<AskedPartition>): Topics {
   return topics
 }
 
-function forgotten(partitions: readonly AskedPartition[]): SessionFields['forgottenTopicsData'] {
+function forgotten(partitions: Iterable<AskedPartition>): SessionFields['forgottenTopicsData'] {
   const topics = new Map<string, number[]>()
   for (const { topicId, index } of partitions) {
     const indexes = topics.get(topicId)

@@ -179,16 +179,18 @@ export class Fetcher {
   }
 
   /**
-   * Yields the partitions of a Fetch response, skipping any partition whose fetch offset or leader epoch has changed
+   * Returns the partitions of a Fetch response, skipping any partition whose fetch offset or leader epoch has changed
    * since the request was sent.
    */
-  *#answersIn(response: FetchResponse): Generator<Answered, void, undefined> {
+  #answersIn(response: FetchResponse): Answered[] {
+    const answers: Answered[] = []
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
         const state = this.#stateFor(partitionKey({ topicId, index: answer.partitionIndex }))
-        if (state !== undefined) yield { state, answer }
+        if (state !== undefined) answers.push({ state, answer })
       }
     }
+    return answers
   }
 
   /**

@@ -1,3 +1,4 @@
+import { sortList } from '../../base/short-lists.ts'
 import type { FetchPartition } from '../types.ts'
 import { FetchEntry } from './fetch-entry.ts'
 
@@ -7,6 +8,7 @@ type Premises = readonly unknown[]
 const areSame = (one: Premises, other: Premises): boolean =>
   one.length === other.length && one.every((value, place) => value === other[place])
 
+const isDue = ({ state }: FetchEntry): boolean => state === 'due'
 const byTurn = (one: FetchEntry, other: FetchEntry): number => one.turn - other.turn
 
 /**
@@ -92,13 +94,15 @@ export class FetchSet {
       if (length > 0 && entry.turn < listed[length - 1]!.turn) isSorted = false
       listed[length++] = entry
     }
-    listed.length = length
-    return isSorted ? listed : listed.sort(byTurn)
+    // Setting the length would free the array's room, which the next write needs again.
+    while (listed.length > length) listed.pop()
+    return isSorted ? listed : sortList(listed, byTurn)
   }
 
   /** Returns the entries to read. Earlier ones take priority when the size limit of the response is reached. */
   due(): FetchEntry[] {
-    return this.unsettled().filter(({ state }) => state === 'due')
+    const unsettled = this.unsettled()
+    return unsettled.every(isDue) ? unsettled.slice() : unsettled.filter(isDue)
   }
 
   /**

@@ -26,6 +26,8 @@ interface Parked<Key> {
   readonly keys: readonly Key[]
   timer: Timer | undefined
   done: boolean
+  /** Its index in the list of all waiting operations. */
+  place: number
 }
 
 /**
@@ -37,8 +39,9 @@ interface Parked<Key> {
 export class Purgatory<Key> {
   readonly #timers: Timers
   readonly #maxParked: number
-  readonly #watchers = new Map<Key, Set<Parked<Key>>>()
-  readonly #parked = new Set<Parked<Key>>()
+  // A long-lived Map or Set that keeps changing allocates each of its new tables in the old generation.
+  #watchers = new Map<Key, Set<Parked<Key>>>()
+  readonly #parked: Parked<Key>[] = []
   /** The number of operations that have timed out (Kafka's metric ExpiresPerSec). */
   expirations = 0
 
@@ -49,7 +52,7 @@ export class Purgatory<Key> {
 
   /** The number of waiting operations. */
   get size(): number {
-    return this.#parked.size
+    return this.#parked.length
   }
 
   /** The number of keys that are being watched by waiting operations. */
@@ -78,15 +81,15 @@ export class Purgatory<Key> {
   }
 
   #park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): () => void {
-    if (this.#parked.size >= this.#maxParked) {
+    if (this.#parked.length >= this.#maxParked) {
       operation.expire()
       return () => {}
     }
-    const parked: Parked<Key> = { operation, keys, timer: undefined, done: false }
-    this.#parked.add(parked)
+    const parked: Parked<Key> = { operation, keys, timer: undefined, done: false, place: this.#parked.length }
+    this.#parked.push(parked)
     for (const key of keys) {
       const watchers = this.#watchers.get(key)
-      if (watchers === undefined) this.#watchers.set(key, new Set([parked]))
+      if (watchers === undefined) this.#watchers.set(key, new Set<Parked<Key>>().add(parked))
       else watchers.add(parked)
     }
     parked.timer = this.#timers.after(timeoutMs, () => {
@@ -126,12 +129,15 @@ export class Purgatory<Key> {
     parked.done = true
     parked.timer?.cancel()
     parked.timer = undefined
-    this.#parked.delete(parked)
+    const last = this.#parked.pop()!
+    if (last !== parked) this.#parked[parked.place] = last
+    last.place = parked.place
     for (const key of parked.keys) {
       const watchers = this.#watchers.get(key)
-      if (watchers === undefined) continue
-      watchers.delete(parked)
-      if (watchers.size === 0) this.#watchers.delete(key)
+      if (!watchers?.has(parked)) continue
+      if (watchers.size > 1) watchers.delete(parked)
+      else if (this.#watchers.size > 1) this.#watchers.delete(key)
+      else this.#watchers = new Map()
     }
   }
 }

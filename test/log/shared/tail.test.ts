@@ -21,7 +21,7 @@ class Feed {
 
   add(bytes: Buffer, of = S, nowMs = 0): number {
     const offset = this.#offset++
-    this.tail.add(bytes, offset, offset, of, this.#position, nowMs)
+    release(this.tail.add(bytes, offset, offset, of, this.#position, nowMs).chunk.buffer)
     this.#position += bytes.length
     return offset
   }
@@ -216,3 +216,33 @@ t.test(
     t.equal(pool.freeBytes, 128 * KIB)
   },
 )
+
+t.test('the buffers for small batches are used again, but not before their batches are written and sent', async (t) => {
+  for (const limit of [0, 100 * KIB]) {
+    const pool = new SlabPool({ poison: true })
+    const tail = new Tail(
+      new TailMemory(
+        () => limit,
+        () => 0,
+        pool,
+      ),
+    )
+    const queue = new WriteQueue()
+    const written: Buffer[] = []
+    const target = { write: (_: number, parts: Buffer[]) => written.push(Buffer.concat(parts)) } as unknown as Segment
+    const received = Buffer.alloc(64 * KIB, 7)
+    const arenas = new Set<ArrayBufferLike>()
+    let sent: Buffer[] = []
+    for (let offset = 0; offset < 2000; offset++) {
+      const kept = tail.add(received.subarray(0, 9000), offset, offset, target, offset * 9000, 0)
+      arenas.add(kept.chunk.buffer.buffer)
+      queue.add(target, offset * 9000, offset, kept)
+      // An encoder copies so small a part, and never gives it back.
+      tail.read(offset, 100, offset + 1, false)
+      if (offset === 100) sent = tail.read(offset, 9000, offset + 1, true)?.records ?? []
+      if (offset % 20 === 19) queue.write({ before() {}, after() {} })
+    }
+    t.ok(Buffer.concat([...written, ...sent]).equals(Buffer.alloc((2000 + sent.length) * 9000, 7)))
+    t.ok(arenas.size <= 25, `${arenas.size} buffers for 18 MB`)
+  }
+})
