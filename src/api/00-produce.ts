@@ -18,10 +18,12 @@
  * - v11 may get TRANSACTION_ABORTABLE. From v12 on, the partition's leader adds the partition to the transaction, so
  *   the client does not send AddPartitionsToTxn (KIP-890).
  */
+
 import { ProduceRequest, ProduceResponse } from '../../protocol/api/00-produce.ts'
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import { transactionalBatch } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { pushed } from '../base/short-lists.ts'
 import { REGISTRY_CLIENT_ID } from '../clients/identity.ts'
 import type { AppendRequest, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
@@ -108,13 +110,14 @@ function checkTopics(
   const mayWrite = rightTo(services, context, 'WRITE', 'TOPIC')
   const byId = context.apiVersion >= TOPIC_IDS_SINCE
   const refused: ProduceResult[] = []
-  const entries: AppendRequest['entries'][number][] = []
+  let entries: AppendRequest['entries'][number][] = []
   for (const { name, topicId: id, partitionData } of topicData) {
     const topicId = byId ? id : ZERO_UUID
     const topic = byId ? services.image().topics.byId.get(id)?.name : name
     const refusal = refusalOf(topic, mayWrite, context.clientId)
     for (const { index: partition, records } of partitionData) {
-      if (refusal === undefined) entries.push({ topic: topic!, topicId, partition, records: records ?? NO_RECORDS })
+      if (refusal === undefined)
+        entries = pushed(entries, { topic: topic!, topicId, partition, records: records ?? NO_RECORDS })
       else refused.push(failed(topic ?? name, topicId, partition, refusal))
     }
   }

@@ -147,5 +147,6 @@ function response(
       }
     }),
   }))
-  return { ...answer, responses, nodeEndpoints: nodeEndpoints(services.image(), leaders, connection) }
+  const { errorCode, sessionId } = answer
+  return { errorCode, sessionId, responses, nodeEndpoints: nodeEndpoints(services.image(), leaders, connection) }
 }

@@ -1,4 +1,5 @@
 import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import { pushed } from '../base/short-lists.ts'
 import type { SessionPartition, SessionRequest } from '../replica/fetch-session/session.ts'
 import { distinct } from './distinct.ts'
 import type { Services } from './services.ts'
@@ -13,14 +14,14 @@ export function sessionRequest(
   byTopicId: boolean,
 ): SessionRequest {
   const nameOf = (topicId: string) => services.image().topics.byId.get(topicId)?.name ?? ''
-  const partitions: SessionPartition[] = []
+  let partitions: SessionPartition[] = []
   // Each API version has either topic names or topic ids. The other field has its default, '' or ZERO_UUID.
   for (const { topic: name, topicId, partitions: asked } of request.topics) {
     const topic = byTopicId ? nameOf(topicId) : name
     for (const one of asked) {
       // The fields are copied one by one, because the spread operator is slower, and this code runs for each partition
       // of each fetch.
-      partitions.push({
+      partitions = pushed(partitions, {
         topic,
         topicId,
         partition: one.partition,

@@ -1,5 +1,6 @@
 import { areInMemory, bytesOf, type Chunk, isFileRange } from '../base/chunks.ts'
 import type { Socket } from '../base/network.ts'
+import { pushed } from '../base/short-lists.ts'
 import { giveBack } from '../base/slabs.ts'
 import { SIZE_BYTES } from './frames.ts'
 
@@ -45,7 +46,7 @@ export class Outbox {
       const frame = Buffer.allocUnsafe(SIZE_BYTES + bytes)
       copyAll(chunks, frame, frame.writeInt32BE(bytes, 0))
       giveBack(chunks)
-      this.#chunks.push(frame)
+      this.#chunks = pushed(this.#chunks, frame)
     } else {
       const size = Buffer.allocUnsafe(SIZE_BYTES)
       size.writeInt32BE(bytes, 0)

@@ -100,7 +100,9 @@ export interface SendOptions {
 /** A request that is waiting for its response. */
 interface Pending {
   readonly correlationId: number
-  readonly settle: (outcome: { frame: Buffer } | { error: PeerError }) => void
+  readonly timer: Timer
+  resolve(frame: Buffer): void
+  fail(error: PeerError): void
 }
 
 /**
@@ -305,7 +307,7 @@ export class Peer {
     this.#authenticating = true
     const send = async (key: ApiKey, body: unknown): Promise<never> => {
       const version = this.versionFor(key)
-      const frame = await this.#exchange(apiByKey(key), version, body, undefined, { ahead: true })
+      const frame = await this.#exchange(apiByKey(key), version, body, undefined, 'ahead')
       return this.#decode(apiByKey(key), version, frame)
     }
     let lifetimeMs: number
@@ -335,41 +337,34 @@ export class Peer {
     }
   }
 
-  async #exchange(
-    api: Api,
-    version: number,
-    body: unknown,
-    timeoutMs: number | undefined,
-    { ahead = false } = {},
-  ): Promise<Buffer> {
+  #exchange(api: Api, version: number, body: unknown, timeoutMs: number | undefined, place?: 'ahead'): Promise<Buffer> {
     const { requestTimeoutMs = 30_000, system } = this.#options
     const limitMs = timeoutMs ?? requestTimeoutMs
-    let timer: Timer | undefined
-    let expired = false
-    const outcome = new Promise<Buffer>((resolve, reject) => {
-      timer = system.timers.after(limitMs, () => {
+    return new Promise((resolve, reject) => {
+      let expired = false
+      const timer = system.timers.after(limitMs, () => {
         expired = true
         const where = formatHostPort(this.address)
         reject(new PeerError('ETIMEDOUT', `${where} did not answer ${api.name} within ${Math.round(limitMs)} ms`))
       })
+      const fail = (error: unknown) => {
+        timer.cancel()
+        reject(error)
+      }
       const send = () => {
         if (expired) return
         const correlationId = this.#write(api, version, body)
         // The request stays in the list of pending requests even after a timeout. Otherwise its late response would be
         // mistaken for the response to the next request.
-        this.#pending.push({
-          correlationId,
-          settle: (result) => ('frame' in result ? resolve(result.frame) : reject(result.error)),
-        })
+        this.#pending.push({ correlationId, timer, resolve, fail })
       }
-      if (ahead && this.#closed === undefined) send()
-      else this.#whenRoom(send, reject)
+      try {
+        if (place === 'ahead' && this.#closed === undefined) send()
+        else this.#whenRoom(send, fail)
+      } catch (error) {
+        fail(error)
+      }
     })
-    try {
-      return await outcome
-    } finally {
-      timer?.cancel()
-    }
   }
 
   /**
@@ -466,7 +461,8 @@ export class Peer {
     this.#pending.shift()
     this.#answeredMs = this.#options.system.clock.monotonicMs()
     if (this.#options.traffic) this.#options.traffic.responses += 1
-    pending.settle({ frame })
+    pending.timer.cancel()
+    pending.resolve(frame)
     this.#sendWaiting()
   }
 
@@ -492,7 +488,7 @@ export class Peer {
     this.#closed = error
     this.#frames.clear()
     this.#authenticationTimer?.cancel()
-    for (const pending of this.#pending.splice(0)) pending.settle({ error })
+    for (const pending of this.#pending.splice(0)) pending.fail(error)
     for (const { reject } of this.#waiting.splice(0)) reject(error)
     for (const hook of this.#closeHooks.splice(0)) hook()
   }

@@ -2,6 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { BrokerEpoch, LeaderEpoch, Offset, PartitionEpoch } from '../base/brand.ts'
+import { pushed } from '../base/short-lists.ts'
 import type { Log } from '../log/log.ts'
 import type { RemoteHistory } from '../log/operations/remote/remote-part.ts'
 import type { TruncationOptions, TruncationTarget } from '../log/operations/truncate/truncation.ts'
@@ -521,7 +522,7 @@ export class Partition {
    * flush settings require a sync.
    */
   whenWritten(waiter: WriteWaiter): void {
-    this.#writeWaiters.push(waiter)
+    this.#writeWaiters = pushed(this.#writeWaiters, waiter)
   }
 
   takeWriteWaiters(): WriteWaiter[] {

@@ -33,7 +33,7 @@ import {
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
 import { mayExceedPiece, RequestDecoder } from './request-decoder.ts'
-import type { Respond } from './respond.ts'
+import type { DecodedRequest, Respond } from './respond.ts'
 import { contextOf, throttled } from './throttling.ts'
 import { withWaitingRequests } from './waiting-requests.ts'
 
@@ -237,19 +237,23 @@ export class Dispatcher {
 /** Catches the errors that a handler throws, and returns them as error responses in the format of its API. */
 const withErrorResponses =
   (respond: Respond, logger: Logger): Respond =>
-  async (decoded) => {
+  (decoded) => {
+    const refuse = (error: unknown) => errorResponse(decoded, error, logger)
     try {
-      return await respond(decoded)
+      return Promise.resolve(respond(decoded)).catch(refuse)
     } catch (error) {
-      const { handler, request, context } = decoded
-      if (error instanceof CloseConnection) return error
-      if (error instanceof ProtocolError) return handler.refuse(request, error.code, context)
-      // A failed assertion stops the node and must not end up in a response.
-      if (error instanceof AssertionFailure) throw error
-      logger.error(`${handler.request.name} v${context.apiVersion} failed`, { error })
-      return handler.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR, context)
+      return refuse(error)
     }
   }
+
+function errorResponse({ handler, request, context }: DecodedRequest, error: unknown, logger: Logger): unknown {
+  if (error instanceof CloseConnection) return error
+  if (error instanceof ProtocolError) return handler.refuse(request, error.code, context)
+  // A failed assertion stops the node and must not end up in a response.
+  if (error instanceof AssertionFailure) throw error
+  logger.error(`${handler.request.name} v${context.apiVersion} failed`, { error })
+  return handler.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR, context)
+}
 
 const isUnsupported = (response: unknown): boolean =>
   (response as typeof ApiVersionsResponse.Input).errorCode === ErrorCode.UNSUPPORTED_VERSION

@@ -18,8 +18,8 @@ export const MEMORY_KEY = 'odradek.memory.max.bytes'
 /** A lower value of the key is a mistake of the unit. */
 export const LEAST_MEMORY_BYTES: number = 64 * MIB
 const HEAP_REMEDY = 'set --max-old-space-size in NODE_OPTIONS'
-/** What the budgets hold is counted at most this often. */
-const RECOUNT_MS = 50
+/** What the budgets hold is counted at most this often. Memory is ample where all buffers have their full size. */
+const RECOUNT_MS = { usual: 100, ample: 1000 }
 /** The state that a broker loads again at its start, and does not drop to make room for replicas. */
 const LASTING: readonly Budget[] = ['schemas', 'groups', 'transactionalIds', 'producerIds']
 /** That state lowers the limit of replicas in steps of this part of the memory, since each step is a metadata record. */
@@ -96,7 +96,8 @@ export class NodeMemory {
   #maybeCount(): Borrowing {
     const home = this.household
     const nowMs = this.#clock?.monotonicMs() ?? 0
-    if (this.#counted !== undefined && nowMs - this.#countedMs < RECOUNT_MS) return this.#counted
+    const intervalMs = this.#split.growth < 1 ? RECOUNT_MS.usual : RECOUNT_MS.ample
+    if (this.#counted !== undefined && nowMs - this.#countedMs < intervalMs) return this.#counted
     this.#countedMs = nowMs
     this.#counted = new Borrowing(home, this.#split, (name) => this.useOf(name))
     this.#noteLasting(this.#counted.heldBy(LASTING))

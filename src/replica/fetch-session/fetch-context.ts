@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { pushed } from '../../base/short-lists.ts'
 import { giveBack } from '../../base/slabs.ts'
 import { FetchSet } from '../serve/fetch-set.ts'
 import {
@@ -18,12 +19,12 @@ function answer<Result extends SessionResult>(
   sessionId: number,
   results: readonly Result[],
 ): SessionAnswer<Result> {
-  const responses: SessionAnswer<Result>['responses'] = []
+  let responses: SessionAnswer<Result>['responses'] = []
   let last: SessionAnswer<Result>['responses'][number] | undefined
   for (const result of results) {
     if (last === undefined || last.topicId !== result.topicId || last.topic !== result.topic) {
       last = { topic: result.topic, topicId: result.topicId, partitions: [] }
-      responses.push(last)
+      responses = pushed(responses, last)
     }
     last.partitions.push(result)
   }

@@ -1,7 +1,7 @@
 import type { FetchRequest } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
-import { sortList } from '../../base/short-lists.ts'
+import { pushed, sortList } from '../../base/short-lists.ts'
 import { INITIAL_EPOCH, NO_SESSION, nextSessionEpoch } from '../fetch-session/session.ts'
 
 /** One partition of a follower's Fetch request. */
@@ -134,7 +134,7 @@ type Topics = SessionFields['topics']
  * leader fills its response in that order.
  */
 function byTopic(partitions: Iterable<AskedPartition>): Topics {
-  const topics: { topicId: string; partitions: Topics[number]['partitions'][number][] }[] = []
+  let topics: { topicId: string; partitions: Topics[number]['partitions'][number][] }[] = []
   for (const {
     topicId,
     index,
@@ -147,9 +147,9 @@ function byTopic(partitions: Iterable<AskedPartition>): Topics {
     let topic = topics.at(-1)
     if (topic?.topicId !== topicId) {
       topic = { topicId, partitions: [] }
-      topics.push(topic)
+      topics = pushed(topics, topic)
     }
-    topic.partitions.push({
+    topic.partitions = pushed(topic.partitions, {
       partition: index,
       partitionMaxBytes: maxBytes,
       fetchOffset,

@@ -156,6 +156,13 @@ export class Fetcher {
 
   async #handleResponse(response: FetchResponse): Promise<void> {
     const barrier = new WriteBarrier(this.#context.writer)
+    const { answered, outOfRange } = this.#takeAnswers(response, barrier)
+    await barrier.wait()
+    answered.forEach((each) => void this.#appender.applyLeaderOffsets(each))
+    if (outOfRange.length > 0) await this.#resolveOutOfRange(outOfRange)
+  }
+
+  #takeAnswers(response: FetchResponse, barrier: WriteBarrier): { answered: Answered[]; outOfRange: FetchState[] } {
     const answered: Answered[] = []
     const diverged: Answered[] = []
     const outOfRange: FetchState[] = []
@@ -171,9 +178,11 @@ export class Fetcher {
       }
     }
     this.#truncator.handleDivergences(diverged)
-    await barrier.wait()
-    for (const each of answered) this.#appender.applyLeaderOffsets(each)
-    for (const state of outOfRange)
+    return { answered, outOfRange }
+  }
+
+  async #resolveOutOfRange(states: readonly FetchState[]): Promise<void> {
+    for (const state of states)
       if (this.#schedule.isCurrent(state))
         this.#truncator.resolveOutOfRange(state, await this.#leader.rangeOf(state.partition))
   }

@@ -4,6 +4,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { runSteps } from '../../../protocol/steps.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
+import { pushed } from '../../base/short-lists.ts'
 import { type Mark, takeMark } from '../../log/changes.ts'
 import { type CheckedRecords, RecordValidationError } from '../../log/operations/append/record-checks.ts'
 import type { CheckRunner } from '../../log/operations/append/validator.ts'
@@ -235,7 +236,7 @@ export class ProduceOperation implements WriteWaiter {
     this.#request.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
-    this.#appended.push({ partition, lastOffset: info.lastOffset, mark: takeMark(), result })
+    this.#appended = pushed(this.#appended, { partition, lastOffset: info.lastOffset, mark: takeMark(), result })
     if (info.lastOffset >= partition.ackableEnd) {
       this.#unwritten += 1
       partition.whenWritten(this)

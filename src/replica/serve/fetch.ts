@@ -20,7 +20,9 @@ import { followersInRack } from './preferred-replica.ts'
  */
 export function fetch(manager: ReplicaManager, asked: FetchRequest, set: FetchSet): Promise<FetchPartitionResult[]> {
   const maxBytes = Math.min(asked.maxBytes, manager.config['fetch.max.bytes'])
-  return new FetchOperation(manager, { ...asked, maxBytes, minBytes: Math.min(asked.minBytes, maxBytes) }, set).run()
+  const minBytes = Math.min(asked.minBytes, maxBytes)
+  const isWithin = maxBytes === asked.maxBytes && minBytes === asked.minBytes
+  return new FetchOperation(manager, isWithin ? asked : { ...asked, maxBytes, minBytes }, set).run()
 }
 
 class FetchOperation {

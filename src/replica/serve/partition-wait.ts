@@ -32,7 +32,12 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
   start(purgatory: Purgatory<Partition>, timeoutMs: number): void {
     this.#entries = this.#entries.filter((entry) => !this.#isDone(entry))
     if (this.#entries.length === 0) this.#resolve()
-    else purgatory.park(this, this.#entries.map(({ partition }) => partition), timeoutMs)
+    else
+      purgatory.park(
+        this,
+        this.#entries.map(({ partition }) => partition),
+        timeoutMs,
+      )
   }
 
   get isWaiting(): boolean {
