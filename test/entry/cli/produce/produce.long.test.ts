@@ -3,7 +3,12 @@ import { TestBroker } from '../../../api/harness.ts'
 import { runCommand } from '../command.ts'
 
 t.test('command-line tools against a running broker', async (t) => {
-  const broker = await TestBroker.start(t, { topics: { a: { partitions: 2 }, b: { partitions: 2 }, small: {} } })
+  // The records are from 1970, and a slow run lasts until the first pass of retention.
+  const config = { 'log.retention.ms': -1 }
+  const broker = await TestBroker.start(t, {
+    config,
+    topics: { a: { partitions: 2 }, b: { partitions: 2 }, small: {} },
+  })
   const odradek = (line: string, input?: string | Buffer) =>
     runCommand([...line.split(' '), '-b', broker.broker.bootstrapServers], input)
   const printed = async (line: string) => (await odradek(line)).stdout
