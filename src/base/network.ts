@@ -93,6 +93,9 @@ export interface HostPort {
   port: number
 }
 
+/** The host of a peer that has reset its connection before it was accepted, as the health check of a proxy does. */
+export const UNKNOWN_HOST = 'unknown'
+
 export interface Listening {
   readonly bound: HostPort
   /** Frees the port as `close` does, but keeps the process alive until `close`. */

@@ -5,6 +5,7 @@ import { writeSync } from 'node:fs'
 import type { Server } from 'node:http'
 import net from 'node:net'
 import tls from 'node:tls'
+import { isProxyHeader, PROXY_HEADER_PROBLEM } from '../../../protocol/proxy-header.ts'
 import type { Chunk } from '../chunks.ts'
 import {
   type Handshake,
@@ -183,6 +184,7 @@ class ServerHandshake {
     const raw = this.#raw
     this.#done = done
     raw.once('data', (first) => {
+      if (isProxyHeader(first)) return this.#fail(PROXY_HEADER_PROBLEM, ALERT.internalError)
       if (first[0] !== HANDSHAKE_RECORD) return this.#fail('the client does not use TLS', ALERT.internalError)
       raw.pause().unshift(first)
       const { timeoutMs } = this.#server

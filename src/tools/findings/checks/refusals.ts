@@ -1,11 +1,15 @@
 import { type ClientEvidence, LOGIN, RETRY_PAUSE_MS, type Refusal } from '../../../../protocol/observations.ts'
+import { PROXY_HEADER_PROBLEM } from '../../../../protocol/proxy-header.ts'
 import { adviceFor, FENCED, isAnswer, REMEDIES } from '../../../../protocol/remedies.ts'
 import { groupBy } from '../../../base/group-by.ts'
+import { UNKNOWN_HOST } from '../../../base/network.ts'
 import { hostKey } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { aboutSubjects, count, duration, listed, sentence } from '../words.ts'
 
+const NO_PROXY_PROTOCOL =
+  'Turn the PROXY protocol off in the proxy: remove send-proxy (HAProxy) or proxy_protocol (nginx).'
 const MIN_REFUSALS = 3
 /**
  * When a client's logins or requests start being refused, wait this long before reporting a problem. A setup script may
@@ -50,7 +54,7 @@ export function refusedClients(survey: Survey): Finding[] {
     REMEDIES[error] === FENCED
       ? `${client.clientId} fenced ${transactionalId}`
       : `${client.clientId || hostKey(client.host)} ${error} ${topic}`
-  return [...groupBy(refused, keyOf).values()].flatMap((series): Finding | [] => {
+  return [...groupBy(withLikelyHosts(refused), keyOf).values()].flatMap((series): Finding | [] => {
     const times = series.reduce((sum, one) => sum + one.count, 0)
     const forMs = nowMs - series.reduce((first, { sinceMs }) => Math.min(first, sinceMs), nowMs)
     if (times < MIN_REFUSALS || forMs < SETUP_MS) return []
@@ -58,6 +62,14 @@ export function refusedClients(survey: Survey): Finding[] {
     if (!series.every((one) => one.api === LOGIN && mayBeCured(one))) return finding
     return { ...finding, severity: 'warning', evidence: [...finding.evidence, MAY_BE_CURED] }
   })
+}
+
+/** Counts the failures of connections without an address for a client that fails in the same way. */
+function withLikelyHosts(refused: readonly Refused[]): Refused[] {
+  const hasHost = ({ client }: Refused) => client.host !== UNKNOWN_HOST
+  const wayOf = ({ client, error, message }: Refused) => [client.listener, client.clientId, error, message].join()
+  const clients = new Map(refused.filter(hasHost).map((one) => [wayOf(one), one.client]))
+  return refused.map((one) => (hasHost(one) ? one : { ...one, client: clients.get(wayOf(one)) ?? one.client }))
 }
 
 /**
@@ -114,7 +126,7 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
   const last = series.reduce((latest, one) => (one.lastMs > latest.lastMs ? one : latest))
   const { client, api, error, topic, groupId, transactionalId, message, lastMs } = last
   const { clientId, host, listener, user } = client
-  const who = clientId === '' ? `A client on ${host}` : `Client ${clientId}`
+  const who = clientId === '' ? `A client on ${host === UNKNOWN_HOST ? 'an unknown host' : host}` : `Client ${clientId}`
   const what = api === LOGIN ? 'connection' : `${listed(series.map(({ api }) => api))} request`
   return {
     kind: 'client-refused',
@@ -129,7 +141,7 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
       ...(error.endsWith('_AUTHORIZATION_FAILED') ? [`The client's user is ${user}.`] : []),
       ...(message === undefined ? [] : [sentence(message)]),
     ],
-    advice: adviceFor(error),
+    advice: message?.includes(PROXY_HEADER_PROBLEM) ? NO_PROXY_PROTOCOL : adviceFor(error),
     ...(clientId !== '' && { clientId }),
     ...(topic !== undefined && { topic }),
     ...(groupId !== undefined && { groupId }),
