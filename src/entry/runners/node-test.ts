@@ -65,9 +65,9 @@ export function nodeTest(fixture: Fixture, { test, before, beforeEach, after }: 
   beforeEach(async (t) => {
     // A failed start is reported by its own hook.
     await fixture.started().catch(() => {})
-    // Bun passes its hooks no test, and takes no hook while tests run.
-    if (process.versions.bun) return fixture.prepare()
-    moveClose()
+    // Bun would run the new hook after this test, and its older versions pass a hook no test.
+    if (!process.versions.bun) moveClose()
+    else if (!(t as Partial<Context> | undefined)?.after) return fixture.prepare()
     if (fixture.isInTest) Object.assign(t, fixture.context)
     endAfter(t as Context, await fixture.enter())
   }, HOOK)

@@ -10,6 +10,15 @@ const ADAPTERS = { vitest: vitestTest, jest: jestTest, 'node-test': nodeTest, pl
 
 type With = (options?: Options) => unknown
 
+function testOf(name: keyof typeof ADAPTERS, fixture: Fixture, runner: never): unknown {
+  try {
+    return ADAPTERS[name](fixture, runner)
+  } catch (cause) {
+    if (!process.versions.bun || name === 'node-test') throw cause
+    throw new Error(`odradek/${name} does not work in this version of bun test: use odradek/node-test`, { cause })
+  }
+}
+
 /**
  * @param library the package's exports, whose functions also store the compile cache
  * @param runner the module of the runner, from the user's project
@@ -23,7 +32,7 @@ export function fixturesFor(
     (starter: Starter): With =>
     (options) => {
       const fixture = new Fixture(starter, options)
-      return Object.defineProperties(ADAPTERS[name](fixture, runner), {
+      return Object.defineProperties(testOf(name, fixture, runner), {
         [starter.name]: { get: () => fixture.running },
         services: { get: () => fixture.context.services },
         started: { value: () => fixture.started() },
