@@ -1,3 +1,4 @@
+import { type Fault, remedyFor } from '../../clients/settings.ts'
 import type { Survey } from './survey.ts'
 
 /** Returns the library of the clients with this id, or undefined if that is in doubt. */
@@ -6,9 +7,12 @@ export function libraryOf({ clients }: Survey, clientId: string | undefined): st
   return other === undefined ? library : undefined
 }
 
-/** Words a setting for a client's library. If that is in doubt, it names both the usual setting and that of kafkajs. */
-export function settingFor(survey: Survey, clientId: string | undefined, usual: string, kafkajs: string): string {
-  const library = libraryOf(survey, clientId)
-  if (library === undefined) return `${usual} (kafkajs: ${kafkajs})`
-  return library === 'kafkajs' ? kafkajs : usual
+/** Words a setting for the library of the clients with this id. */
+export const settingFor = (survey: Survey, clientId: string | undefined, fault: Fault): string =>
+  remedyFor(fault, { clientId: clientId ?? '', library: libraryOf(survey, clientId) })
+
+/** Names the setting that limits the time of a handler, for the member that has last left a group, or else a present one. */
+export function handlerLimitOf(survey: Survey, groupId: string): string {
+  const member = survey.chronicle.groups.get(groupId)?.departures.at(-1) ?? survey.groups.get(groupId)?.members[0]
+  return settingFor(survey, member?.clientId, 'handlerLimit')
 }

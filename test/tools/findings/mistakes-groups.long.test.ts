@@ -165,7 +165,7 @@ t.test(
       if (++calls <= 3) await broker.clock.advance('31s')
     }
     await consume(t, kafka, 'orders', { eachMessage, heartbeatInterval: 1 })
-    t.match(await findingOf(broker, 'group-rebalancing'), { groupId: 'billing', advice: /kafkajs: sessionTimeout/ })
+    t.match(await findingOf(broker, 'group-rebalancing'), { groupId: 'billing', advice: /longer than sessionTimeout/ })
   },
 )
 

@@ -49,34 +49,31 @@ t.test('a crash loop at the first record of a group is named too, after any numb
   })
 })
 
-t.test(
-  'a consumer that leaves at max.poll.interval.ms, as aiokafka does, is never told to skip its record',
-  async (t) => {
-    const test = await TestBroker.start(t, { topics: { orders: { seed: ['1'] } } })
-    const groupId = 'billing'
-    const assignment = kafkajs.AssignerProtocol.MemberAssignment.encode({
-      version: 0,
-      assignment: { orders: [0] },
-      userData: Buffer.alloc(0),
-    })
-    let memberId = ''
-    for (const _ of [1, 2, 3]) {
-      memberId = (await joined(test, groupId, test.wire, {}, assignment)).memberId
-      await test.fetch('orders', 0, 0)
-      await test.send(API_KEY.LEAVE_GROUP, 1, { groupId, memberId, members: [] })
-    }
-    t.match(await doctor(test.broker.bootstrapServers), {
-      code: 0,
-      stdout: /^Undecided:.*max\.poll\.interval\.ms: see its log\.$/ms,
-    })
-    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }] }]
-    await test.send(API_KEY.OFFSET_COMMIT, 2, { groupId, memberId, generationIdOrMemberEpoch: 1, topics })
-    t.match(await onlyFinding(t, test.broker), {
-      kind: 'group-rebalancing',
-      advice: /max\.poll\.interval\.ms.*at a time\.$/,
-    })
-  },
-)
+t.test('a consumer that leaves when its handler takes too long is never told to skip its record', async (t) => {
+  const test = await TestBroker.start(t, { topics: { orders: { seed: ['1'] } } })
+  const groupId = 'billing'
+  const assignment = kafkajs.AssignerProtocol.MemberAssignment.encode({
+    version: 0,
+    assignment: { orders: [0] },
+    userData: Buffer.alloc(0),
+  })
+  let memberId = ''
+  for (const _ of [1, 2, 3]) {
+    memberId = (await joined(test, groupId, test.wire, {}, assignment)).memberId
+    await test.fetch('orders', 0, 0)
+    await test.send(API_KEY.LEAVE_GROUP, 1, { groupId, memberId, members: [] })
+  }
+  t.match(await doctor(test.broker.bootstrapServers), {
+    code: 0,
+    stdout: /^Undecided:.*exceeds sessionTimeout: see its log\.$/ms,
+  })
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }] }]
+  await test.send(API_KEY.OFFSET_COMMIT, 2, { groupId, memberId, generationIdOrMemberEpoch: 1, topics })
+  t.match(await onlyFinding(t, test.broker), {
+    kind: 'group-rebalancing',
+    advice: /longer than sessionTimeout.*at a time\.$/,
+  })
+})
 
 t.test('a group that reads all records at each start, and never commits, is only undecided', async (t) => {
   const { broker, kafka } = await start(t, { orders: { seed: ['1'] } })

@@ -1,13 +1,13 @@
 // Finds records that were never stored because a write failed and the producer did not retry. The report of a chaos run
 // lists them under `gave up`.
 import { ErrorCode, errorName } from '../../../../protocol/errors.ts'
+import { remedyFor } from '../../../clients/settings.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import { NO_ANSWER } from '../evidence/sends.ts'
 import { Fate } from './fates.ts'
 import type { ProducerCase } from './producers.ts'
-import { remedyFor } from './remedies.ts'
 import { nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 import type { Rules } from './verdict.ts'

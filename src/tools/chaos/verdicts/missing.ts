@@ -1,11 +1,12 @@
 // This file explains why an input record has no result. A failure is named only if the traffic links it to the record.
+
+import { remedyFor, remedyForSkip } from '../../../clients/settings.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import { type Comparison, type Input, type Outcome, partName } from './comparison.ts'
 import { Detours } from './detours.ts'
 import { remedyInOutput } from './exited.ts'
 import { ALL_OFFSETS, Fate } from './fates.ts'
-import { remedyFor, remedyForSkip } from './remedies.ts'
 import { type Charge, countOf, nameOf, type Report } from './report.ts'
 
 /** A record may still be in progress for this long after a later record of its partition has got its result. */

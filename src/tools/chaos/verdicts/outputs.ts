@@ -1,9 +1,10 @@
 // This file checks that each input record has led to one result, and says how many records that check has covered.
+
+import { remedyFor } from '../../../clients/settings.ts'
 import { type Coverage, consumersOf, readingOf, toCheck } from './checks.ts'
 import { type Comparison, comparisonsOf, type Input, partName } from './comparison.ts'
 import { Detours } from './detours.ts'
 import { MissingResults } from './missing.ts'
-import { remedyFor } from './remedies.ts'
 import { countOf, type Report } from './report.ts'
 import { findAborted, findTwice } from './surplus.ts'
 import type { Topics } from './topics.ts'

@@ -1,9 +1,10 @@
 // This file finds the records that were acknowledged but lost (reported as `lost`), and the records that were stored
 // more than once (reported as `doubled`).
+
+import { remedyFor } from '../../../clients/settings.ts'
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import { Fate, type Fates } from './fates.ts'
-import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 

@@ -1,11 +1,12 @@
 // This file finds the records that a consumer group skipped during a chaos run: the group committed or fetched past
 // them, but none of its consumers received them.
+
+import { remedyForSkip } from '../../../clients/settings.ts'
 import type { GroupHistory, Jump } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import { gapsInAll, type Range, Ranges } from '../evidence/ranges.ts'
 import type { Fates } from './fates.ts'
-import { remedyForSkip } from './remedies.ts'
 import { nameOf, type Report } from './report.ts'
 
 export function findSkipped(history: History, fates: Fates, report: Report): void {

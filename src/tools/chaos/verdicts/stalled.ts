@@ -1,5 +1,7 @@
 // This file finds the consumers that the report of a chaos run lists as `stalled`: they make no progress, although the
 // cluster has recovered and records are waiting.
+
+import { remedyFor } from '../../../clients/settings.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { GroupHistory } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
@@ -8,7 +10,6 @@ import type { Range } from '../evidence/ranges.ts'
 import { observedUntilMs } from './abandoned.ts'
 import { remedyInOutput } from './exited.ts'
 import type { Fates } from './fates.ts'
-import { remedyFor } from './remedies.ts'
 import { nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 

@@ -1,11 +1,12 @@
 // This file finds the results that break exactly-once processing: a second result for one input (`twice`), and a result
 // for an input whose transaction was aborted (`aborted`). They are only noted unless the run demands exactly-once.
+
+import { remedyFor } from '../../../clients/settings.ts'
 import { hashOfPosition } from '../evidence/effects.ts'
 import { NO_KEY } from '../evidence/fingerprints.ts'
 import type { Results } from '../evidence/results.ts'
 import type { Comparison } from './comparison.ts'
 import { ALL_OFFSETS } from './fates.ts'
-import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Topics } from './topics.ts'
 

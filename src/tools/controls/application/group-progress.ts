@@ -7,7 +7,6 @@ import { type Cause, wordsOf } from '../../local-cluster/waits.ts'
 import type { CommittedOffset } from '../controls.ts'
 import type { Journals } from '../journals.ts'
 import { isShareGroup, shareOffsets } from '../share-groups.ts'
-import { commitAdvice } from './commit-advice.ts'
 import type { Deliveries, Delivery } from './deliveries.ts'
 import type { Input, KnownGroups } from './known-groups.ts'
 import { describeRecord, firstUnread, type Unread, unreadFrom } from './unread.ts'
@@ -155,7 +154,9 @@ export class GroupProgress {
           (() => `${lag}; its client has disconnected, and ${describeRecord(unread)} waits for it`)
         )
       const { deliveriesOf } = await import('./deliveries.ts')
-      return () => `${lag}; ${this.#explain(unread, deliveriesOf(this.#sources.journals, this.#groupId, topic))}`
+      const setting = (await import('../../../clients/settings.ts')).remedyFor('commitSoon', input?.client)
+      return () =>
+        `${lag}; ${this.#explain(unread, setting, deliveriesOf(this.#sources.journals, this.#groupId, topic))}`
     }
     return undefined
   }
@@ -241,9 +242,8 @@ export class GroupProgress {
     return found
   }
 
-  #explain(unread: Unread, { received, starts, isWhole }: Deliveries): string {
-    const { topic, partition, offset } = unread
-    const input = this.#sources.known.find(this.#groupId)?.inputs.get(topic)
+  #explain(unread: Unread, setting: string, { received, starts, isWhole }: Deliveries): string {
+    const { partition, offset } = unread
     const start = starts[partition] ?? 0
     const reads = (received[partition] ?? []).filter(({ end }) => end > offset)
     const isReceived = reads.some((read) => read.start <= offset)
@@ -252,7 +252,7 @@ export class GroupProgress {
       return isReceived
         ? `it received ${record}, did not commit it, and began again at ${start}: see the log of the service`
         : `it began at ${start}, after these records, and clear() removes them`
-    const advice = `For a commit right after the handler: ${commitAdvice(input?.client)}`
+    const advice = `For a commit right after the handler: ${setting}`
     if (reads.length === 0 && !this.#group?.members.length) return `it has no members, and ${record} is next`
     if (reads.length === 0)
       return isWhole ? `it has not fetched ${record}, so it may be paused or busy` : `${record} is next. ${advice}`

@@ -2,7 +2,7 @@ import type { Facts, Link } from '../../../api/witness/facts.ts'
 import { BoundedMap } from '../../../base/bounded.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Clock } from '../../../base/time.ts'
-import { type Client, earlyCommitAdvice } from './commit-advice.ts'
+import type { AdvisedClient } from '../../../clients/settings.ts'
 import { type Doubt, IF_SERVICE } from './departed-groups.ts'
 import type { KnownGroups } from './known-groups.ts'
 import { readElsewhere } from './misdirected.ts'
@@ -25,7 +25,7 @@ export interface Checked {
 interface Rest {
   readonly sinceMs: number
   /** The groups that had input. */
-  readonly busy: readonly { readonly groupId: string; readonly client: Client | undefined }[]
+  readonly busy: readonly { readonly groupId: string; readonly client: AdvisedClient | undefined }[]
   isInput(topic: string): boolean
   isUnrelated(topic: string): boolean
 }
@@ -73,7 +73,7 @@ export class IdleWarnings implements Facts {
     else if (rest.isInput(topic) || this.#clock.monotonicMs() - rest.sinceMs > LATE_WITHIN_MS) {
       this.expectWrites()
       this.#noteWrite(topic)
-    } else this.#tellLate(rest, clientId, topic)
+    } else void this.#tellLate(rest, clientId, topic)
   }
 
   resolved(checked: Checked): void {
@@ -128,7 +128,7 @@ export class IdleWarnings implements Facts {
     return [`waitForIdle has checked no group that reads ${topic}: ${cause ?? remedy(usual)}`]
   }
 
-  #tellLate({ sinceMs, busy }: Rest, clientId: string, topic: string): void {
+  async #tellLate({ sinceMs, busy }: Rest, clientId: string, topic: string): Promise<void> {
     this.expectWrites()
     const own = busy.filter(({ client }) => client?.clientId === clientId)
     const suspects = own.length > 0 ? own : busy
@@ -136,7 +136,8 @@ export class IdleWarnings implements Facts {
     if (this.#toldLate.has(names)) return
     this.#toldLate.set(names, true)
     const afterMs = Math.round(this.#clock.monotonicMs() - sinceMs)
-    const remedies = new Set(suspects.flatMap(({ client }) => earlyCommitAdvice(client) ?? []))
+    const { remedyForEarlyCommit } = await import('../../../clients/settings.ts')
+    const remedies = new Set(suspects.flatMap(({ client }) => remedyForEarlyCommit(client) ?? []))
     this.#logger.warn(
       `waitForIdle may have resolved early: client ${clientId} wrote to ${topic} ${afterMs} ms later, with no new input. ` +
         `If that is the work of group ${names}, it commits too soon: ` +

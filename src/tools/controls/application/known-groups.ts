@@ -1,8 +1,8 @@
 import type { Commit, Facts, Link, Member, Place } from '../../../api/witness/facts.ts'
 import { BoundedMap, shortened } from '../../../base/bounded.ts'
+import type { AdvisedClient } from '../../../clients/settings.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
-import { type Client, clientOf } from './commit-advice.ts'
 import type { Deliveries } from './deliveries.ts'
 
 const MAX_GROUPS = 1000
@@ -10,6 +10,13 @@ const MAX_MEMBERS = 1000
 const MAX_MEMBERS_OF_CONNECTION = 16
 const MAX_MISSING_TOPICS = 16
 const MAX_TOPICS = 10_000
+
+/** Unlike a connection, the result keeps no stopped node in memory. */
+const clientOf = ({ clientId, connection }: Link): AdvisedClient => ({
+  clientId,
+  library: connection.library,
+  software: connection.softwareName,
+})
 
 /** The end of a group's reading of a topic, and what the waits have found out about it. */
 interface Departure {
@@ -32,7 +39,7 @@ export interface Input {
   readonly members: Set<string>
   /** The last commit of its members, by partition. An administrator may later rewind or delete the group's. */
   readonly commits: number[]
-  client: Client
+  client: AdvisedClient
   /** When a member last got or left it, on the scale of `KnownGroup.joinedAt`. */
   changedAt: number
   departure: Departure

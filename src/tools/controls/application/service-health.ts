@@ -1,9 +1,9 @@
 // Waits at the end of a test until its services have finished, and finds out how they have fared.
 import type { Positions } from '../../../api/activity/positions.ts'
 import { type Clock, pause, type Timers } from '../../../base/time.ts'
+import { remedyFor } from '../../../clients/settings.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { findGroup } from '../../local-cluster/groups.ts'
-import { commitAdvice } from './commit-advice.ts'
 import { behindText, GroupProgress, type GroupSources } from './group-progress.ts'
 import type { Unread } from './unread.ts'
 
@@ -163,7 +163,7 @@ class GroupWatch {
     // `clear()` moves only commits that exist.
     if (client === undefined || offsets.some(({ topic }) => topic === open.topic)) return undefined
     if (!this.#sources.positions.fetchesPast(client.clientId, open, open.offset)) return undefined
-    return `it reads ${open.topic} without a commit. For a commit right after the handler: ${commitAdvice(client)}`
+    return `it reads ${open.topic} without a commit. For a commit right after the handler: ${remedyFor('commitSoon', client)}`
   }
 
   async #isOwed(progress: GroupProgress, unread: Unread, atMs: number): Promise<boolean> {
@@ -182,7 +182,7 @@ class GroupWatch {
       this.#repeated = { firstMs: this.#repeated?.firstMs ?? atMs, lastMs: atMs }
     this.#writes.note(contentsOf(this.#sources.view), atMs)
     const isLate = atMs - Math.max(0, this.#writes.lastMs, this.#commits.lastMs) > LATE_MS
-    this.#advice = isLate && typeof open === 'object' ? commitAdvice(this.#clientAt(open)) : undefined
+    this.#advice = isLate && typeof open === 'object' ? remedyFor('commitSoon', this.#clientAt(open)) : undefined
   }
 
   #clientAt({ topic }: Unread) {

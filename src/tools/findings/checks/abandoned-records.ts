@@ -65,7 +65,7 @@ function abandonedIn(survey: Survey, span: Span, groupId: string): Abandoned[] {
 function findingOf(survey: Survey, all: readonly Abandoned[], first: DecodedRecord): Finding {
   const { groupId, clientId, span } = all[0]!
   const ranges = listed(all.map((one) => `${offsetRange(one.start, one.end)} of ${partitionKey(one.span)}`))
-  const setting = settingFor(survey, clientId, 'auto.offset.reset=earliest', 'fromBeginning: true in subscribe()')
+  const setting = settingFor(survey, clientId, 'earliest')
   return {
     kind: 'missed-records',
     key: [groupId, 'abandoned'],
@@ -75,7 +75,7 @@ function findingOf(survey: Survey, all: readonly Abandoned[], first: DecodedReco
       `It had no commit there, so it will not get these records again.`,
       `The first has ${contentsText(first)}.`,
     ],
-    advice: `Either its consumer has failed at one of them, or it was restarted just then: see its log. Set ${setting} for the time before the first commit.`,
+    advice: `Either its consumer has failed at one of them, or it was restarted just then: see its log. ${setting} That covers the time before the first commit.`,
     groupId,
     clientId,
     topic: span.topic,

@@ -8,7 +8,7 @@ import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
 import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
-import { libraryOf } from '../setting-for.ts'
+import { handlerLimitOf, libraryOf } from '../setting-for.ts'
 import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
 import { contentsText, count, duration, listed } from '../words.ts'
@@ -61,7 +61,7 @@ export async function failingConsumers(survey: Survey): Promise<FailingConsumers
     if (short) findings.push(findingOfCommits(short))
     else if (slow) findings.push(findingOfSlowness(survey, slow))
     else if (certain) findings.push(findingOfLoop(survey, certain))
-    else if (loops[0]) undecided.push(doubtOfLoop(loops[0]))
+    else if (loops[0]) undecided.push(doubtOfLoop(survey, loops[0]))
     else if (dead) undecided.push(doubtOfEnd(survey, dead))
   }
   return { findings, undecided }
@@ -199,8 +199,7 @@ function findingOfSlowness(survey: Survey, one: Attempts): Finding {
       `Its consumer ${loopText(one)}.`,
       `Client ${clientId} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
     ],
-    advice:
-      'The work on one batch takes longer than max.poll.interval.ms (kafkajs: sessionTimeout). Raise that limit, or take fewer records at a time.',
+    advice: `The work on one batch takes longer than ${handlerLimitOf(survey, groupId)}. Raise that limit, or take fewer records at a time.`,
     groupId,
   }
 }
@@ -230,11 +229,11 @@ const doubtAt = (one: Attempts, summary: string, advice: string): Finding => ({
   groupId: one.groupId,
 })
 
-const doubtOfLoop = (one: Attempts): Finding =>
+const doubtOfLoop = (survey: Survey, one: Attempts): Finding =>
   doubtAt(
     one,
     `Group ${one.groupId} ${loopText(one)}.`,
-    'Either its consumer fails at this record or a later one, or it is restarted before it commits, or it exceeds max.poll.interval.ms: see its log.',
+    `Either its consumer fails at this record or a later one, or it is restarted before it commits, or it exceeds ${handlerLimitOf(survey, one.groupId)}: see its log.`,
   )
 
 function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {

@@ -36,7 +36,7 @@ export function lostRecords(survey: Survey): Finding[] {
       advice: isUnclean
         ? 'An unclean election, also one that an operator asks for, loses records whatever the settings: start a broker of the former ISR instead. ' +
           'To make one rare, set unclean.leader.election.enable=false and min.insync.replicas=2 on a topic with three replicas, and produce with acks=all.'
-        : `In the producer, set ${settingFor(survey, clientId, 'acks=all', 'acks: -1')}.`,
+        : `Let the producer wait for all replicas. ${settingFor(survey, clientId, 'acks')}`,
       topic,
       partition,
       ...(clientId !== undefined && { clientId }),

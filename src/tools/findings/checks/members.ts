@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
+import { handlerLimitOf } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 import { LEFTOVER_ADVICE, leftoversOf } from './leftover-members.ts'
@@ -25,8 +26,8 @@ const SURPLUS_MS = 60_000
 const ASSIGNMENT_MS = 10_000
 
 /** Finds groups that keep losing members, or never stop rebalancing. */
-export const rebalancingGroups = ({ groupHistory, nowMs }: Survey): Finding[] =>
-  [...groupHistory.values()].flatMap(({ groupId, dropouts, rebalanceMinutes, lastReason }) => {
+export const rebalancingGroups = (survey: Survey): Finding[] =>
+  [...survey.groupHistory.values()].flatMap(({ groupId, dropouts, rebalanceMinutes, lastReason }) => {
     const hasDropouts = dropouts.length >= MIN_DROPOUTS
     if (!hasDropouts && rebalanceMinutes < MIN_REBALANCE_MINUTES) return []
     return {
@@ -34,13 +35,13 @@ export const rebalancingGroups = ({ groupHistory, nowMs }: Survey): Finding[] =>
       severity: 'warning',
       summary: `Group ${groupId} keeps rebalancing.`,
       evidence: hasDropouts
-        ? dropouts.slice(-MIN_DROPOUTS).map(({ atMs, reason }) => `${duration(nowMs - atMs)} ago: ${reason}.`)
+        ? dropouts.slice(-MIN_DROPOUTS).map(({ atMs, reason }) => `${duration(survey.nowMs - atMs)} ago: ${reason}.`)
         : [
             `It rebalanced in ${rebalanceMinutes} of the last ${duration(RECENT_MS)}.`,
             `The last reason: ${lastReason}.`,
           ],
       advice: hasDropouts
-        ? 'If the work on one batch takes longer than max.poll.interval.ms (kafkajs: sessionTimeout), raise that limit or ' +
+        ? `If the work on one batch takes longer than ${handlerLimitOf(survey, groupId)}, raise that limit or ` +
           'take fewer records at a time. Close consumers before their process ends.'
         : 'Look for a consumer that crashes and restarts, or that is created for each task. With group.instance.id a ' +
           'restart needs no rebalance.',

@@ -135,11 +135,11 @@ function findingOf(survey: Survey, skips: readonly Skip[], { ageMs, records, unr
   const groupId = groupIds.length === 1 ? groupIds[0]! : undefined
   const who = groupId === undefined ? `One of the groups ${listed(groupIds)}` : `Group ${groupId}`
   const missed = `${unread > 0 ? 'up to ' : ''}${count(records + unread, 'record')}`
-  const setting = settingFor(survey, clientId, 'auto.offset.reset=earliest', 'fromBeginning: true in subscribe()')
+  const setting = settingFor(survey, clientId, 'earliest')
   const reset = survey.client.commands.moveGroupToStart(groupId ?? 'GROUP', topic)
   const cure = isAgain
-    ? `Commit the offsets of handled records, and set ${setting} for the time before the first commit.`
-    : `Set ${setting}, or produce only when the consumer has its position.`
+    ? `Commit the offsets of handled records. ${setting} That covers the time before the first commit.`
+    : `${setting} Or produce only when the consumer has its position.`
   return {
     kind: 'missed-records',
     key: [topic, isAgain, ...groupIds],

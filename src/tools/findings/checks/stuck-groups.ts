@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
+import { handlerLimitOf } from '../setting-for.ts'
 import {
   isBeginning,
   isCommittingLate,
@@ -18,8 +19,8 @@ import {
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
 
-const LATE_ADVICE =
-  'The consumer commits when it is no longer a member. Raise max.poll.interval.ms (kafkajs: sessionTimeout), or take fewer records at a time.'
+const lateAdvice = (survey: Survey, groupId: string): string =>
+  `The consumer commits when it is no longer a member. Raise ${handlerLimitOf(survey, groupId)}, or take fewer records at a time.`
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */
 interface Watch {
@@ -103,7 +104,7 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
     command: mayBeAhead
       ? undefined
       : `"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
-    ...(isCommittingLate(survey, stalls[0]!) && { advice: LATE_ADVICE, command: undefined }),
+    ...(isCommittingLate(survey, stalls[0]!) && { advice: lateAdvice(survey, groupId), command: undefined }),
     groupId,
     topic,
     partition,

@@ -2,6 +2,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
+import { handlerLimitOf } from '../setting-for.ts'
 import {
   isBeginning,
   isCommittingLate,
@@ -102,7 +103,7 @@ function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
   const summary = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
   const advice = hasLeft(survey, groupId)
     ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
-      'Either its handler hangs and has exceeded max.poll.interval.ms (kafkajs: sessionTimeout), or it has unsubscribed on purpose: see its log.'
+      `Either its handler hangs and has exceeded ${handlerLimitOf(survey, groupId)}, or it has unsubscribed on purpose: see its log.`
     : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
   const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
   return {

@@ -1,8 +1,18 @@
-import type { Client } from '../evidence/clients.ts'
+// The settings of each client library, for the advice of chaos, the waits and the findings. A plain start does not load
+// this file (ADR 1).
+
+/** What is known of the client that the advice is for. */
+export interface AdvisedClient {
+  readonly clientId: string
+  readonly library: string | null | undefined
+  /** Its name in ApiVersions. */
+  readonly software?: string | null | undefined
+  readonly groupIds?: ReadonlySet<string>
+}
 
 /**
- * Maps each client library to advice on how to fix one mistake, such as producing without idempotence. An unlisted
- * library gets the entry `other`, which names no setting, or else the entry `Java` with a remark that says so.
+ * Maps each client library or framework to advice on how to fix one mistake, such as producing without idempotence. An unlisted
+ * library gets the entry `other`, or else the entry `Java` with a remark that says so.
  */
 type Remedies = ({ readonly other: string } | { readonly Java: string }) & Readonly<Record<string, string>>
 
@@ -21,6 +31,9 @@ const IDEMPOTENCE: Remedies = {
   aiokafka: 'Create the producer with enable_idempotence=True.',
   'kafka-python': 'Create the producer with enable_idempotence=True.',
 }
+
+const SHORT_INTERVAL = 'set auto.commit.interval.ms=100'
+const STORE_AFTER = `${SHORT_INTERVAL} and enable.auto.offset.store=false, and store each offset after the handler`
 
 const REMEDIES = {
   acks: {
@@ -72,7 +85,8 @@ const REMEDIES = {
     Platformatic: "Pass mode: 'committed' and fallbackMode: 'earliest' to consume().",
     Sarama: 'Set Consumer.Offsets.Initial = sarama.OffsetOldest.',
     'kafka-go': 'Give the Reader StartOffset: kafka.FirstOffset.',
-    'franz-go': 'Use the option kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()).',
+    'franz-go':
+      'Use the option kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), and no other kgo.ConsumeStartOffset.',
     aiokafka: "Create the consumer with auto_offset_reset='earliest'.",
     'kafka-python': "Create the consumer with auto_offset_reset='earliest'.",
   },
@@ -81,6 +95,8 @@ const REMEDIES = {
     Java: 'Set isolation.level=read_committed.',
     librdkafka: 'Set isolation.level=read_committed.',
     kafkajs: 'Create the consumer without readUncommitted.',
+    Platformatic: 'Create the consumer without isolationLevel.',
+    'kafka-go': 'Give the Reader IsolationLevel: kafka.ReadCommitted.',
     Sarama: 'Set Consumer.IsolationLevel = sarama.ReadCommitted.',
     'franz-go': 'Use the option kgo.FetchIsolationLevel(kgo.ReadCommitted()).',
     aiokafka: "Create the consumer with isolation_level='read_committed'.",
@@ -117,7 +133,8 @@ const REMEDIES = {
       'The Writer of kafka-go has no transactions. Let the readers tolerate repeats, and leave out --exactly-once.',
     aiokafka:
       'Give the producer a transactional_id and the consumer enable_auto_commit=False, and commit with send_offsets_to_transaction().',
-    Sarama: 'Set Producer.Transaction.ID, and commit with AddMessageToTxn() between BeginTxn() and CommitTxn().',
+    Sarama:
+      'Set Producer.Transaction.ID on an idempotent producer, and commit with AddMessageToTxn() between BeginTxn() and CommitTxn().',
     'franz-go': 'Consume and produce in a kgo.GroupTransactSession.',
     Java: 'Set transactional.id and isolation.level=read_committed, and commit with sendOffsetsToTransaction(). In Kafka Streams, set processing.guarantee=exactly_once_v2.',
     librdkafka: 'Set transactional.id and enable.auto.commit=false, and commit with send_offsets_to_transaction().',
@@ -135,9 +152,40 @@ const REMEDIES = {
     NestJS: "Let consumer.retry.restartOnFailure in the microservice's options return true.",
     kafkajs: 'Listen to consumer.events.CRASH and run the consumer again, or let retry.restartOnFailure return true.',
   },
+  /** A clause on how to commit soon after the handler, and never before it. compat/shared runs these settings. */
+  commitSoon: {
+    other: 'commit each record after its handler',
+    kafkajs: 'in kafkajs, leave autoCommit on, without an interval or a threshold',
+    Platformatic: 'in Platformatic, set autocommit: false, and call message.commit() after the handler',
+    Java: `in Java, unless Spring commits for you, ${SHORT_INTERVAL}, or with group.protocol=consumer set enable.auto.commit=false and call commitSync() after the handler`,
+    'Kafka Streams': 'in Kafka Streams, set commit.interval.ms=100',
+    librdkafka: `in librdkafka, ${STORE_AFTER}`,
+    'confluent-kafka-javascript': `in confluent-kafka-javascript, use eachMessage, and ${SHORT_INTERVAL}`,
+    'confluent-kafka-python': `in confluent-kafka, ${STORE_AFTER}; in Quix Streams, set commit_interval=0.1`,
+    FastStream: 'in FastStream, set ack_policy=AckPolicy.NACK_ON_ERROR',
+    aiokafka: 'in aiokafka, set enable_auto_commit=False, and call commit() after the handler',
+    'kafka-python': 'in kafka-python, set auto_commit_interval_ms=100',
+    'franz-go': 'in franz-go, set kgo.DisableAutoCommit(), and call CommitRecords after the handler',
+    Sarama: 'in Sarama, set Consumer.Offsets.AutoCommit.Interval to 100 ms, and call MarkMessage after the handler',
+    'kafka-go': 'in kafka-go, read with FetchMessage, and call CommitMessages after the handler',
+  },
+  /** The name of the setting after which a busy member loses its place in the group. */
+  handlerLimit: {
+    other: 'max.poll.interval.ms (kafkajs: sessionTimeout)',
+    Java: 'max.poll.interval.ms',
+    librdkafka: 'max.poll.interval.ms',
+    kafkajs: 'sessionTimeout',
+    NestJS: 'consumer.sessionTimeout',
+    Platformatic: 'sessionTimeout',
+    aiokafka: 'max_poll_interval_ms',
+    'kafka-python': 'max_poll_interval_ms',
+    'franz-go': 'kgo.RebalanceTimeout',
+    Sarama: 'Consumer.Group.Rebalance.Timeout',
+    'kafka-go': 'RebalanceTimeout',
+  },
 } satisfies Record<string, Remedies>
 
-type Fault = keyof typeof REMEDIES
+export type Fault = keyof typeof REMEDIES
 
 /** A broker cannot tell Spring Kafka from the Java client, so the advice for Java also covers Spring's listeners. */
 const IN_SPRING: Partial<Record<Fault, string>> = {
@@ -148,17 +196,31 @@ const IN_SPRING: Partial<Record<Fault, string>> = {
 }
 
 /** NestJS has client ids of its own, and adds `-server` to the client id and the group id that a microservice sets. */
-const isNestJs = ({ clientId, groupIds }: Client): boolean =>
+const isNestJs = ({ clientId, groupIds = new Set() }: AdvisedClient): boolean =>
   clientId.startsWith('nestjs-') || (groupIds.size > 0 && [clientId, ...groupIds].every((id) => id.endsWith('-server')))
 
+function frameworkOf(client: AdvisedClient): string | null {
+  if (client.library === 'kafkajs' && isNestJs(client)) return 'NestJS'
+  if (client.clientId.includes('-StreamThread-')) return 'Kafka Streams'
+  if (client.clientId.startsWith('faststream-')) return 'FastStream'
+  return client.software?.startsWith('confluent-') ? client.software : null
+}
+
 /** Returns the advice for fixing a fault, worded with the setting names of the client's library. */
-export function remedyFor(fault: Fault, client: Client | undefined): string {
+export function remedyFor(fault: Fault, client: AdvisedClient | undefined): string {
   const remedies = new Map<string | null, string>(Object.entries(REMEDIES[fault]))
   const library = client?.library ?? null
   if (library === 'Java' && fault in IN_SPRING) return `${remedies.get(library)}\n${IN_SPRING[fault]}`
-  const ofFramework = library === 'kafkajs' && isNestJs(client!) ? remedies.get('NestJS') : undefined
+  const ofFramework = client && remedies.get(frameworkOf(client))
   return ofFramework ?? remedies.get(library) ?? remedies.get('other') ?? `${remedies.get('Java')} ${JAVA_NAMES}`
 }
 
-export const remedyForSkip = (client: Client | undefined): string =>
+/** These commit a record only after its handler has returned, whatever their interval. */
+const COMMIT_AFTER_HANDLER: readonly AdvisedClient['library'][] = ['kafkajs', 'kafka-python']
+
+/** Returns undefined if no setting of the client's library can be the cause of an early commit. */
+export const remedyForEarlyCommit = (client: AdvisedClient | undefined): string | undefined =>
+  COMMIT_AFTER_HANDLER.includes(client?.library) ? undefined : remedyFor('commitSoon', client)
+
+export const remedyForSkip = (client: AdvisedClient | undefined): string =>
   `${remedyFor('seek', client)} ${remedyFor('earliest', client)}`
