@@ -57,6 +57,15 @@ export function decodeRequestHeader(frame: Buffer): RequestFrame {
   return { api, version, correlationId, clientId, body }
 }
 
+/** Reads `acks` from the start of a Produce request. Throws a DecodeError if that is invalid or cut short. */
+export function acksOf(frame: Buffer): number {
+  const { version, body } = decodeRequestHeader(frame)
+  // The transactional id comes first.
+  if (version >= 9) body.compactNullableString()
+  else if (version >= 3) body.nullableString()
+  return body.int16()
+}
+
 export function encodeResponse<A extends Api>(
   api: A,
   version: number,

@@ -1,6 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Authenticator, ClientConnection } from '../base/request.ts'
 import type { Timer, Timers } from '../base/time.ts'
+import { dropAbandoned, kindOf } from './abandoned.ts'
 import type { BudgetWaiter, RequestBudget, RequestBudgets } from './budget.ts'
 import type { ClientTurns } from './client-turns.ts'
 import { type FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
@@ -29,6 +30,10 @@ const RESERVED_WHOLE_BYTES = 2 * 1024 * 1024
 export const MAX_BYTES_UNSENT = 256 * 1024
 /** The maximum number of requests that one connection starts in one turn of the event loop. */
 const MAX_STARTS_A_TURN = 64
+/** Time for the close of a client to arrive behind the bytes that have just been read. */
+const CLOSE_ARRIVES_MS = 50
+/** Enough for the header of a Produce request, with ids of usual lengths. */
+const PRODUCE_START_BYTES = 1024
 
 export interface AdmissionOptions {
   timers: Timers
@@ -55,6 +60,7 @@ export type Wait =
   | 'free connection'
   | 'data'
   | 'memory'
+  | 'close of client'
   | 'turn of clients'
 
 interface AdmittingConnection extends ClientConnection, BudgetWaiter {
@@ -85,6 +91,8 @@ export class Admission {
   #muteTimer: Timer | undefined
   /** One for each volume that holds this producer. */
   #produceHolds: readonly Promise<void>[] = []
+  #mayBeClosed = false
+  #closeTimer: Timer | undefined
 
   constructor(
     options: AdmissionOptions,
@@ -116,6 +124,7 @@ export class Admission {
     this.#next = request
     const apiKey = 'header' in request ? request.header.apiKey : undefined
     if (length > 0 && (apiKey === undefined || !this.#options.pipelined(apiKey))) return 'requests in flight'
+    if (this.#mayBeClosed && this.#awaitsClose(request.frame)) return 'close of client'
     if (!this.#takeTurn(apiKey ?? API_KEY.SASL_AUTHENTICATE)) return 'turn of clients'
     this.#next = undefined
     this.#startedThisTurn++
@@ -182,6 +191,46 @@ export class Admission {
     this.#connection.advance()
   }
 
+  /** The socket has not been read for so long that the client may have given up unseen. */
+  doubtClient(): void {
+    this.#mayBeClosed = true
+  }
+
+  /** A smaller write starts at once: a client that has only half-closed gets its response before the close is seen. */
+  #awaitsClose(frame: Buffer): boolean {
+    this.#mayBeClosed = frame.length > 2 * MAX_BYTES_READ_AHEAD && kindOf(frame) === 'awaited write'
+    if (!this.#mayBeClosed) return false
+    this.#closeTimer ??= this.#options.timers.after(CLOSE_ARRIVES_MS, () => {
+      this.#closeTimer = undefined
+      this.#mayBeClosed = false
+      this.#connection.advance()
+    })
+    return true
+  }
+
+  /** Whether the first unread request is a write that its client repeats if no response comes. */
+  get isBeforeAwaitedWrite(): boolean {
+    return kindOf(this.#frames.peekStart(PRODUCE_START_BYTES)) === 'awaited write'
+  }
+
+  get hasUnstarted(): boolean {
+    return this.#next !== undefined || this.#frames.bufferedBytes > 0
+  }
+
+  /** The client has closed its socket. Drops what it has given up, and returns whether a write with acks=0 is left. */
+  dropAbandoned(): boolean {
+    const [next, budget] = [this.#next, this.#budget]
+    const kind = next && kindOf(next.frame)
+    if (kind === 'awaited write') this.#next = this.#turn = undefined
+    this.#budget = undefined
+    const hasWrite = dropAbandoned(this.#frames, this.awaitsTurn)
+    budget?.forget(this.#connection)
+    // Wakes the connections that wait for what this one had reserved.
+    budget?.release(0)
+    if (kind === 'awaited write') next!.release()
+    return hasWrite || kind === 'write without acks'
+  }
+
   /** The client has closed its socket, so its request skips the queue of clients if that is allowed. */
   hurry(): void {
     if (this.#turn === 'awaited' && this.#options.turns.admitsLast()) this.#grantTurn()
@@ -243,6 +292,7 @@ export class Admission {
     this.#admittedBytes = 0
     this.#muteTimer?.cancel()
     this.#muteTimer = undefined
+    this.#closeTimer?.cancel()
     this.#frames.clear()
     budget?.forget(this.#connection)
     budget?.release(admittedBytes)

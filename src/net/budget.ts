@@ -54,7 +54,7 @@ export class RequestBudget {
     this.#limit = limitBytes
   }
 
-  get #limitBytes(): number {
+  get limitBytes(): number {
     const bytes = this.#limit()
     return bytes > 0 ? bytes : Number.POSITIVE_INFINITY
   }
@@ -71,7 +71,7 @@ export class RequestBudget {
     const reserved = this.#arriving.get(waiter) ?? 0
     // When checking the limit, ignore the memory of partly received requests. Otherwise slow senders could fill the
     // budget and block this complete request.
-    if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter, this.#waitingWhole)
+    if (reserved < bytes && this.#wholeBytes >= this.limitBytes) return this.#wait(waiter, this.#waitingWhole)
     this.admit(bytes, waiter)
     return true
   }
@@ -88,7 +88,7 @@ export class RequestBudget {
    */
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
-    if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true
+    if (bytes <= reserved || this.limitBytes === Number.POSITIVE_INFINITY) return true
     if (!this.#mayGrow(waiter)) return this.#wait(waiter, this.#waitingPart)
     this.#waitingPart.delete(waiter)
     this.#arriving.set(waiter, bytes)
@@ -100,7 +100,7 @@ export class RequestBudget {
     // Partly received requests could fill the whole budget, and then none of them could finish. To avoid this deadlock,
     // the oldest one ignores the memory that the others hold.
     const othersBytes = this.#oldest === waiter ? 0 : this.#arrivingBytes - (this.#arriving.get(waiter) ?? 0)
-    return this.#wholeBytes + othersBytes < this.#limitBytes
+    return this.#wholeBytes + othersBytes < this.limitBytes
   }
 
   get #oldest(): BudgetWaiter | undefined {
@@ -123,7 +123,7 @@ export class RequestBudget {
 
   #resume(): void {
     for (const waiter of this.#waitingWhole) {
-      if (this.#wholeBytes >= this.#limitBytes) return
+      if (this.#wholeBytes >= this.limitBytes) return
       this.#waitingWhole.delete(waiter)
       waiter.advance()
     }

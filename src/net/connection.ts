@@ -1,4 +1,3 @@
-import { API_KEY } from '../../protocol/api/index.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import type { HostPort, Socket } from '../base/network.ts'
@@ -14,6 +13,8 @@ import type { UnsentResponses } from './unsent-responses.ts'
 
 /** Time for the client to read the last responses before a closing connection is destroyed. */
 const MAX_ENDING_MS = 10_000
+/** Clients do not time out sooner than this. */
+const LONG_PAUSE_MS = 1000
 
 export interface ConnectionOptions extends AdmissionOptions {
   listener: string
@@ -37,6 +38,8 @@ export interface ConnectionOptions extends AdmissionOptions {
    * answered. A handler that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
    */
   reusesRequestBuffer(apiKey: number): boolean
+  /** Called when a write that waits for a free connection has been read beyond MAX_BYTES_READ_AHEAD. */
+  onReadsOn?: ((connection: Connection) => void) | undefined
   /** Called before the connection is closed because of an invalid or failed request. */
   onProblem(connection: Connection, reason: string, error?: unknown): void
   onClosed(connection: Connection): void
@@ -44,7 +47,7 @@ export interface ConnectionOptions extends AdmissionOptions {
 
 /**
  * A connection goes through these states in order, and may skip any.
- * - `lingering`: the client has closed its socket, and the requests that it has sent still start.
+ * - `lingering`: the client has closed its socket, and the requests that it has not given up still start.
  * - `draining`: running requests finish, and no new ones start.
  * - `ending`: the last responses are sent.
  * - `destroyed`: nothing more is sent, and the socket has yet to report its close.
@@ -83,10 +86,9 @@ export class Connection implements ClientConnection {
   readonly #closeTasks: (() => void)[] = []
   #turnScheduled = false
   #advancing = false
-  #paused = false
+  #pausedSinceMs: number | undefined
   #hasRequest = false
-  #hasProduced = false
-  #isBlocked = false
+  #lingersForWrites = false
   #endTimer: Timer | undefined
 
   constructor(options: ConnectionOptions) {
@@ -118,7 +120,7 @@ export class Connection implements ClientConnection {
         this.advance()
       },
       onClose: (error) => {
-        if (error === undefined && this.#state === 'open' && this.#hasBacklog) this.#linger()
+        if (error === undefined && this.#state === 'open') this.#maybeLinger()
         else this.#closed()
       },
     })
@@ -262,8 +264,7 @@ export class Connection implements ClientConnection {
     }
     this.#flushOrGather()
     this.#countUnsent()
-    this.#isBlocked = wait !== 'data'
-    this.#readOrPause()
+    this.#readOrPause(wait)
     if (this.#state === 'lingering' && !this.#hasBacklog) this.#stopLingering()
   }
 
@@ -324,7 +325,6 @@ export class Connection implements ClientConnection {
     request.isReusable = this.#options.reusesRequestBuffer(apiKey)
     this.clientId = clientId
     this.#hasRequest = true
-    this.#hasProduced ||= apiKey === API_KEY.PRODUCE
     this.#options.onRequest?.(request.header)
     const slot = { frameBytes: request.bytes, pipelined: this.#options.pipelined(apiKey), request, reply: undefined }
     this.#inFlight.run(slot, () =>
@@ -366,12 +366,17 @@ export class Connection implements ClientConnection {
    * Pauses or resumes reading from the socket, for backpressure. Reading pauses when too many bytes have piled up
    * behind a blocked request. It also pauses while the connection is throttled or closing.
    */
-  #readOrPause(): void {
+  #readOrPause(wait: Wait | 'closing'): void {
     if (this.#isGone) return
-    const isFull = this.#isBlocked && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    const pause = !this.isOpen || isFull || this.isMuted
-    if (pause === this.#paused) return
-    this.#paused = pause
+    const isFull = wait !== 'data' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
+    // This wait may outlast many retries, and only a socket that is read shows that its client has given up.
+    const readsOn = isFull && wait === 'free connection' && this.#admission.isBeforeAwaitedWrite
+    if (readsOn) this.#options.onReadsOn?.(this)
+    const pause = !this.isOpen || (isFull && !readsOn) || this.isMuted
+    if (pause === (this.#pausedSinceMs !== undefined)) return
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - (this.#pausedSinceMs ?? nowMs) >= LONG_PAUSE_MS) this.#admission.doubtClient()
+    this.#pausedSinceMs = pause ? nowMs : undefined
     if (pause) this.#socket.pause()
     else this.#socket.resume()
   }
@@ -391,18 +396,22 @@ export class Connection implements ClientConnection {
   }
 
   /**
-   * Whether received requests of a producer wait to start. With acks=0, a producer may close its socket as soon as it
-   * has sent them, and they must still run. So must any request that only waits for its turn.
+   * Whether requests must still start after the client's close. With acks=0, a producer may close its socket as soon as
+   * it has sent its writes. A consumer does so after its LeaveGroup, which may only wait for its turn.
    */
   get #hasBacklog(): boolean {
-    if (this.#admission.awaitsTurn) return true
-    if (!this.#isBlocked || this.#frames.bufferedBytes === 0) return false
-    return this.#hasProduced || this.#frames.peekApiKey() === API_KEY.PRODUCE
+    return this.#admission.awaitsTurn || (this.#lingersForWrites && this.#admission.hasUnstarted)
   }
 
-  #linger(): void {
-    this.#state = 'lingering'
-    this.#admission.hurry()
+  #maybeLinger(): void {
+    this.#lingersForWrites = this.#admission.dropAbandoned()
+    if (this.#hasBacklog) {
+      this.#state = 'lingering'
+      this.#admission.hurry()
+      this.advance()
+    } else {
+      this.#closed()
+    }
   }
 
   /** The socket of a lingering connection has closed already, and will not report that again. */

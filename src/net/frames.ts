@@ -150,6 +150,13 @@ export class FrameReader {
     return this.#peek(Buffer.allocUnsafe(SIZE_BYTES + 2)).readInt16BE(SIZE_BYTES)
   }
 
+  /** Returns what has arrived of the next frame's first `bytes`, and leaves the frame's size unchecked. */
+  peekStart(bytes: number): Buffer {
+    if (this.#frame !== undefined) return this.#frame.subarray(0, Math.min(bytes, this.#filled))
+    const skipped = this.#size >= 0 ? 0 : SIZE_BYTES
+    return this.#peek(Buffer.allocUnsafe(Math.min(skipped + bytes, this.#waitingBytes))).subarray(skipped)
+  }
+
   /**
    * Returns the next frame without its size prefix, or undefined if the frame is incomplete. The caller must release
    * the frame's buffer.

@@ -54,6 +54,8 @@ const MAX_CLIENT_TEXT = 300
 const IDLE_CHECKS = 64
 /** The budget for large requests of other nodes, as a part of the budget for clients. */
 export const SHARE_FOR_NODES: number = 1 / 4
+/** What guests may have sent together, unless the budget for requests is smaller. */
+const MAX_GUEST_BYTES = 64 * 1024 * 1024
 
 export interface ListenerTls {
   readonly server: TlsServer
@@ -152,6 +154,7 @@ export class NetServer {
   readonly #waiting: { socket: Socket; listener: string }[] = []
   #throttle: AcceptThrottle | undefined
   readonly #advisedHosts = new Set<string>()
+  #diverted: ((socket: Socket) => void) | undefined
   #serving = false
   #isClosed = false
   #closing: (() => void) | undefined
@@ -235,14 +238,21 @@ export class NetServer {
 
   /**
    * Lets the operating system refuse new connections until `reopenPorts`. A port that it has chosen stays open, since
-   * it might give that one to another program.
+   * it might give that one to another program. Returns whether a port was closed.
    */
-  closePorts(): void {
+  closePorts(): boolean {
     const fixed = this.#listenings.filter(({ spec }) => spec.port !== 0)
     this.#listenings = this.#listenings.filter((port) => !fixed.includes(port))
     this.#closedPorts.push(...fixed)
     for (const { listening } of fixed) listening.release()
     if (fixed.length > 0) for (const { socket } of this.#waiting.splice(0)) socket.destroy()
+    return fixed.length > 0
+  }
+
+  /** Gives the new connections to `take` instead of serving them, until it is called with undefined. */
+  divert(take: ((socket: Socket) => void) | undefined): void {
+    this.#diverted = take
+    if (take) for (const { socket } of this.#waiting.splice(0)) take(socket)
   }
 
   /** Throws a NetworkError if a port cannot be bound. A later call tries that one again. */
@@ -389,7 +399,9 @@ export class NetServer {
 
   #accept(socket: Socket, listener: string): void {
     if (this.#rejectAboveAddressLimit(socket)) return
-    if (this.#hasRoom) {
+    if (this.#diverted) {
+      this.#diverted(socket)
+    } else if (this.#hasRoom) {
       this.#adopt(socket, listener)
     } else if (this.#serving && this.#isProtected(listener)) {
       this.#closeLeastActiveClient()
@@ -423,6 +435,13 @@ export class NetServer {
     if (guests.length >= this.#config['socket.listen.backlog.size']) leastActive(guests)!.destroy()
     this.#warnOfWait(socket)
     this.#adopt(socket, listener, { isGuest: true })
+  }
+
+  /** None of a guest's writes has started, so its client can repeat them. */
+  #limitGuestBytes(guest: Connection): void {
+    const bytes = [...this.#guests].reduce((sum, { arrivedBytes }) => sum + arrivedBytes, 0)
+    if (bytes > Math.min(MAX_GUEST_BYTES, this.#budgets.clients.limitBytes))
+      guest.abandon(`writes of ${bytes} bytes wait for a free connection (max.connections)`)
   }
 
   #isProtected(listener: string): boolean {
@@ -476,6 +495,7 @@ export class NetServer {
       pipelined,
       reusesRequestBuffer: reusesRequestBuffer ?? (() => false),
       mustWait: isGuest ? (apiKey) => this.#guests.has(connection) && !this.#options.guests!.mayAsk(apiKey) : undefined,
+      onReadsOn: isGuest ? (guest) => this.#limitGuestBytes(guest) : undefined,
       onProblem: (connection, reason, error) => {
         if (connection.awaitsLogin) this.#options.onFailedLogin?.(listener)
         this.#problem(connection, reason, connection.awaitsLogin ? LOGIN_ERROR.SASL : LOGIN_ERROR.OTHER, error)

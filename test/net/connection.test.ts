@@ -541,14 +541,14 @@ t.test(
   },
 )
 
-/** Sends requests of these APIs, followed by `rest`, and closes the client's end. */
+/** Sends requests of these APIs, followed by `rest`, and closes the client's end. The writes have acks=0. */
 async function sendAndClose(keys: readonly number[], rest: Buffer = Buffer.alloc(0)) {
   const parts = await memoryServer()
   const client = await parts.connect()
   const [connection] = parts.server.connections
   const closes: boolean[] = []
   connection!.whenClosed(() => closes.push(connection!.isEndedByClient))
-  client.send(Buffer.concat([...keys.map((key, id) => smallRequest(key, id)), rest]))
+  client.send(Buffer.concat([...keys.map((key, id) => smallRequest(key, id, 2)), rest]))
   client.socket.end()
   await parts.settle()
   return { ...parts, connection: connection!, closes }

@@ -116,6 +116,7 @@ export async function memoryServer(
     mayBeOfNode?: (key: number) => boolean
     slabs?: SlabPool
     serve?: boolean
+    hasGuests?: boolean
     authenticator?: (listener: string) => Authenticator | undefined
   } = {},
 ) {
@@ -142,6 +143,7 @@ export async function memoryServer(
     hostName: 'localhost',
     principal: ANONYMOUS,
     dispatch: options.dispatch ?? hold,
+    guests: { areTaken: () => options.hasGuests === true, mayAsk: (key) => key === API_KEY.METADATA },
     mayBeOfNode: options.mayBeOfNode,
     pipelined: options.pipelined ?? ((key) => key === API_KEY.PRODUCE),
     ...(options.authenticator ? { authenticator: options.authenticator } : {}),

@@ -12,7 +12,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     breaks: 'the requests that a producer has sent before it closes are run',
     ownTests: ['test/net/connection.test.ts'],
     simulatorFlags: SHORT_RUNS,
-    patches: [{ file: 'src/net/connection.ts', find: '&& this.#hasBacklog', replace: '&& false' }],
+    patches: [{ file: 'src/net/connection.ts', find: 'if (this.#hasBacklog) {', replace: 'if (false) {' }],
   },
   {
     name: 'search-ends-at-deleted-records',
