@@ -80,9 +80,7 @@ async function find(services: Services, key: string, keyType: number, context: R
 
 async function ofOtherBroker(services: Services, key: string, keyType: number, context: RequestContext) {
   const request = { keyType, coordinatorKeys: [key] }
-  const { coordinators } = await askOther(services, API_KEY.FIND_COORDINATOR, request, (answer) =>
-    answer.coordinators.map(({ errorCode }) => errorCode),
-  )
+  const { coordinators } = await askOther(services, API_KEY.FIND_COORDINATOR, request)
   const [found] = coordinators
   const address = found?.errorCode === ErrorCode.NONE && addressFor(services, found.nodeId, found, context.connection)
   return address ? foundAt(found.nodeId, address) : notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)

@@ -40,7 +40,7 @@ export const initProducerId = (services: Services) =>
       if (isReferred(services, context)) {
         if (transactionalId !== null) throw new ProtocolError(ErrorCode.NOT_COORDINATOR)
         const fresh = { transactionalId, transactionTimeoutMs: timeoutMs }
-        return askOther(services, API_KEY.INIT_PRODUCER_ID, fresh, ({ errorCode }) => [errorCode])
+        return askOther(services, API_KEY.INIT_PRODUCER_ID, fresh)
       }
       const { errorCode, producerId, producerEpoch } =
         transactionalId === null

@@ -95,7 +95,7 @@ const brokersOf = (services: Services) => ({
 /** Takes from another broker which brokers are live (ADR 36). */
 async function brokersOfOther(services: Services) {
   const request = { topics: [], allowAutoTopicCreation: false }
-  const { brokers, controllerId } = await askOther(services, API_KEY.METADATA, request, () => [])
+  const { brokers, controllerId } = await askOther(services, API_KEY.METADATA, request)
   const isLive = (id: number) => brokers.some(({ nodeId }) => nodeId === id)
   return { nodes: brokersOf(services).nodes.map((node) => ({ ...node, fenced: !isLive(node.id) })), controllerId }
 }

@@ -1,6 +1,6 @@
-// What a broker answers while it knows that its metadata is outdated (ADR 36).
+// What a broker answers while it knows that its metadata is outdated (ADR 36). It has neither logins nor an authorizer:
+// with those, it takes no connection.
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
 import { type ClientConnection, hasSocket } from '../base/request.ts'
 import { DOCTOR_CLIENT_ID } from '../clients/identity.ts'
 import type { Respond } from './dispatch/respond.ts'
@@ -30,19 +30,13 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
   API_KEY.SASL_HANDSHAKE,
   API_KEY.SASL_AUTHENTICATE,
 ])
-const REFUSALS: ReadonlySet<number> = new Set([
-  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-  ErrorCode.GROUP_AUTHORIZATION_FAILED,
-  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-])
 
 /** The end of the client id with which a broker asks for its clients. */
 export const REFERRALS = 'referred-clients'
 
 export const isBootstrapApi = (apiKey: number): boolean => BOOTSTRAP_APIS.has(apiKey)
 
-export const outdated = (): CloseConnection => new CloseConnection("this broker's metadata is outdated")
+const outdated = (): CloseConnection => new CloseConnection("this broker's metadata is outdated")
 
 /** Returns whether the request came from a socket, and must not be answered from this broker's metadata. */
 export const isReferred = ({ referral }: Services, { connection }: RequestContext): boolean =>
@@ -63,19 +57,14 @@ export const withReferral =
     return respond(decoded)
   }
 
-/**
- * Returns another broker's answer, or closes the client's connection.
- *
- * @param errorsOf the answer's error codes. A refusal among them concerns this node's principal, not the client's.
- */
+/** Returns another broker's answer, or closes the client's connection. */
 export async function askOther<Key extends ApiKey>(
   { referral }: Services,
   key: Key,
   body: ApiOf<Key>['request']['Input'],
-  errorsOf: (answer: Answer<Key>) => readonly number[],
 ): Promise<Answer<Key>> {
   const answer = await referral!.ask(key, body)
-  if (answer === undefined || errorsOf(answer as Answer<Key>).some((code) => REFUSALS.has(code))) throw outdated()
+  if (answer === undefined) throw outdated()
   return answer as Answer<Key>
 }
 

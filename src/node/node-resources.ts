@@ -32,6 +32,8 @@ export interface NodeResources {
   readonly connectors: NodeConnectors
   readonly logs: LogManager
   readonly quorum: MetadataQuorum
+  /** Whether so many voters are absent that the others have no majority. */
+  lacksVoters(): boolean
   readonly measurements: Measurements
   /**
    * The open controller listeners. A broker-only node has none. A single-node cluster may have none either, since its

@@ -334,6 +334,7 @@ export class Node {
       connectors: this.#connectors!,
       logs,
       quorum: this.#quorum,
+      lacksVoters: () => 2 * peers.absentCount() >= Math.max(this.#quorum!.voters.length, 1),
       measurements: this.#measurements,
       controllerListeners: this.#controllerServer?.listeners ?? [],
       onFatal: (cause) => this.#fatal(cause),

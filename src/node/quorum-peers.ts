@@ -1,5 +1,6 @@
 import type { ApiKey } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { LookupError } from '../base/name-resolver.ts'
 import { HandshakeTimeout } from '../base/network.ts'
 import type { NodeConnector } from '../net/connector.ts'
 import { formatHostPort } from '../net/listener.ts'
@@ -10,12 +11,14 @@ import type { QuorumPeers } from '../quorum/ports.ts'
 export interface NodeQuorumPeers extends QuorumPeers {
   /** Returns the error message of each address whose latest request has failed. */
   failures(): string[]
+  /** Returns the number of nodes whose latest request has failed, and not by silence: nothing runs at their address. */
+  absentCount(): number
 }
 
 /** Creates the client that sends this node's Raft requests to the other nodes of the metadata quorum. */
 export function quorumPeers(connector: NodeConnector, nodeId: number, traffic?: PeerTraffic): NodeQuorumPeers {
   const pool = new PeerPool(connector, { clientId: `raft-client-${nodeId}`, traffic })
-  const failures = new Map<string, string>()
+  const failures = new Map<string, { readonly id: number; readonly error: Error }>()
   return {
     async send(to, apiKey, body, { timeoutMs }) {
       try {
@@ -23,14 +26,20 @@ export function quorumPeers(connector: NodeConnector, nodeId: number, traffic?: 
         failures.delete(formatHostPort(to))
         return response as never
       } catch (error) {
-        failures.set(formatHostPort(to), (error as Error).message)
+        failures.set(formatHostPort(to), { id: to.id, error: error as Error })
         return rethrow(error)
       }
     },
-    failures: () => [...failures.values()],
+    failures: () => [...failures.values()].map(({ error }) => error.message),
+    absentCount: () =>
+      new Set([...failures.values()].flatMap(({ id, error }) => (id >= 0 && !isTimeout(error) ? id : []))).size,
     close: () => pool.close(),
   }
 }
+
+/** A name server that is silent, as for a container that does not exist yet, leaves a node without an address. */
+const isTimeout = (error: Error): boolean =>
+  error instanceof PeerError && error.code === 'ETIMEDOUT' && !(error.cause instanceof LookupError)
 
 /** Tells a silent peer from an unreachable one, whose timeout has the failed connection attempt as its cause. */
 function rethrow(error: unknown): never {

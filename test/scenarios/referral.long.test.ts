@@ -1,8 +1,7 @@
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { ACL_CODES } from '../../src/metadata/acls.ts'
-import { aclOf, onTopic, STANDARD_AUTHORIZER } from '../api/authorization.ts'
+import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
 import { CLIENT_PORT, type ClusterSpec, CONTROLLER_PORT, type ScenarioCluster, scenario } from './cluster.ts'
 
 const OFF = { 'odradek.refer.clients.enable': 'false' }
@@ -56,28 +55,31 @@ t.test("a replaced broker passes on the answers of another, with the addresses o
   await t.rejects(c.createTopic('forwarded'), { code: 'ECLOSED' })
 })
 
-t.test("the client's rights apply to what a replaced broker passes on", async (t) => {
-  const config = {
-    'authorizer.class.name': STANDARD_AUTHORIZER,
-    'allow.everyone.if.no.acl.found': 'true',
-    'auto.create.topics.enable': 'true',
-  }
-  const c = await replaced(t, { config, topics: { t: { replicas: [[1, 2, 3]] }, secret: {} } }, async (c) => {
-    const allowed = aclOf(onTopic('DESCRIBE', 'secret'))
-    const creations = [allowed, { ...allowed, host: 'client', permissionType: ACL_CODES.PERMISSION.DENY }]
-    await c.ask(1, API_KEY.CREATE_ACLS, { creations })
+const GUARDED: Record<string, ClusterSpec> = {
+  'an authorizer': {
+    config: { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' },
+  },
+  'a listener with logins': {
+    config: {
+      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,OUTER:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+      'sasl.enabled.mechanisms': 'SCRAM-SHA-256',
+    },
+    nodeConfig: (id) => (id === 101 ? {} : { listeners: `PLAINTEXT://n${id}:${CLIENT_PORT},OUTER://n${id}:0` }),
+  },
+}
+
+for (const [guard, spec] of Object.entries(GUARDED))
+  t.test(`a replaced broker with ${guard} takes no connection until it has caught up`, async (t) => {
+    const c = await replaced(t, spec, async (c) => void (await c.describePartition(1)))
+    const { server } = c.components(1).broker!
+    t.equal(server.connections.size, 0, 'it has closed those from before')
+    await t.rejects(connect(c, 1), { code: 'ECONNREFUSED' })
+    const port = server.advertised('OUTER')?.port
+    if (port) await t.rejects(c.ask(1, API_KEY.API_VERSIONS, {}, { port, version: 0 }), { code: 'ECLOSED' })
+    c.heal()
+    await c.allInSync()
+    t.equal((await c.describePartition(1))!.leaderEpoch, c.partition().leaderEpoch)
   })
-  const ask = async (topics: { name: string }[] | null) => (await c.ask(1, API_KEY.METADATA, { topics })).topics
-  t.same(
-    (await ask(null)).map(({ name }) => name),
-    ['t'],
-  )
-  t.match(await ask([{ name: 'secret' }]), [
-    { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: { length: 0 } },
-  ])
-  const { topics } = await c.ask(1, API_KEY.METADATA, { topics: [{ name: 'new' }], allowAutoTopicCreation: true })
-  t.equal(topics[0]!.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'its ACLs may be outdated, so it creates nothing')
-})
 
 t.test('a replaced broker passes no health check', async (t) => {
   const c = await replaced(t)
@@ -112,6 +114,52 @@ t.test('a broker that waits for the quorum at its start refuses connections', as
   c.heal()
   await c.allInSync()
   t.ok(await c.describePartition(1))
+})
+
+const accepts = (c: ScenarioCluster, id: number) =>
+  connect(c, id).then(
+    (socket) => socket.destroy() === undefined,
+    () => false,
+  )
+
+async function firstVoterAlone(t: Test) {
+  const c = await scenario(t)
+  for (const id of [1, 2, 3]) c.node(id).kill('written')
+  c.node(1).boot()
+  await c.run(8000)
+  return c
+}
+
+t.test('voters that start in order, each after a check of the port before, form a cluster', async (t) => {
+  const c = await firstVoterAlone(t)
+  for (const id of [1, 2]) {
+    t.ok(await accepts(c, id))
+    c.node(id + 1).boot()
+    await c.run(20_000)
+  }
+  await c.allInSync()
+  t.ok(await c.describePartition(1))
+})
+
+t.test('a voter that lacks the others refuses the retries of a client, and still passes checks', async (t) => {
+  const c = await firstVoterAlone(t)
+  const checks: boolean[] = []
+  for (let count = 0; count < 40; count++) {
+    await c.describePartition(1).catch(() => {})
+    checks.push(await accepts(c, 1))
+    await c.run(500)
+  }
+  t.same(checks.slice(0, 3), [false, false, false])
+  t.ok(checks.filter(Boolean).length >= 15)
+})
+
+t.test('a starting voter that is cut off from running voters refuses connections', async (t) => {
+  const c = await scenario(t)
+  await c.stop(1)
+  c.cut(1, [2, 3])
+  c.node(1).boot()
+  await c.run(20_000)
+  t.notOk(await accepts(c, 1))
 })
 
 t.test(

@@ -20,6 +20,7 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { replicaCountsOf } from '../../metadata/replica-counts.ts'
+import { type ListenerSpec, usesSasl } from '../../net/listener.ts'
 import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
 import { FetchSessionCache, MAX_CACHED_PARTITIONS } from '../../replica/fetch-session/fetch-session.ts'
@@ -52,6 +53,7 @@ import { coordinatorLog } from './coordinator-log.ts'
 import { createDiagnostics } from './diagnostics.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
+import { PortChecks } from './port-checks.ts'
 import { BrokerReplacedError } from './replaced-error.ts'
 import { ReplacementWatch } from './replacement-watch.ts'
 import { SharePart } from './share/share-part.ts'
@@ -106,6 +108,7 @@ export class BrokerPart {
   readonly #client: ControllerClient
   readonly #api: Dispatcher
   readonly #replacement: ReplacementWatch
+  #portChecks: PortChecks | undefined
   /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
   readonly #peers: BrokerClient
   readonly #transactionCoordinators: TransactionCoordinators
@@ -236,6 +239,7 @@ export class BrokerPart {
         return publisher.settled()
       },
     })
+    await this.#portChecks?.end()
     await server.reopenPorts()
     await lifecycle.unfence()
     await this.awaitReplicasOf(setup.topics)
@@ -256,10 +260,12 @@ export class BrokerPart {
    * that clients try their next address, as with Apache Kafka.
    */
   async #openPorts(): Promise<void> {
-    const { live, quorum } = this.#resources
+    const { system, live, quorum, lacksVoters } = this.#resources
     await this.server.open()
     const isOwnQuorum = isController(live.values) && quorum.voters.length === 1
-    if (live.values['odradek.refer.clients.enable'] && !isOwnQuorum && this.isOpenToClients) this.server.closePorts()
+    if (!live.values['odradek.refer.clients.enable'] || isOwnQuorum || !this.isOpenToClients) return
+    if (this.server.closePorts() && isController(live.values) && !this.#isClosed)
+      this.#portChecks = new PortChecks(this.server, system.timers, lacksVoters)
   }
 
   async #maybeOpenTiering(): Promise<void> {
@@ -430,6 +436,7 @@ export class BrokerPart {
     this.health.close()
     this.#replacement.close()
     this.referral.close()
+    void this.#portChecks?.end()
     this.groups.shutdown()
     this.transactions.shutdown()
     this.shares.shutdown()
@@ -497,6 +504,8 @@ export class BrokerPart {
 
   #clientReferral(): ClientReferral {
     const { system, live, logger, listeners } = this.#resources
+    const hasLogins = ({ name, securityProtocol }: ListenerSpec) =>
+      usesSasl(securityProtocol) || (this.#resources.tls?.listener(name)?.server.clientAuth ?? 'none') !== 'none'
     return new ClientReferral({
       nodeId: this.nodeId,
       isEnabled: live.values['odradek.refer.clients.enable'],
@@ -505,6 +514,7 @@ export class BrokerPart {
       logger: logger.child({}, 'odradek.broker'),
       client: this.#brokerClient(REFERRALS),
       server: this.server,
+      decidesAccess: () => live.values['authorizer.class.name'] !== '' || listeners.clients.some(hasLogins),
       image: () => this.replicas.image,
     })
   }

@@ -9,6 +9,8 @@ import type { BrokerClient } from './broker-client.ts'
 
 const ANSWER_MS = 2000
 const RETRY_MS = 1000
+/** A broker that has caught up may soon lead again. */
+const CAUGHT_UP_MS = 50
 
 export interface ClientReferralOptions {
   readonly nodeId: number
@@ -18,13 +20,16 @@ export interface ClientReferralOptions {
   readonly timers: Timers
   readonly logger: Logger
   readonly client: Pick<BrokerClient, 'send' | 'close'>
-  readonly server: Pick<NetServer, 'connections' | 'closePorts' | 'reopenPorts'>
+  readonly server: Pick<NetServer, 'connections' | 'closePorts' | 'reopenPorts' | 'divert' | 'destroyConnections'>
+  /** Whether a listener has logins, or the broker an authorizer. */
+  decidesAccess(): boolean
   image(): MetadataImage
 }
 
 /**
  * Sends clients on while this broker's metadata is outdated (ADR 36). It gets their answers from another broker. While
- * none answers, it closes its ports, so that clients try their next address.
+ * none answers, it closes its ports, so that clients try their next address. So does a broker that would decide logins
+ * or rights, since its users and ACLs are outdated too.
  */
 export class ClientReferral implements Referral {
   readonly listener: string
@@ -33,6 +38,7 @@ export class ClientReferral implements Referral {
   #preferredId: number | undefined
   /** Defined while the ports are closed. */
   #retry: Timer | undefined
+  #refusesAll = false
   #isClosed = false
 
   constructor(options: ClientReferralOptions) {
@@ -53,8 +59,19 @@ export class ClientReferral implements Referral {
     if (!this.isActive) logger.warn(`sending clients to other brokers until this one has caught up: ${cause}`)
     this.#conditions.add(isOutdated)
     this.#preferredId = informedId
+    if (this.#options.decidesAccess()) this.#refuseAll()
     // Their requests wait for records, followers or members that will not come.
     for (const connection of [...server.connections]) if (connection.isHeldUp) connection.destroy()
+  }
+
+  #refuseAll(): void {
+    const { server } = this.#options
+    this.#refusesAll = true
+    server.closePorts()
+    // A port that the operating system has chosen stays open.
+    server.divert((socket) => socket.destroy())
+    server.destroyConnections()
+    if (this.#retry === undefined) this.#reopenLater(CAUGHT_UP_MS)
   }
 
   async ask<Key extends ApiKey>(key: Key, body: ApiOf<Key>['request']['Input']): Promise<unknown> {
@@ -86,17 +103,22 @@ export class ClientReferral implements Referral {
     return undefined
   }
 
-  #reopenLater(): void {
-    if (!this.#isClosed) this.#retry = this.#options.timers.after(RETRY_MS, () => void this.#maybeReopen())
+  #reopenLater(delayMs = RETRY_MS): void {
+    if (!this.#isClosed) this.#retry = this.#options.timers.after(delayMs, () => void this.#maybeReopen())
   }
 
   async #maybeReopen(): Promise<void> {
     const { server, logger } = this.#options
     const probe = { topics: [], allowAutoTopicCreation: false }
+    if (this.isActive && this.#refusesAll) return this.#reopenLater(CAUGHT_UP_MS)
     if (this.isActive && !(await this.#firstAnswer(API_KEY.METADATA, probe))) return this.#reopenLater()
     try {
       await server.reopenPorts()
       this.#retry = undefined
+      // It may have become outdated again meanwhile.
+      if (this.isActive && this.#refusesAll) return this.#refuseAll()
+      this.#refusesAll = false
+      server.divert(undefined)
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       logger.error(`cannot open a port again: ${error.message}`)
