@@ -1,6 +1,8 @@
 // The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
 import { once } from 'node:events'
+import './poison-buffers.js'
 import './seed-properties.js'
+import './whole-lists.js'
 import { t } from './untracked-tap.js'
 
 const CLEAN_UP_MS = 10_000

@@ -364,7 +364,7 @@ t.test(
     const check = (path: string, source: string, expected: RegExp | undefined) => {
       const found = violationsIn(path, source)
       if (expected === undefined) t.same(found, [], `${path}: ${source}`)
-      else t.match(found, [expected], `${path}: ${source}`)
+      else t.match(found.slice(0, 1), [expected], `${path}: ${source}`)
     }
     check('src/log/a.ts', "import { x } from '../replica/b.ts'", /src\/log may not import src\/replica\/b.ts/)
     check('src/log/a.ts', "import type { X } from '../metadata/b.ts'", /may not import src\/metadata/)

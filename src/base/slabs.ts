@@ -1,5 +1,6 @@
 import { assert } from './assert.ts'
 import { type Chunk, isFileRange } from './chunks.ts'
+import { poisoning } from './poison.ts'
 
 /**
  * Reusable buffers ("slabs") for large requests. With ordinary buffers, a busy broker spends a third of its CPU time on
@@ -122,7 +123,7 @@ export class SlabPool {
   constructor({
     maxFreeBytes = () => MAX_FREE_BYTES,
     maxAheadBytes = MAX_AHEAD_BYTES,
-    poison = false,
+    poison = poisoning.isOn,
   }: SlabPoolOptions = {}) {
     this.#maxFreeBytes = maxFreeBytes
     this.#maxAheadBytes = maxAheadBytes

@@ -46,7 +46,7 @@ t.test(
     t.notOk(clients.some(({ closed }) => closed))
     await time.run(1000)
     t.same([served(), clients.filter(({ closed }) => closed).length], [10, 2])
-    t.match(warnings, [/rejected: too many new connections \(connection_creation_rate\)/])
+    t.match(warnings, Array(2).fill(/rejected: too many new connections \(connection_creation_rate\)/))
   },
 )
 

@@ -1,6 +1,7 @@
 import net from 'node:net'
 import type { Chunk } from '../chunks.ts'
 import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
+import { maybePoison } from '../poison.ts'
 import { restOfWrite } from './socket-handle.ts'
 import { SocketWriter } from './socket-writer.ts'
 import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
@@ -35,7 +36,9 @@ export class ReadTarget {
   }
 
   readonly callback = (bytes: number, into: Uint8Array): boolean => {
-    this.handlers!.onData((into as Buffer).subarray(0, bytes))
+    const chunk = (into as Buffer).subarray(0, bytes)
+    this.handlers!.onData(chunk)
+    if (into === scratch) maybePoison(chunk)
     // Returning false tells Node to stop reading. `socket.pause()` alone is not enough, because an earlier `resume()`
     // can take effect late and restart the reading.
     return !this.paused

@@ -1,7 +1,8 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, BatchView, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
 import type { DiskFile } from '../../base/disk.ts'
-import { release, SlabPool } from '../../base/slabs.ts'
+import { maybePoison, poisoning } from '../../base/poison.ts'
+import { MIN_SLAB_BYTES, release, SlabPool } from '../../base/slabs.ts'
 import type { OpenFiles } from './open-files.ts'
 
 /** A request for up to `length` bytes from `position`; the answer is shorter only at the end of the file. */
@@ -152,6 +153,7 @@ export function* findBatch(
     if (batch === undefined || at + batch.sizeInBytes > end) return undefined
     if (matches(batch, at)) return { batch, position: at }
     at += batch.sizeInBytes
+    if (poisoning.isOn && window.buffer === reused?.buffer) maybePoison(window.subarray(batch.start, at - windowAt))
   }
   return undefined
 }
@@ -199,7 +201,8 @@ export function* eachBatch(
     length,
     into() {
       if (taken) release(taken)
-      taken = slabs.take(length)
+      // Only a slab is poisoned, and the files of tests are small.
+      taken = poisoning.isOn ? slabs.take(Math.max(length, MIN_SLAB_BYTES)).subarray(0, length) : slabs.take(length)
       return taken
     },
   })

@@ -100,7 +100,7 @@ t.test('a stray log that is taken back reports a loss if the partition had more 
     damage.losses.noteLeading(logEndOffset)
     t.match(
       errors().map(({ args }) => args),
-      formerEnd > 3 ? [[/records are lost/, { firstOffset: 3, lastOffset: 3 }]] : { length: 0 },
+      formerEnd > 3 ? [[/records are lost/, { firstOffset: 3, lastOffset: 3 }, 'damage']] : { length: 0 },
     )
     errors.restore()
   }

@@ -822,7 +822,7 @@ t.test('a start warns of a missing meta.properties only if the directory has log
   t.same(warnings(), [])
   w.disk.lose('/a/meta.properties')
   await w.open({ logger })
-  t.match(warnings(), [{ args: [/^meta\.properties was missing/] }])
+  t.match(warnings(), [{ args: [/^meta\.properties was missing/, { dir: '/a' }] }])
 })
 
 t.test('a replaced file is found at once if its log takes writes, and in its turn if not', async (t) => {

@@ -88,7 +88,7 @@ t.test('one line counts the files that a power failure has left empty', async (t
   await (await startBroker({ dataDir, topics: { orders: 20 } })).stop()
   for (let i = 0; i < 20; i++) truncateSync(join(dataDir, `orders-${i}`, 'partition.metadata'))
   const lines = await complaintsOf(['--port', '0', '-d', dataDir])
-  t.match(lines, [/partition\.metadata.*count=20.*empty, as after a power failure/])
+  t.match(lines, [/partition\.metadata.*count=20.*empty, as after a power failure/, /restored the topic id \(count=20/])
   t.ok(lines.length <= 2, lines.join('\n'))
 })
 

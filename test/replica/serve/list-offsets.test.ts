@@ -205,6 +205,19 @@ t.test(
   },
 )
 
+t.test('the largest timestamp in nanoseconds is found when many reads of the scan follow it', async (t) => {
+  const w = await world({ config: { 'message.timestamp.after.max.ms': '9223372036854775807' } })
+  const base = 1_767_225_600_000_000_000n
+  for (const nanos of [0n, 100n, ...Array<bigint>(40).fill(-5000n)]) {
+    const records = batch(['x'.repeat(1000)])
+    for (const field of [BatchField.BASE_TIMESTAMP, BatchField.MAX_TIMESTAMP])
+      records.writeBigInt64BE(base + nanos, field)
+    writeBatchCrc(records, 0, records.length)
+    await w.produce(records)
+  }
+  t.strictSame(await w.partition('t').log.maxTimestamp(), { offset: 1, timestamp: base + 100n, leaderEpoch: 0 })
+})
+
 t.test('ListOffsets v0 shows offsets above the high watermark only to replicas', async (t) => {
   const w = await filled({ replicas: [1, 2] })
   const latest = async (replicaId: number) => (await w.listOne(-1, { apiVersion: 0, replicaId })).oldStyleOffsets

@@ -324,6 +324,7 @@ t.test('a test can look up the requests, clients and rebalances that the broker 
   t.match(broker.activity.groupEvents('readers'), [
     { event: 'join', reason: /^member kafkajs-\S+ joined$/ },
     { event: 'rebalance', reason: /^member kafkajs-\S+ joined$/ },
+    { event: 'rebalance', reason: /^left: member kafkajs-/ },
   ])
   t.same(broker.activity.producers(), [])
 })

@@ -80,8 +80,10 @@ t.test('a waiting partition is reported only if one of its replicas runs', async
 t.test('DNS is reported, unless it only lacks a name while a node is down', async (t) => {
   const found = async (problem: string, down: number[]) =>
     (await examine({ 4: { health: { disks: [], names: [{ host: 'kafka-3', problem }] } } }, down)).findings
-  t.match(await found('slow', [3]), [{ kind: 'dns-failing', nodeId: 4, evidence: [/DNS is slow .* kafka-3/] }])
-  t.match(await found('ENOTFOUND', []), [{ evidence: ['The host name kafka-3 cannot be resolved.'] }])
+  t.match(await found('slow', [3]), [
+    { kind: 'dns-failing', nodeId: 4, evidence: [/DNS is slow .* kafka-3/, /last address/] },
+  ])
+  t.match(await found('ENOTFOUND', []), [{ evidence: ['The host name kafka-3 cannot be resolved.', /last address/] }])
   t.same(await found('ENOTFOUND', [3]), [])
 })
 
@@ -94,5 +96,7 @@ t.test('a certificate is reported in its last 30 days, but not before the last f
   }
   t.same([await found(365, 31), await found(90, 29), await found(1, 0.3)].flat(), [])
   t.match(await found(365, 29), [{ severity: 'warning', summary: 'A certificate of node 1 expires in 29 days.' }])
-  t.match(await found(1, -1), [{ severity: 'error', evidence: [/Listener SSL: .* CN=a is valid until 1970-01-02/] }])
+  t.match(await found(1, -1), [
+    { severity: 'error', evidence: [/Listener SSL: .* CN=a is valid until 1970-01-02/, /new ones fail/] },
+  ])
 })

@@ -3,7 +3,7 @@ import { type Int64, toInt64 } from '../../../../protocol/records/integers.ts'
 import type { RecordView } from '../../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../../protocol/records/walk.ts'
 import { lend } from '../../../base/slabs.ts'
-import { headerAt, type LocatedBatch, type Reading } from '../../files/disk-reader.ts'
+import { headerAt, type Reading } from '../../files/disk-reader.ts'
 import type { OffsetPosition } from '../../segment/indexes/offset-index.ts'
 import { walk } from '../../segment/locate.ts'
 import { isValidAt } from '../../segment/scan-segment.ts'
@@ -212,16 +212,20 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
 export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   const first = yield* segment.locate(segment.maxTimestamp.offset)
   if (first === undefined) return undefined
-  let latest = first
-  if (typeof first.batch.exactMaxTimestamp === 'bigint') {
+  let { exactMaxTimestamp, sizeInBytes } = first.batch
+  let { position } = first
+  if (typeof exactMaxTimestamp === 'bigint') {
     // The segment rounds timestamps above 2^53, so the batch `first` may not really have the largest timestamp. Compare
     // the exact timestamps of `first` and all later batches.
-    yield* walk(segment, first.position, (batch, position) => {
-      if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
+    yield* walk(segment, first.position, (batch, at) => {
+      if (batch.exactMaxTimestamp <= exactMaxTimestamp) return false
+      exactMaxTimestamp = batch.exactMaxTimestamp
+      sizeInBytes = batch.sizeInBytes
+      position = at
       return false
     })
   }
-  const { exactMaxTimestamp } = latest.batch
+  const latest = { position, batch: { sizeInBytes } }
   return yield* firstRecord(segment, latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
 }
 
@@ -230,7 +234,7 @@ export const timestampOf = ({ timestamp, largeTimestamp }: RecordView): Int64 =>
 
 function* firstRecord(
   segment: Segment,
-  located: LocatedBatch,
+  located: { position: number; batch: { sizeInBytes: number } },
   isAlone: boolean,
   matches: (record: RecordView) => boolean,
 ): Search {

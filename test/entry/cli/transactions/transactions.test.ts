@@ -43,7 +43,13 @@ t.test('transactions', async (t) => {
 
   await t.test('the describe subcommand shows the state of each transactional id', async (t) => {
     const [header, ...rows] = await printed(t, 'describe', 'idle', 'busy')
-    t.match(header, ['CoordinatorId', 'TransactionalId', 'ProducerId', 'ProducerEpoch', 'TransactionState'])
+    t.match(header!.slice(0, 5), [
+      'CoordinatorId',
+      'TransactionalId',
+      'ProducerId',
+      'ProducerEpoch',
+      'TransactionState',
+    ])
     const common = (producer: TestProducer) => [
       nodeId,
       producer.transactionalId,

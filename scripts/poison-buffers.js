@@ -1,0 +1,3 @@
+import { poisoning } from '../dist/src/base/poison.js'
+
+poisoning.isOn = true
