@@ -84,6 +84,7 @@ const subjectJson = (name: string, given: RecordSubject | undefined) =>
   given && { [`${name}Subject`]: given.subject, [`${name}Message`]: given.message }
 
 type Fields = Readonly<Record<string, unknown>>
+type Warn = (problem: string) => void
 
 const RECORD_FIELDS = [
   ...['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'],
@@ -111,8 +112,10 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-
  * which only `value` is required. A key or value that is not a string is stored as its JSON text. `headers` may be an
  * object, `timestamp` may be an ISO 8601 time, and `offset` is ignored. If a field is invalid, throws a RecordJsonError
  * that names the field but does not identify the record.
+ *
+ * @param warn gets each field of a key or value, and each header, that is written as `{}` although it has content
  */
-export function fromRecordJson(json: unknown): NewRecord {
+export function fromRecordJson(json: unknown, warn?: Warn): NewRecord {
   if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')
   if (isPlainDocument(json))
     throw new RecordJsonError('this is not a record; put the document under "value", as in {"value":{"id":1}}')
@@ -122,14 +125,16 @@ export function fromRecordJson(json: unknown): NewRecord {
   if (topic !== null && typeof topic !== 'string') throw new RecordJsonError('"topic" must be a string')
   if (partition !== null && !isWhole(partition, 0, MAX_PARTITION))
     throw new RecordJsonError(`"partition" must be a whole number from 0, got ${shown(partition)}`)
+  refuseOpaque(json.key, 'key')
+  refuseOpaque(json.value, 'value')
   const subjects = { key: subjectOf(json, 'key'), value: subjectOf(json, 'value') }
   return {
     topic: topic ?? undefined,
     partition: partition ?? undefined,
     timestamp: timestampOf(json.timestamp ?? undefined),
-    key: bytesOf(json.key, json.keyEncoding, 'key'),
-    value: bytesOf(json.value, json.valueEncoding, 'value'),
-    headers: headersOf(json.headers ?? []),
+    key: bytesOf(json.key, json.keyEncoding, 'key', warn),
+    value: bytesOf(json.value, json.valueEncoding, 'value', warn),
+    headers: headersOf(json.headers ?? [], warn),
     ...((subjects.key || subjects.value) && { subjects }),
   }
 }
@@ -184,11 +189,12 @@ function timestampOf(json: unknown): number | undefined {
   )
 }
 
-function bytesOf(json: unknown, encoding: unknown, field: string): Buffer | null {
+function bytesOf(json: unknown, encoding: unknown, field: string, warn?: Warn): Buffer | null {
   if (encoding !== undefined && encoding !== null && encoding !== 'base64')
     throw new RecordJsonError(`"${field}Encoding" must be "base64" or left out, got ${shown(encoding)}`)
   if (json === undefined || json === null) return null
-  if (encoding !== 'base64') return Buffer.from(typeof json === 'string' ? unicode(json, field) : jsonText(json, field))
+  if (encoding !== 'base64')
+    return Buffer.from(typeof json === 'string' ? unicode(json, field) : jsonText(json, field, warn))
   // Buffer.from silently skips invalid characters, so the result is encoded again and compared with the input.
   const bytes = Buffer.from(String(json), 'base64')
   const unpadded = (text: string) => text.replace(/={1,2}$/, '')
@@ -201,17 +207,18 @@ function unicode(text: string, field: string): string {
   throw new RecordJsonError(`"${field}" has half of a surrogate pair, which UTF-8 cannot hold`)
 }
 
-function jsonText(json: unknown, field: string): string {
+function jsonText(json: unknown, field: string, warn?: Warn): string {
   // Booleans and integers take a fast path. A record may have 100,000 headers with such values, and JSON.stringify with
   // a replacer is slow.
   if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
   const refuse = (what: string) =>
     new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
   if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
-  const exact = (_: string, value: unknown) => {
+  const exact = (name: string, value: unknown) => {
     if (typeof value === 'bigint') throw refuse('a bigint')
     if (Number.isNaN(value)) throw refuse('NaN')
-    refuseOpaque(value, field)
+    const loss = warn && lossOf(value)
+    if (loss) warn(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
     if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
     throw new RecordJsonError(
       `"${field}" has a number above 2^53, which would lose digits; write "${field}" as a string`,
@@ -225,24 +232,29 @@ function jsonText(json: unknown, field: string): string {
   }
 }
 
-/** Refuses an object of which JSON would keep nothing, since its content is not in its properties. */
+/** Refuses an object of which JSON would keep nothing. */
 export function refuseOpaque(value: unknown, field: string): void {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return
-  if (typeof (value as PromiseLike<unknown>).then === 'function')
-    throw new RecordJsonError(`"${field}" has a promise: await it first`)
+  const loss = typeof (value as { toJSON?: unknown })?.toJSON === 'function' ? undefined : lossOf(value)
+  if (loss) throw new RecordJsonError(`"${field}" has ${loss}`)
+}
+
+/** Describes an object whose content is not in its properties. */
+function lossOf(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined
+  if (typeof (value as PromiseLike<unknown>).then === 'function') return 'a promise: await it first'
   // Unlike `instanceof`, the tag is the same in each context of node:vm, as under Jest.
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
   const hasHiddenContent = Symbol.iterator in value || Symbol.asyncIterator in value || OPAQUE.includes(kind)
-  if (hasHiddenContent && kind !== 'String' && Object.keys(value).length === 0)
-    throw new RecordJsonError(
-      `"${field}" has ${/^[AEIO]/.test(kind) ? 'an' : 'a'} ${kind}, of which JSON keeps nothing: convert it first`,
-    )
+  if (!hasHiddenContent || kind === 'String' || Object.keys(value).length > 0) return undefined
+  return `${/^[AEIO]/.test(kind) ? 'an' : 'a'} ${kind}, of which JSON keeps nothing: convert it first`
 }
 
-function headersOf(json: unknown): RecordHeader[] {
+function headersOf(json: unknown, warn?: Warn): RecordHeader[] {
   if (isObject(json))
     return Object.entries(json).flatMap(([key, values]) =>
-      [values].flat().map((value) => ({ key: unicode(key, 'headers'), value: bytesOf(value, null, `headers.${key}`) })),
+      [values]
+        .flat()
+        .map((value) => ({ key: unicode(key, 'headers'), value: bytesOf(value, null, `headers.${key}`, warn) })),
     )
   if (!Array.isArray(json)) throw new RecordJsonError('"headers" must be {"a":"b"} or [{"key":"a","value":"b"}]')
   return json.map((header: unknown, index) => {
@@ -252,7 +264,7 @@ function headersOf(json: unknown): RecordHeader[] {
     checkFields(header, HEADER_FIELDS, `${field}.`)
     return {
       key: unicode(header.key, `${field}.key`),
-      value: bytesOf(header.value, header.valueEncoding, `${field}.value`),
+      value: bytesOf(header.value, header.valueEncoding, `${field}.value`, warn),
     }
   })
 }

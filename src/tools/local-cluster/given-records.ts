@@ -58,9 +58,18 @@ export function* inSteps(records: Iterable<PlacedRecord>): Generator<PlacedRecor
   if (step.length > 0) yield step
 }
 
+const MAX_WARNINGS = 100
+const warned = new Set<string>()
+
+function warnOnce(problem: string, place: string): void {
+  if (warned.has(problem) || warned.size === MAX_WARNINGS) return
+  warned.add(problem)
+  process.emitWarning(`${place}: ${problem}`, 'OdradekWarning')
+}
+
 function checkedRecord(record: unknown, place: string): PlacedRecord {
   try {
-    return { ...fromRecordJson(recordAsJson(record)), place }
+    return { ...fromRecordJson(recordAsJson(record), (problem) => warnOnce(problem, place)), place }
   } catch (error) {
     throw error instanceof RecordJsonError ? new TypeError(`${place}: ${error.message}`) : error
   }

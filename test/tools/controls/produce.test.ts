@@ -27,7 +27,10 @@ t.test(
 
     const url = (topic: string) => `${broker.controlsUrl}/topics/${topic}/messages`
     const records = await (await fetch(`${url('a')}?format=records`)).json()
-    t.match(records, [{ key: 'AP/+', keyEncoding: 'base64' }])
+    t.match(records, [
+      { key: 'AP/+', keyEncoding: 'base64' },
+      { key: 'k', value: null },
+    ])
     const response = await fetch(url('created'), { method: 'POST', body: JSON.stringify({ records }) })
     t.same(
       await response.json(),
@@ -114,22 +117,41 @@ t.test('concurrent produce() calls append their records in call order, even if o
   await failing
 })
 
-t.test('a value whose content JSON would drop is refused, wherever it stands', async (t) => {
+t.test('a field whose content JSON drops is written, with one warning that names it', async (t) => {
+  const { broker } = await start(t, { orders: 1 })
+  const warnings = t.capture(process, 'emitWarning')
+  const value = { id: 1, error: new Error('boom'), order: { lines: Promise.resolve() } }
+  const record = { key: [new Set([1])], value, headers: { a: new Error('b') } } as never
+  await broker.produce('orders', [record, record])
+  const written = { key: '[{}]', value: '{"id":1,"error":{},"order":{"lines":{}}}' }
+  t.same(
+    (await broker.messages('orders')).map(({ key, value }) => ({ key: `${key}`, value: `${value}` })),
+    [written, written],
+  )
+  t.match(
+    warnings.args().map(([text]) => text),
+    [
+      'produce, record 1: the field "0" of "key" has a Set',
+      'the field "error" of "value" has an Error, of which JSON keeps nothing',
+      'the field "lines" of "value" has a promise',
+      '"headers[0].value" has an Error',
+    ],
+  )
+})
+
+t.test('a key, a value or headers of which JSON would keep nothing are refused', async (t) => {
   const { broker } = await start(t, { orders: 1 })
   const circle: Record<string, unknown> = {}
   circle.self = circle
   for (const [record, message] of [
     [{ value: Promise.resolve({ cents: 5 }) }, /record 1: "value" has a promise: await it first$/],
-    [{ value: { order: Promise.resolve() } }, /"value" has a promise/],
     [Promise.resolve({ value: 'a' }), /"record" has a promise/],
     [{ value: new Map([['a', 1]]) }, /"value" has a Map, of which JSON keeps nothing/],
-    [{ key: [new Set([1])], value: 'a' }, /"key" has a Set/],
-    [{ value: { cause: new Error('a') } }, /"value" has an Error/],
+    [{ key: new Set([1]), value: 'a' }, /"key" has a Set/],
     [{ value: [1].values() }, /"value" has an Array Iterator/],
     [{ value: runInNewContext('new Map([[1, 2]])') }, /"value" has a Map/],
     [{ value: 'a', headers: new Map([['a', 'b']]) }, /"headers" has a Map/],
     [{ value: 'a', headers: new Headers({ a: 'b' }) }, /"headers" has a Headers/],
-    [{ value: 'a', headers: { a: Promise.resolve('b') } }, /"headers\[0\].value" has a promise/],
     [{ value: circle }, /"value" has a circular reference/],
   ] as const)
     await t.rejects(broker.produce('orders', [record as never]), { name: 'TypeError', message })
