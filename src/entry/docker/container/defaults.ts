@@ -1,7 +1,7 @@
 // The defaults that apply only in the Docker image. Any command-line flag, environment variable or config file
 // overrides these defaults.
 
-import { isWildcard } from '../../../net/listener.ts'
+import { isWildcard, type ListenerSpec } from '../../../net/listener.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../../../node/config/config.ts'
 import { mergeSources } from '../../../node/config/config-sources.ts'
 import { nodeListeners } from '../../../node/config/listeners.ts'
@@ -105,6 +105,10 @@ function withCredentials<T extends StartOptions>(options: T, files: ContainerFil
   }
 }
 
+/** A cluster in one process gets its listener for nodes only later, so `listeners` may still lack it. */
+const clientListeners = (values: BrokerConfig): readonly ListenerSpec[] =>
+  nodeListeners({ ...values, 'inter.broker.listener.name': null }).clients
+
 const hasOthers = (options: StartOptions, values: BrokerConfig, files: ContainerFiles): boolean =>
   topologyOf(values, () => files.storedVoters(metadataDirOf(setUp(options)))) === 'has-others'
 
@@ -125,7 +129,7 @@ function withAddresses<T extends StartOptions>(options: T, files: ContainerFiles
   if (settingsOf(options)('advertised.listeners') !== undefined) return options
   const { values } = setUp(options).config
   if (hasOthers(options, values, files)) return options
-  const onAllInterfaces = nodeListeners(values).clients.filter(({ host }) => isWildcard(host))
+  const onAllInterfaces = clientListeners(values).filter(({ host }) => isWildcard(host))
   const advertised = onAllInterfaces.map(({ name }) => `${name}${DEFAULT_ADDRESS}`).join()
   return advertised === '' ? options : withFallbacks(options, { 'advertised.listeners': advertised })
 }
@@ -153,9 +157,7 @@ function withRegistryDefaults<T extends StartOptions>(options: T): T {
   const isOpen =
     values['authorizer.class.name'] === '' &&
     isWildcard(options.host ?? '') &&
-    nodeListeners(values).clients.some(
-      ({ host, securityProtocol }) => isWildcard(host) && securityProtocol === 'PLAINTEXT',
-    )
+    clientListeners(values).some(({ host, securityProtocol }) => isWildcard(host) && securityProtocol === 'PLAINTEXT')
   return {
     ...options,
     flags: { ...options.flags, [key]: `0.0.0.0:${values[key]}` },

@@ -50,3 +50,11 @@ t.test('with --tls and --sasl the check needs a login', { skip }, async (t) => {
   await program.kill()
   t.match(await check(env), { code: 1, stderr: /^No broker answers/ })
 })
+
+t.test('a cluster in one container starts with --tls, --sasl or both', { skip }, async (t) => {
+  const sasl = ['--sasl', 'scram-sha-256=alice:secret']
+  for (const flags of [['--tls'], [...sasl, '--controllers', '1'], ['--tls', ...sasl]])
+    await t.test(flags.join(' '), async (t) =>
+      t.match(await check((await start(t, '--brokers', '3', ...flags)).env), HEALTHY),
+    )
+})
