@@ -23,6 +23,12 @@ public record Services(String id, String bootstrap, String group, String clientI
         var config = new Properties();
         config.put("bootstrap.servers", bootstrap);
         if (!clientId.equals("-")) config.put("client.id", clientId);
+        String user = System.getenv("SCRAM_USER");
+        if (user != null) {
+            config.put("security.protocol", "SASL_PLAINTEXT");
+            config.put("sasl.mechanism", "SCRAM-SHA-256");
+            config.put("sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required username=%s password=%s;".formatted(user, user));
+        }
         var producer = to.equals("-") ? null : new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         config.put("group.id", group);
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {

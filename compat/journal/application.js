@@ -3,6 +3,7 @@
 // Each line of a program's input starts a service: `ID LIBRARY BOOTSTRAP GROUP CLIENT_ID FROM TO`, with `-` for the
 // library's default client id and for no output. The service reads FROM in GROUP, and prints `ID read PARTITION OFFSET
 // KEY`. If the value is longer than one character, it writes the rest to TO, and prints `ID wrote` likewise.
+// With the variable SCRAM_USER, the services log in by SCRAM-SHA-256, with that word as name and password.
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { SHORT_LIVED_JVM } from '../../dist/test/soak/apache-kafka.js'

@@ -6,9 +6,11 @@ import { createInterface } from 'node:readline'
 import { Kafka, logLevel } from 'kafkajs'
 
 const platformaticKafka = createRequire(new URL('../platformatic/', import.meta.url))('@platformatic/kafka')
+const user = process.env.SCRAM_USER
+const login = user && { sasl: { mechanism: 'SCRAM-SHA-256', username: user, password: user } }
 
 async function kafkajs({ bootstrap, clientId, group, from, to, handle }) {
-  const kafka = new Kafka({ brokers: bootstrap.split(','), clientId, logLevel: logLevel.NOTHING })
+  const kafka = new Kafka({ brokers: bootstrap.split(','), clientId, logLevel: logLevel.NOTHING, ...login })
   const [consumer, producer] = [kafka.consumer({ groupId: group }), kafka.producer()]
   if (to) await producer.connect()
   const send = async (key, value) => {
@@ -21,7 +23,7 @@ async function kafkajs({ bootstrap, clientId, group, from, to, handle }) {
 
 async function platformatic({ bootstrap, clientId = 'platformatic', group, from, to, handle }) {
   const { Consumer, Producer } = platformaticKafka
-  const options = { clientId, bootstrapBrokers: bootstrap.split(',') }
+  const options = { clientId, bootstrapBrokers: bootstrap.split(','), ...login }
   const producer = new Producer(options)
   const send = async (key, value) => {
     const { offsets } = await producer.send({
@@ -34,8 +36,13 @@ async function platformatic({ bootstrap, clientId = 'platformatic', group, from,
 }
 
 async function kcat({ bootstrap, clientId, group, from, to, handle }) {
-  const run = (...args) =>
-    spawn('kcat', ['-b', bootstrap, ...(clientId ? ['-X', `client.id=${clientId}`] : []), ...args])
+  const settings = [
+    ...(clientId ? [`client.id=${clientId}`] : []),
+    ...(login
+      ? ['security.protocol=SASL_PLAINTEXT', ...Object.entries(login.sasl).map((one) => `sasl.${one.join('=')}`)]
+      : []),
+  ]
+  const run = (...args) => spawn('kcat', ['-b', bootstrap, ...settings.flatMap((one) => ['-X', one]), ...args])
   const send = async (key, value) => {
     const producer = run('-Pvvv', '-t', to, '-k', key)
     producer.stdin.end(value)

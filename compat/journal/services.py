@@ -1,5 +1,6 @@
 """Services on the clients for Python; see application.js."""
 import asyncio
+import os
 import sys
 import threading
 
@@ -15,6 +16,9 @@ class Service:
         words = [None if word == "-" else word for word in line.split()]
         self.id, self.library, self.bootstrap, self.group, self.client_id, self.source, self.to = words
         self.options = {"bootstrap_servers": self.bootstrap} | ({"client_id": self.client_id} if self.client_id else {})
+        if user := os.environ.get("SCRAM_USER"):
+            self.options |= {"security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": "SCRAM-SHA-256"}
+            self.options |= {"sasl_plain_username": user, "sasl_plain_password": user}
 
     def say(self, *words):
         with printing:
@@ -49,7 +53,8 @@ class Service:
         asyncio.run(serve())
 
     def confluent(self):
-        config = {name.replace("_", "."): value for name, value in self.options.items()} | {"log_level": 0}
+        config = {name.replace("_plain", "").replace("_", "."): value for name, value in self.options.items()}
+        config["log_level"] = 0
         consumer = confluent_kafka.Consumer(config | {"group.id": self.group})
         producer = confluent_kafka.Producer(config) if self.to else None
         consumer.subscribe([self.source])

@@ -3,31 +3,52 @@
 import { randomInt } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
+import { Connection } from '../../dist/bench/connection.js'
 import { createTopic, setConfig } from '../../dist/bench/workload.js'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { buildBatch } from '../../dist/protocol/records/build.js'
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
+import { run } from '../../dist/test/node/broker-process.js'
 import { freePortRow } from '../../dist/test/ports.js'
-import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { Nodes, separate } from '../../dist/test/soak/nodes.js'
 import { PROGRAMS } from '../journal/application.js'
+import { Link } from '../lib/link.js'
 import { eventually } from '../lib/runner.js'
 import { Host } from '../profiles/clients.js'
-import { Link } from './link.js'
 
 const BROKER_RESOURCE = 4
 const FEED_MS = 500
 const WITHIN_MS = 90_000
 const REFERS = 'sending clients to other brokers'
+const LOGINS = {
+  'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,INNER:PLAINTEXT,CONTROLLER:PLAINTEXT',
+  'sasl.enabled.mechanisms': 'SCRAM-SHA-256',
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS',
+}
 
+const hasLogins = (state) => state.endsWith('with-logins')
 const isOfFirst = (clientId) => /\b1\b/.test(clientId)
 const logs = (node, text) => eventually(`broker 1 logs "${text}"`, () => node.log.includes(text), WITHIN_MS)
+
+async function addUser({ inner }, user) {
+  const right = ['acls', 'add', '--allow-principal', `User:${user}`, '--topic', '*', '--group', '*']
+  for (const args of [['users', 'set', user, '--password', user], right]) {
+    const { code, stderr } = await run([...args, '-b', inner])
+    if (code !== 0) throw new Error(stderr)
+  }
+}
 
 /** Each causes its state in broker 1. */
 const STATES = {
   async replaced({ first, toController }) {
     toController.cut(isOfFirst)
     await logs(first, REFERS)
+  },
+  /** The new services log in as a user whom broker 1 does not know. */
+  async 'replaced-with-logins'(stage) {
+    await STATES.replaced(stage)
+    await addUser(stage, 'new')
   },
   /** Its followers cannot reach it, and it cannot fetch the metadata log. */
   async demoted({ first, toController, toFirst }) {
@@ -76,17 +97,18 @@ async function startCluster(state) {
     'group.initial.rebalance.delay.ms': '0',
     'broker.session.timeout.ms': '6000',
     'broker.heartbeat.interval.ms': '500',
+    ...(hasLogins(state) && LOGINS),
   }
   const random = new SeededRandom(randomInt(1e9))
   const nodes = await Nodes.start({ random, roles: separate(1), config, configOf })
-  return { nodes, first: nodes.node(1), toController, toFirst }
+  return { nodes, first: nodes.node(1), toController, toFirst, inner: `127.0.0.1:${innerPort + 1}` }
 }
 
 /** Returns for each library what has not gone on. */
 async function play(state, libraries) {
   const stage = await startCluster(state)
   const { nodes } = stage
-  const client = new ClusterClient(nodes)
+  const client = await Connection.open(stage.inner)
   const hosts = []
   let round = 0
   const feeding = setInterval(() => feed().catch(() => {}), FEED_MS)
@@ -94,13 +116,14 @@ async function play(state, libraries) {
   async function feed() {
     const record = { timestamp: Date.now(), key: Buffer.from(`${++round}`), value: Buffer.from('xx') }
     const topicData = [{ name: 'in', partitionData: [{ index: 0, records: buildBatch({ records: [record] }) }] }]
-    await (await client.peer(2)).send(API_KEY.PRODUCE, { acks: 1, timeoutMs: 5000, topicData }, { version: 12 })
+    await client.call(API_KEY.PRODUCE, 12, { acks: 1, timeoutMs: 5000, topicData })
   }
 
   /** New services get new processes, since a library may share its connections in a process. */
   function startServices(age) {
+    const login = hasLogins(state) ? ['env', `SCRAM_USER=${age}`] : []
     const own = new Map(
-      [...new Set(libraries.map((one) => PROGRAMS[one]))].map((one) => [one, new Host(one, tmpdir())]),
+      [...new Set(libraries.map((one) => PROGRAMS[one]))].map((one) => [one, new Host([...login, ...one], tmpdir())]),
     )
     hosts.push(...own.values())
     return libraries.map((library) => {
@@ -128,7 +151,8 @@ async function play(state, libraries) {
   }
 
   try {
-    const address = nodes.bootstrap[1]
+    const address = stage.inner
+    if (hasLogins(state)) await addUser(stage, 'running')
     await createTopic(address, 'led-by-1', 1, [1, 2, 3])
     for (const topic of ['in', '__consumer_offsets']) await createTopic(address, topic, 1, [2, 3])
     await createTopic(address, 'out', 1, [3, 2])

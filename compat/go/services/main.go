@@ -35,6 +35,9 @@ func withFranz(s service) error {
 	if s.clientID != "-" {
 		options = append(options, kgo.ClientID(s.clientID))
 	}
+	if user != "" {
+		options = append(options, kgo.SASL(mechanism))
+	}
 	client, err := kgo.NewClient(options...)
 	for err == nil {
 		client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
@@ -71,6 +74,9 @@ func withSarama(s service) error {
 	if s.clientID != "-" {
 		config.ClientID = s.clientID
 	}
+	if user != "" {
+		logInSarama(config)
+	}
 	group, err := sarama.NewConsumerGroup(s.bootstrap, s.group, config)
 	if err == nil {
 		s.producer, err = sarama.NewSyncProducer(s.bootstrap, config)
@@ -93,6 +99,10 @@ func withKafkaGo(s service) error {
 	if s.clientID != "-" {
 		config.Dialer = &kafka.Dialer{ClientID: s.clientID}
 		writer.Transport = &kafka.Transport{ClientID: s.clientID}
+	}
+	if user != "" {
+		config.Dialer = &kafka.Dialer{ClientID: s.clientID, Timeout: kafka.DefaultDialer.Timeout, SASLMechanism: kafkaGoLogin{}}
+		writer.Transport = &kafka.Transport{ClientID: s.clientID, SASL: kafkaGoLogin{}}
 	}
 	for reader := kafka.NewReader(config); ; {
 		record, err := reader.ReadMessage(ctx)

@@ -1,0 +1,48 @@
+// Draws cases in which each row of the tables meets each row of the others.
+import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
+import { EVENTS } from './events.js'
+import { SURROUNDINGS } from './surroundings.js'
+import { WORK } from './work.js'
+
+const TABLES = { work: WORK, ...SURROUNDINGS, event: EVENTS }
+
+/** Cases that have shown a fault which needs more than a pair. Each seed has them. */
+export const KNOWN = [
+  'new users, three processes, no limit, TLS with SCRAM and ACLs, direct, a broker is cut off',
+  'transactions, --brokers 3, no limit, plain, direct, a broker is full',
+  'many groups, one node, 256 MiB, plain, direct, no event',
+  'many producers, --brokers 3, 256 MiB, plain, direct, no event',
+  'a backlog, one node, 256 MiB, plain, direct, a restart',
+]
+
+/** A row's `needs` names a row of another table, without which it makes no sense. */
+function allCases() {
+  let lists = [[]]
+  for (const table of Object.values(TABLES))
+    lists = lists.flatMap((list) => Object.entries(table).map((entry) => [...list, entry]))
+  return lists
+    .filter((list) => list.every(([, { needs }]) => !needs || list.some(([name]) => name === needs)))
+    .map((list) => ({
+      name: list.map(([name]) => name).join(', '),
+      pairs: list.flatMap(([one], at) => list.slice(at + 1).map(([other]) => `${one}, ${other}`)),
+      ...Object.fromEntries(Object.keys(TABLES).map((table, at) => [table, list[at][1]])),
+    }))
+}
+
+export function drawCases(seed) {
+  const random = new SeededRandom(seed)
+  const all = allCases()
+  const open = new Set(all.flatMap(({ pairs }) => pairs))
+  const best = () => {
+    const gains = all.map(({ pairs }) => pairs.filter((pair) => open.has(pair)).length)
+    const most = Math.max(...gains)
+    const candidates = all.filter((_, at) => gains[at] === most)
+    return candidates[random.below(candidates.length)]
+  }
+  const drawn = []
+  while (open.size > 0) {
+    drawn.push(drawn.length < KNOWN.length ? all.find(({ name }) => name === KNOWN[drawn.length]) : best())
+    for (const pair of drawn.at(-1).pairs) open.delete(pair)
+  }
+  return drawn
+}

@@ -1,0 +1,113 @@
+// Plays each case on all builds at once, so that they meet the same machine, and prints one line of TAP for it.
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { parseArgs } from 'node:util'
+import { buildCommit } from '../../dist/bench/commit.js'
+import { PROGRAM, ROOT } from '../../dist/test/node/broker-process.js'
+import { Container } from '../../dist/test/soak/small/container.js'
+import { drawCases, KNOWN } from './cases.js'
+import { play } from './play.js'
+import { lossesOf, noteFor } from './verdict.js'
+
+const LAST_RELEASES = ['57d701f', '559b2c7']
+/** A loss counts if it shows in each of these runs. */
+const RUNS = 3
+
+const { values, positionals } = parseArgs({
+  options: {
+    seed: { type: 'string', default: '1' },
+    known: { type: 'boolean' },
+    only: { type: 'string', multiple: true, default: [] },
+    list: { type: 'boolean' },
+    build: { type: 'string' },
+  },
+  allowPositionals: true,
+})
+const counts = { passed: 0, failed: 0, skipped: 0 }
+const note = (text) => console.log(`  # ${text.replaceAll('\n', '\n  # ')}`)
+
+function refuse(message) {
+  console.error(message)
+  process.exit(2)
+}
+
+function skip(what, reason) {
+  counts.skipped++
+  console.log(`ok - ${what} # SKIP ${reason}`)
+}
+
+const git = (...args) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' })
+
+function isThere(commit) {
+  if (existsSync(commit) || git('cat-file', '-e', `${commit}^{commit}`).status === 0) return true
+  if (positionals.length > 0 && git('rev-parse', '--is-shallow-repository').stdout === 'false\n')
+    refuse(`${commit} is neither a commit nor a built clone.`)
+  skip(`beside ${commit}`, 'needs the git history')
+  return false
+}
+
+function binaryOf(commit) {
+  const { binary, remove } = buildCommit(commit)
+  process.on('exit', remove)
+  return binary
+}
+
+/** Returns what remains after the repeats, in which only the releases that were better off take part. */
+async function lastingLosses(drawn, own, releases) {
+  let [losses, log] = []
+  for (let run = 0; run < RUNS && losses?.length !== 0; run++) {
+    const builds = [own, ...releases.filter(({ name }) => losses?.some(({ release }) => release === name) ?? true)]
+    const outcomes = await Promise.all(builds.map(({ binary }) => play(drawn, binary)))
+    outcomes.forEach((outcome, at) => void note(`${builds[at].name}: ${summaryOf(outcome)}`))
+    const found = builds.flatMap(({ name }, at) => (at === 0 ? [] : lossesOf(outcomes[0], outcomes[at], name)))
+    // A case that no build finishes would otherwise pass without a comparison.
+    if (outcomes.every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
+      found.push({ release: builds[1].name, kind: 'no comparison', text: 'no build has finished' })
+    losses = found.filter(
+      (one) => losses?.some(({ release, kind }) => release === one.release && kind === one.kind) ?? true,
+    )
+    log = outcomes[0].log
+  }
+  return { losses, log }
+}
+
+const summaryOf = ({ cpuSeconds, harms }) =>
+  [
+    `CPU ${Object.values(cpuSeconds)
+      .map((seconds) => seconds.toFixed(1))
+      .join(' + ')} s`,
+    ...Object.entries(harms).flatMap(([kind, list]) => (list.length > 0 ? `${list.length} ${kind} (${list[0]})` : [])),
+  ].join('; ')
+
+if (!/^\d+$/.test(values.seed)) refuse(`--seed ${values.seed}: give a whole number.`)
+const cases = drawCases(Number(values.seed))
+  .filter(({ name }) => !values.known || KNOWN.includes(name))
+  .filter(({ name }) => values.only.every((text) => name.includes(text)))
+if (cases.length === 0) refuse('No case of this seed has these words; --list names the cases.')
+if (values.list) {
+  for (const { name } of cases) console.log(name)
+  process.exit(0)
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
+const commits = (positionals.length > 0 ? positionals : LAST_RELEASES).filter(isThere)
+const releases = commits.map((name) => ({ name, binary: binaryOf(name) }))
+const own = { name: values.build ?? 'this build', binary: values.build ? binaryOf(values.build) : PROGRAM }
+const hasCgroups = await Container.canBeMade()
+for (const drawn of releases.length > 0 ? cases : []) {
+  if (drawn.memory.mib && !hasCgroups) {
+    skip(drawn.name, 'a limit of memory needs root and cgroup v1')
+    continue
+  }
+  const startMs = Date.now()
+  const { losses, log } = await lastingLosses(drawn, own, releases)
+  const passes = losses.every((loss) => noteFor(drawn.name, loss))
+  counts[passes ? 'passed' : 'failed']++
+  console.log(`${passes ? 'ok' : 'not ok'} - ${drawn.name} # time=${Date.now() - startMs}ms`)
+  for (const loss of losses)
+    note(`beside ${loss.release}, ${loss.kind}: ${loss.text} (${noteFor(drawn.name, loss) ?? 'not accepted'})`)
+  if (!passes) note(log.join('\n'))
+}
+console.log(`# seed ${values.seed}, ${Math.round(process.uptime())} s`)
+console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`)
+process.exit(counts.failed > 0 ? 1 : 0)

@@ -1,0 +1,126 @@
+// What an application does. `half` runs before the event and beside it, and `end` after it. Then all topics are read.
+import assert from 'node:assert/strict'
+import { setTimeout as pass } from 'node:timers/promises'
+import { eventually } from '../lib/runner.js'
+
+const range = (length) => Array.from({ length }, (_, index) => index)
+const LARGE_BYTES = 5_000_000
+const LARGE = { 'message.max.bytes': 2 * LARGE_BYTES }
+const GROUPS_A_HALF = 500
+const SUBJECTS = 20
+const HANDLER_MS = 300
+
+/** Runs `task` for each number below `count`, `width` at a time. */
+const inLanes = (count, width, task) =>
+  Promise.all(
+    range(width).map(async (lane) => {
+      for (let index = lane; index < count; index += width) await task(index)
+    }),
+  )
+
+const schemaOf = (subject, half) => ({
+  type: 'record',
+  name: `Order${subject}`,
+  fields: range(20 + half).map((field) => ({ name: `field${field}`, type: 'long', default: 0 })),
+})
+
+export const WORK = {
+  'many producers': {
+    topics: { orders: 250 },
+    half: (app) => inLanes(24, 8, () => app.write('orders', 1000, 20, { 'linger.ms': 100 })),
+  },
+
+  'many groups': {
+    topics: { orders: 100 },
+    async half(app, half) {
+      await app.write('orders', 1000, 100)
+      const topics = [{ topic: 'orders', partitions: range(100).map((partition) => ({ partition, offset: '0' })) }]
+      const commit = await app.committer()
+      await inLanes(GROUPS_A_HALF, 10, (index) => commit(`service-${half * GROUPS_A_HALF + index}`, topics))
+    },
+    // Without its commits, a group would begin at the end.
+    end: (app) => Promise.all([0, 2 * GROUPS_A_HALF - 1].map((index) => app.read('orders', `service-${index}`))),
+  },
+
+  'many partitions': {
+    topics: Object.fromEntries(range(4).map((index) => [`events-${index}`, 100])),
+    half: (app) => inLanes(4, 4, (index) => app.write(`events-${index}`, 2000, 100)),
+  },
+
+  'large records': {
+    topics: { scans: 3 },
+    config: LARGE,
+    half: (app) => app.write('scans', 4, LARGE_BYTES, LARGE),
+  },
+
+  'a backlog': {
+    topics: { clicks: 200 },
+    // Each layout stores 300 MB.
+    half: (app) => app.write('clicks', 15_000 / app.cluster.brokers, 10_000),
+  },
+
+  'a slow reader': {
+    topics: { orders: 6 },
+    half: (app) => app.write('orders', 1000, 10_000),
+    async end(app) {
+      const consumer = await app.connect((kafka) => kafka.consumer({ groupId: 'slow', maxWaitTimeInMs: 500 }))
+      const seen = []
+      const eachBatch = async ({ batch }) => {
+        await pass(HANDLER_MS)
+        seen.push(...batch.messages.map(({ key, value }) => `${key} ${value.length}`))
+      }
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+      await consumer.run({ eachBatch, partitionsConsumedConcurrently: 3 })
+      await app.read('orders')
+      await eventually('the slow reader has all', () => seen.length >= 2000, 60_000).finally(() =>
+        app.judge('orders', seen),
+      )
+    },
+  },
+
+  transactions: {
+    topics: { payments: 6 },
+    half: (app) =>
+      inLanes(3, 3, async (index) => {
+        const options = { transactionalId: `till-${index}`, idempotent: true, maxInFlightRequests: 1 }
+        const producer = await app.connect((kafka) => kafka.producer(options))
+        for (const round of range(6)) {
+          const messages = app.newKeys(10).map((key) => ({ key, value: 'paid' }))
+          const transaction = await producer.transaction()
+          await transaction.send({ topic: 'payments', messages })
+          await (round % 3 === 1 ? transaction.abort() : transaction.commit())
+          for (const { key } of messages) app.expect('payments', `${key} 4`, round % 3 === 1 ? 0 : 1)
+        }
+      }),
+  },
+
+  schemas: {
+    hasRegistry: true,
+    half: (app, half) =>
+      inLanes(SUBJECTS, 4, (subject) =>
+        app.registry(`subjects/orders${subject}-value/versions`, { schema: JSON.stringify(schemaOf(subject, half)) }),
+      ),
+    end: (app) =>
+      inLanes(2 * SUBJECTS, 4, async (index) => {
+        const [subject, half] = [index >> 1, index & 1]
+        const stored = await app.registry(`subjects/orders${subject}-value/versions/${half + 1}/schema`)
+        assert.deepEqual(stored, schemaOf(subject, half))
+      }),
+  },
+
+  'new users': {
+    needs: 'TLS with SCRAM and ACLs',
+    topics: { orders: 3 },
+    async half(app, half) {
+      const user = ['alice', 'carol'][half]
+      await app.addUser(user)
+      if (half === 1) {
+        await app.odradek('users', 'remove', 'alice')
+        await app.tryStranger('alice')
+      }
+      await app.attempt(`the login of ${user}`, () => app.connect((kafka) => kafka.producer(), { user }))
+      await app.write('orders', 100, 100, { 'sasl.username': user })
+    },
+    end: (app) => app.tryStranger('alice'),
+  },
+}
