@@ -51,6 +51,6 @@ t.test('the help says what a command does, and leaves out empty defaults', async
 
 t.test('the options of a command precede the shared ones, and all those of start are in groups', async (t) => {
   t.strictSame(await headingsOf('topics create'), ['Positionals:', 'Options:', 'Connection:', 'Help:', 'Examples:'])
-  t.match(await headingsOf('start')!.slice(0, 2), ['Broker:', 'Configuration:'])
+  t.match((await headingsOf('start'))!.slice(0, 2), ['Broker:', 'Configuration:'])
   t.match(await helpOf('chaos'), /--seed .*--kill-app.*Broker:/s)
 })
