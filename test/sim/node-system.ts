@@ -1,6 +1,7 @@
 import type { Chunk } from '../../src/base/chunks.ts'
 import type { Disk, DiskFile } from '../../src/base/disk.ts'
 import type { Listening, Network, Socket, SocketHandlers } from '../../src/base/network.ts'
+import { poisoning } from '../../src/base/poison.ts'
 import type { System } from '../../src/base/ports.ts'
 import type { Clock, Timers } from '../../src/base/time.ts'
 import type { MemoryDisk, MemoryFile } from '../../src/testing/memory-disk.ts'
@@ -8,6 +9,8 @@ import type { MemoryBucket } from '../../src/testing/memory-object-store.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import type { ProcessTime } from './busy-time.ts'
 import type { PausableCalls } from './pausable-calls.ts'
+
+poisoning.isOn = true
 
 export interface NodeSystemOptions {
   time: ProcessTime
