@@ -146,8 +146,8 @@ export interface Socket {
   resume(): void
   /** Sends queued bytes, then closes. */
   end(): void
-  /** Closes at once. */
-  destroy(): void
+  /** Closes at once. Only a reset also drops what the operating system has yet to send. */
+  destroy(how?: 'reset'): void
 }
 
 export interface SocketHandlers {

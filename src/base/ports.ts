@@ -20,4 +20,12 @@ export interface System {
   /** The id of the first request on each connection; 0 by default. The simulator begins just before the wrap. */
   firstCorrelationId?: number | undefined
   limits?: WorkLimits | undefined
+  /** Returns undefined unless the buffers of sockets count towards a memory limit, as in cgroup v2. */
+  socketCharge?: (() => SocketCharge | undefined) | undefined
+}
+
+export interface SocketCharge {
+  readonly limitBytes: number
+  /** Returns what all processes under the limit use now, without the page cache. */
+  read(): { readonly socketBytes: number; readonly processBytes: number }
 }

@@ -1,3 +1,4 @@
+import { API_KEY } from '../../protocol/api/index.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import type { HostPort, Socket } from '../base/network.ts'
@@ -81,6 +82,8 @@ export class Connection implements ClientConnection {
   /** The number of unsent response bytes that this connection has added to the server-wide total. */
   #countedUnsent = 0
   #countedHeld = 0
+  /** The bytes that were sent before the latest request, if that fetches records. */
+  #bytesBeforeFetch: number | undefined
   #state: State = 'open'
   readonly #inFlight: InFlight
   readonly #closeTasks: (() => void)[] = []
@@ -197,7 +200,7 @@ export class Connection implements ClientConnection {
 
   abandon(reason: string): void {
     this.#options.onProblem(this, reason)
-    this.destroy()
+    this.destroy(this.#state === 'open' ? 'reset' : undefined)
   }
 
   resume(apiKey: number, task: () => void): void {
@@ -226,11 +229,11 @@ export class Connection implements ClientConnection {
   }
 
   /** Closes at once, without sending responses. */
-  destroy(): void {
+  destroy(how?: 'reset'): void {
     if (this.#isGone) return
     this.#stopLingering()
     this.#state = 'destroyed'
-    this.#socket.destroy()
+    this.#socket.destroy(how)
   }
 
   #touch(): void {
@@ -271,9 +274,12 @@ export class Connection implements ClientConnection {
   #countUnsent(): void {
     const { unsent } = this.#options
     const bytes = this.#isGone ? 0 : this.#outbox.bytes
-    unsent.total += bytes - this.#countedUnsent
+    unsent.queue(this, this.#countedUnsent, bytes)
     this.#countedUnsent = bytes
-    const heldBytes = this.#isGone || this.isOfNode ? 0 : this.#outbox.heldBytes
+    const isExempt = this.#isGone || this.isOfNode
+    const { addedBytes } = this.#outbox
+    unsent.awaitConfirmation(this, isExempt ? 0 : addedBytes - (this.#bytesBeforeFetch ?? addedBytes))
+    const heldBytes = isExempt ? 0 : this.#outbox.heldBytes
     if (heldBytes !== this.#countedHeld) unsent.hold(this, heldBytes)
     this.#countedHeld = heldBytes
   }
@@ -325,6 +331,9 @@ export class Connection implements ClientConnection {
     request.isReusable = this.#options.reusesRequestBuffer(apiKey)
     this.clientId = clientId
     this.#hasRequest = true
+    const isFetch = apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH
+    this.#bytesBeforeFetch = isFetch ? this.#outbox.addedBytes : undefined
+    this.#options.unsent.awaitConfirmation(this, 0)
     this.#options.onRequest?.(request.header)
     const slot = { frameBytes: request.bytes, pipelined: this.#options.pipelined(apiKey), request, reply: undefined }
     this.#inFlight.run(slot, () =>

@@ -67,7 +67,7 @@ export interface ListenerTls {
 }
 
 export interface NetServerOptions {
-  system: Pick<System, 'network' | 'clock' | 'timers'>
+  system: Pick<System, 'network' | 'clock' | 'timers' | 'socketCharge'>
   logger: Logger
   config: NetConfig
   listeners: readonly ListenerSpec[]
@@ -170,7 +170,7 @@ export class NetServer {
     const budgets = memory?.budgets ?? processMemory()
     const queuedBytes = () =>
       memory ? budgets.limitOf(memory.requests) / (1 + SHARE_FOR_NODES) : options.config['queued.max.request.bytes']
-    this.#unsent = new UnsentResponses(system.timers, () => budgets.limitOf('unsentResponses'))
+    this.#unsent = new UnsentResponses(system, () => budgets.limitOf('unsentResponses'))
     this.#turns = new ClientTurns(system, options.config['odradek.client.turns.enable'])
     this.#reserve = new ReserveForNodes(system.timers)
     this.#budgets = {
@@ -188,6 +188,10 @@ export class NetServer {
   /** The number of response bytes that are waiting to be sent, summed over all connections. */
   get unsentBytes(): number {
     return this.#unsent.total
+  }
+
+  get unsent(): Pick<UnsentResponses, 'countedHeldBytes' | 'countedUnsentBytes'> {
+    return this.#unsent
   }
 
   /** The memory that the unsent responses to clients hold. */

@@ -3,6 +3,7 @@ import { encodeRequest, encodeResponse } from '../../protocol/frame.ts'
 import { defaultsOf } from '../../src/base/config.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { HostPort, Socket } from '../../src/base/network.ts'
+import type { SocketCharge } from '../../src/base/ports.ts'
 import type { Authenticator, IncomingRequest, Reply } from '../../src/base/request.ts'
 import type { SlabPool } from '../../src/base/slabs.ts'
 import { type NetConfig, netConfig } from '../../src/net/config.ts'
@@ -116,6 +117,7 @@ export async function memoryServer(
     mayBeOfNode?: (key: number) => boolean
     slabs?: SlabPool
     serve?: boolean
+    socketCharge?: SocketCharge
     hasGuests?: boolean
     authenticator?: (listener: string) => Authenticator | undefined
   } = {},
@@ -129,7 +131,7 @@ export async function memoryServer(
       held.push({ request, answer: (reply) => resolve(reply ?? replyTo(request)), fail: reject })
     })
   const server = new NetServer({
-    system,
+    system: { ...system, socketCharge: () => options.socketCharge },
     logger: {
       ...silentLogger,
       warn(message, fields) {

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { MIB } from '../../src/base/byte-size.ts'
 import { STALLED_MS, UnsentResponses } from '../../src/net/unsent-responses.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { memoryServer, replyTo, smallRequest } from './harness.ts'
@@ -35,7 +36,7 @@ t.test(
 
 t.test('clients that read nothing are disconnected, the oldest first, and only while memory is short', async (t) => {
   const time = new ManualTime()
-  const unsent = new UnsentResponses(time, () => 100)
+  const unsent = new UnsentResponses({ timers: time, clock: time }, () => 100)
   const abandoned: number[] = []
   const clients = Array.from({ length: 10 }, (_, i) => ({ sendProgress: 0, abandon: () => abandoned.push(i) }))
   for (const client of clients.slice(0, 7)) unsent.hold(client, 10)
@@ -46,4 +47,79 @@ t.test('clients that read nothing are disconnected, the oldest first, and only w
   clients[0]!.sendProgress++
   await time.run(10 * STALLED_MS)
   t.same([abandoned, unsent.heldBytes, time.pending], [[1, 2, 3], 70, 0])
+})
+
+t.test('one large response alone uses up nothing, but a second one does', async (t) => {
+  const time = new ManualTime()
+  const unsent = new UnsentResponses({ timers: time, clock: time }, () => 16 * MIB)
+  let abandoned = 0
+  const stall = async () => {
+    const client = { sendProgress: 0, abandon: () => abandoned++ }
+    unsent.queue(client, 0, 30 * MIB)
+    unsent.hold(client, 30 * MIB)
+    const counted = [unsent.countedHeldBytes / MIB, unsent.countedUnsentBytes / MIB]
+    await time.run(10 * STALLED_MS)
+    return [...counted, abandoned]
+  }
+  t.same(await stall(), [2, 2, 0])
+  t.same(await stall(), [32, 32, 1])
+})
+
+/** Sockets have room for 40 MiB in it, and the budget is 8 MiB. */
+function smallCgroup() {
+  const time = new ManualTime()
+  const use = { socketBytes: 0, processBytes: 48 * MIB }
+  const socketCharge = () => ({ limitBytes: 128 * MIB, read: () => ({ ...use }) })
+  const unsent = new UnsentResponses({ timers: time, clock: time, socketCharge }, () => 8 * MIB)
+  const abandoned: number[] = []
+  const respond = (clients: number, chargedBytes: number) => {
+    for (let i = 0; i < clients; i++) {
+      const abandon = () => {
+        abandoned.push(i)
+        use.socketBytes -= chargedBytes
+      }
+      use.socketBytes += chargedBytes
+      unsent.awaitConfirmation({ sendProgress: 0, abandon }, MIB)
+    }
+  }
+  return { time, use, unsent, abandoned, respond }
+}
+
+t.test(
+  'responses in the buffers of sockets fill the budget at once, until their readers are disconnected',
+  async (t) => {
+    const { time, unsent, abandoned, respond } = smallCgroup()
+    respond(35, MIB)
+    t.same([unsent.countedHeldBytes, unsent.countedUnsentBytes, unsent.heldBytes], [7 * MIB, 7 * MIB, 0])
+    await time.run(10 * STALLED_MS)
+    t.same([abandoned, time.pending], [[0, 1, 2, 3, 4], 0])
+  },
+)
+
+t.test('responses that were read, few buffers, and the buffers of producers change nothing', async (t) => {
+  for (const [clients, chargedBytes, ofProducers] of [
+    [500, 0, 0],
+    [9, MIB, 0],
+    [3, MIB, 60 * MIB],
+  ] as const) {
+    const { time, use, unsent, abandoned, respond } = smallCgroup()
+    use.socketBytes = ofProducers
+    respond(clients, chargedBytes)
+    await time.run(10 * STALLED_MS)
+    t.same([unsent.countedHeldBytes, unsent.countedUnsentBytes, abandoned], [0, 0, []])
+  }
+})
+
+t.test('a Fetch response may lie in its socket until the next request, or the close', async (t) => {
+  const socketCharge = { limitBytes: 8 * MIB, read: () => ({ socketBytes: 2 * MIB, processBytes: 0 }) }
+  const s = await memoryServer({ dispatch: (request) => replyTo(request, 1_000_000), socketCharge })
+  const client = await s.connect()
+  for (const [id, apiKey] of [API_KEY.FETCH, API_KEY.METADATA, API_KEY.FETCH].entries()) {
+    client.send(smallRequest(apiKey, id))
+    await s.settle()
+    t.equal(s.server.unsent.countedHeldBytes > 0, apiKey === API_KEY.FETCH)
+  }
+  client.socket.destroy()
+  await s.settle()
+  t.equal(s.server.unsent.countedHeldBytes, 0)
 })

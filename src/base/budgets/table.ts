@@ -210,6 +210,8 @@ export function shareOf(name: Budget, home: Household, split: Split = splitOf(ho
 
 /** The parts of `unsentResponses` above which a remedy begins. */
 export const RESPONSE_LEVELS = {
+  /** A consumer's response is cut, except for its first batch. */
+  oneResponse: 1 / 8,
   /** A consumer must first show that it reads. */
   proof: 1 / 2,
   /** Clients that have stopped reading are disconnected. */

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import type { SocketCharge } from '../ports.ts'
 
 /** Returns the text of a file, or '' if it cannot be read. */
 export type ReadText = (path: string) => string
@@ -10,6 +11,9 @@ export const readOrNothing: ReadText = (path) => {
     return ''
   }
 }
+
+/** Above memory.high the kernel kills nothing, but it stalls the process. */
+const V2_LIMITS = ['memory.max', 'memory.high']
 
 export interface MemoryCgroup {
   readonly version: 1 | 2
@@ -40,14 +44,33 @@ export function memoryCgroup(read: ReadText = readOrNothing): MemoryCgroup | und
 /** Returns the lowest memory limit of the process's cgroup and its ancestors, or Infinity. */
 export function cgroupLimitBytes(read: ReadText = readOrNothing): number {
   const { version, dirs = [] } = memoryCgroup(read) ?? {}
-  // Above memory.high the kernel kills nothing, but it stalls the process.
-  const files = version === 1 ? ['memory.limit_in_bytes'] : ['memory.max', 'memory.high']
+  const files = version === 1 ? ['memory.limit_in_bytes'] : V2_LIMITS
   const limits = dirs.flatMap((dir) => files.map((file) => read(`${dir}/${file}`)))
   // Only v1 tells a container the limits of the ancestors that it cannot see.
   if (version === 1) limits.push(/^hierarchical_memory_limit (\d+)/m.exec(read(`${dirs[0]}/memory.stat`))?.[1] ?? '')
-  return Math.min(...limits.map((text) => Number(text) || Number.POSITIVE_INFINITY))
+  return lowestOf(limits)
 }
 
+/** Finds the cgroup of v2 with the lowest limit. Its figures include those of the cgroups below it. */
+export function cgroupSocketCharge(read: ReadText = readOrNothing): SocketCharge | undefined {
+  const cgroup = memoryCgroup(read)
+  if (cgroup?.version !== 2) return undefined
+  const limits = cgroup.dirs.map((dir) => lowestOf(V2_LIMITS.map((file) => read(`${dir}/${file}`))))
+  const limitBytes = Math.min(...limits)
+  if (limitBytes === Number.POSITIVE_INFINITY) return undefined
+  const file = `${cgroup.dirs[limits.lastIndexOf(limitBytes)]}/memory.stat`
+  return {
+    limitBytes,
+    read() {
+      const stat = read(file)
+      const bytesOf = (line: RegExp) => Number(line.exec(stat)?.[1] ?? 0)
+      return { socketBytes: bytesOf(/^sock (\d+)/m), processBytes: bytesOf(/^anon (\d+)/m) }
+    },
+  }
+}
+
+const lowestOf = (limits: readonly string[]): number =>
+  Math.min(...limits.map((text) => Number(text) || Number.POSITIVE_INFINITY))
 const namesOf = (path: string): string[] => path.split('/').filter(Boolean)
 const unescaped = (field: string): string =>
   field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))

@@ -4,6 +4,7 @@ import type { Disk } from '../disk.ts'
 import type { System } from '../ports.ts'
 import { RunningTime } from '../running-time.ts'
 import { createSystemDisk } from './disk.ts'
+import { socketCharge } from './memory.ts'
 import { systemResolver } from './names.ts'
 import { systemNetwork } from './network.ts'
 import { systemRandom } from './random.ts'
@@ -42,6 +43,7 @@ export function createSystem(config?: {
     random: systemRandom,
     disk: deferringDisk(),
     network: systemNetwork,
+    socketCharge,
     openObjectStore: async (location) => (await import('./object-stores/open.ts')).openObjectStore(location),
   }
 }

@@ -2,17 +2,25 @@ import { totalmem } from 'node:os'
 import { SizedCache } from '../bounded.ts'
 import { NodeMemory } from '../budgets/node-memory.ts'
 import type { Budget } from '../budgets/table.ts'
-import { cgroupLimitBytes, memoryCgroup, type ReadText, readOrNothing } from './cgroup.ts'
+import type { SocketCharge } from '../ports.ts'
+import { cgroupLimitBytes, cgroupSocketCharge, memoryCgroup, type ReadText, readOrNothing } from './cgroup.ts'
 import { heapLimitBytes } from './heap.ts'
 
 let givenBytes: number | undefined
+const texts = new Map<string, string>()
+
+/** Only the figures of use change. The other files are read once, since each node of a test asks for them. */
+const readCgroupFile: ReadText = (path) => {
+  if (process.platform !== 'linux') return ''
+  if (!texts.has(path) || path.endsWith('/memory.stat')) texts.set(path, readOrNothing(path))
+  return texts.get(path)!
+}
+
+export const socketCharge = (): SocketCharge | undefined => cgroupSocketCharge(readCgroupFile)
 
 /** Returns the memory of this process: the lowest of its cgroups' limits, the machine's memory and the user's choice. */
 export function memoryBytes(chosenBytes: number | null = null): number {
-  givenBytes ??= Math.min(
-    containerBytes(process.platform === 'linux' ? readOrNothing : () => ''),
-    totalmem() || Infinity,
-  )
+  givenBytes ??= Math.min(containerBytes(readCgroupFile), totalmem() || Infinity)
   return Math.min(givenBytes, chosenBytes ?? Infinity)
 }
 

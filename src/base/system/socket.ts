@@ -127,8 +127,19 @@ export class SystemSocket implements Socket {
     this.#writer.end()
   }
 
-  destroy(): void {
+  destroy(how?: 'reset'): void {
+    if (how === 'reset') tryToReset(this.#socket)
     this.#socket.destroy()
+  }
+}
+
+export function tryToReset(socket: net.Socket): void {
+  // libuv refuses the reset of a socket that is shutting down, and Node would then never close it.
+  if (socket.destroyed || socket.writableEnded) return
+  try {
+    socket.resetAndDestroy()
+  } catch {
+    // Not every runtime can reset a connection.
   }
 }
 

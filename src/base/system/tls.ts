@@ -19,7 +19,7 @@ import {
   type TlsServer,
 } from '../network.ts'
 import type { Target } from './names.ts'
-import { addressesOf, KEEP_ALIVE_MS, networkError, SystemSocket } from './socket.ts'
+import { addressesOf, KEEP_ALIVE_MS, networkError, SystemSocket, tryToReset } from './socket.ts'
 import { systemTimers } from './time.ts'
 
 /** The first byte of a TLS record that contains handshake messages. */
@@ -198,6 +198,10 @@ class ServerHandshake {
     raw.resume()
   }
 
+  get hasEnded(): boolean {
+    return this.#secure?.writableEnded ?? false
+  }
+
   /** Closes the connection without reporting a failure. */
   cancel(): void {
     this.#done = undefined
@@ -360,7 +364,8 @@ export class AcceptedTlsSocket implements Socket {
     else this.#secure.end()
   }
 
-  destroy(): void {
+  destroy(how?: 'reset'): void {
+    if (how === 'reset' && !this.#handshake.hasEnded) tryToReset(this.#raw)
     this.#handshake.cancel()
   }
 }

@@ -17,6 +17,7 @@ export class KillableSystem implements System {
   readonly firstCorrelationId: System['firstCorrelationId']
   readonly limits: System['limits']
   readonly timers: Timers
+  readonly socketCharge: System['socketCharge']
   readonly disk: Disk
   readonly network: Network
   readonly openObjectStore: System['openObjectStore']
@@ -29,6 +30,7 @@ export class KillableSystem implements System {
     this.random = system.random
     this.firstCorrelationId = system.firstCorrelationId
     this.limits = system.limits
+    this.socketCharge = system.socketCharge
     this.timers = this.#killableTimers(system.timers)
     this.disk = this.#killableDisk(system.disk)
     this.network = this.#killableNetwork(system.network)
@@ -270,7 +272,7 @@ class KillableSocket implements Socket {
     if (this.#isAlive()) this.#socket.end()
   }
 
-  destroy(): void {
-    this.#socket.destroy()
+  destroy(how?: 'reset'): void {
+    this.#socket.destroy(how)
   }
 }

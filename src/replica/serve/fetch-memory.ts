@@ -1,11 +1,6 @@
 import { RESPONSE_LEVELS } from '../../base/budgets/table.ts'
 
 /**
- * A Fetch response to a consumer may use only this fraction of the free memory, so that slow consumers never exhaust
- * the memory.
- */
-const SHARE_OF_FREE = 1 / 8
-/**
  * Even when memory is short, a consumer's Fetch response may be this large. A lower limit would gain little, since any
  * connection is allowed to buffer this much unsent data (`MAX_BYTES_UNSENT`).
  */
@@ -69,7 +64,7 @@ export class FetchMemory {
     const { free } = this
     const answerBytes = isFollower
       ? Math.max(free, MIN_FOLLOWER_BYTES)
-      : Math.max(free * SHARE_OF_FREE, MIN_CONSUMER_BYTES)
+      : Math.max(free * RESPONSE_LEVELS.oneResponse, MIN_CONSUMER_BYTES)
     return Math.max(0, Math.floor(answerBytes) - heldBytes)
   }
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { cgroupLimitBytes, type ReadText } from '../../../src/base/system/cgroup.ts'
+import { cgroupLimitBytes, cgroupSocketCharge, type ReadText } from '../../../src/base/system/cgroup.ts'
 import { containerBytes } from '../../../src/base/system/memory.ts'
 
 // The files follow the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst, and proc(5).
@@ -66,4 +66,12 @@ t.test('a reservation is no limit, although Node reports it as one', async (t) =
     64,
     "Node's figure counts where no cgroup is found",
   )
+})
+
+t.test('the buffers of sockets are read from the cgroup of v2 that has the limit', async (t) => {
+  const stats = { 'a/memory.stat': 'anon 50\nsock 70\nanon_thp 0\n', 'a/b/memory.stat': 'anon 5\nsock 7\n' }
+  const charge = cgroupSocketCharge(readerOf('0::/a/b\n', v2(), { ...stats, 'a/memory.max': '128\n' }))
+  t.same([charge?.limitBytes, charge?.read()], [128, { socketBytes: 70, processBytes: 50 }])
+  t.equal(cgroupSocketCharge(readerOf('0::/a/b\n', v2(), stats)), undefined)
+  t.equal(cgroupSocketCharge(readerOf('4:memory:/\n', v1(), { 'memory/memory.limit_in_bytes': '128\n' })), undefined)
 })
