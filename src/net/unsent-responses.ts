@@ -100,9 +100,11 @@ export class UnsentResponses {
   }
 
   #evict(stalled: readonly Receiver[]): void {
+    // One stalled response alone is not what has used up the budget.
+    const areSeveral = stalled.filter((client) => this.#held.clients.has(client)).length > 1
     for (const client of stalled) {
       if (!this.#isShort) break
-      const isHolder = this.#held.clients.has(client)
+      const isHolder = areSeveral && this.#held.clients.has(client)
       if (!isHolder && !(this.#unconfirmed.clients.has(client) && this.#socketLevel > RESPONSE_LEVELS.eviction))
         continue
       this.#held.set(client, 0)

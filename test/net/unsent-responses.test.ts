@@ -62,6 +62,12 @@ t.test('one large response alone uses up nothing, but a second one does', async 
     return [...counted, abandoned]
   }
   t.same(await stall(), [2, 2, 0])
+  const reader = { sendProgress: 0, abandon: () => abandoned++ }
+  unsent.hold(reader, 30 * MIB)
+  reader.sendProgress++
+  await time.run(1.5 * STALLED_MS)
+  unsent.hold(reader, 0)
+  t.equal(abandoned, 0, 'nor is its client disconnected beside one that reads')
   t.same(await stall(), [32, 32, 1])
 })
 

@@ -65,6 +65,8 @@ export class Borrowing {
   #ofStored(name: Budget, row: HeapRow, share: number): number {
     const home = this.#home
     const { heapBytes, spareBytes } = this.#split
+    // The shares divide V8's whole heap, so there is nothing to borrow.
+    if (Math.min(heapBytes, heapBesideReplicas(home)) >= home.v8Bytes()) return share
     const inMemory = Math.max(heapBytes, LEAST_HEAP_BYTES + spareBytes / STORED_COST)
     const all = Math.min(inMemory, heapBesideReplicas(home) / STORED_COST)
     const claimed = this.#inProcess(STORED, (other) => (other === name ? 0 : this.#claimOf(other)))

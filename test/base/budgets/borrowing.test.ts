@@ -106,3 +106,10 @@ t.test('budgets that fill one after the other fit into the memory, whichever beg
       t.ok(bytes <= (mib + 2) * MIB, `${nodes} nodes in ${mib} MiB, ${lasting[first]} first: ${bytes / MIB}`)
     }
 })
+
+t.test("where the shares divide V8's whole heap, state from a failover lowers no limit", async (t) => {
+  const { fill, mibOf } = nodeWith(1024)
+  fill('groups', 256 * MIB)
+  fill('transactionalIds', 128 * MIB)
+  t.equal(mibOf('producerIds'), 128)
+})
