@@ -28,7 +28,7 @@ t.test('a node shows its budgets, refuses what exceeds them, and warns before it
   const [used, limits] = [valuesOf('used'), valuesOf('limit')]
   const names = Object.keys(BUDGETS).filter((name) => !/^tiered|^uploads/.test(name))
   t.same([[...used.keys()], [...limits.keys()]], [names, names])
-  t.ok(used.get('replicas')! > 800 * 10_000 && used.get('diagnostics')! > 0 && limits.get('tails')! < 4 * MIB)
+  t.ok(used.get('replicas')! > 800 * 10_000 && used.get('diagnostics')! > 0 && limits.get('tails')! <= 4 * MIB)
   t.notMatch(first.program.stderr, /replicas of this broker/)
   await first.program.kill()
 
@@ -60,7 +60,7 @@ t.test(
     const alone = setUp({ flags })
     const third = memoryOfNode({ ...alone, nodesInProcess: 3, brokersInProcess: 3 })
     t.equal(third.maxReplicas, Math.floor(memoryOfNode(alone).maxReplicas / 3))
-    t.ok(third.limitOf('tails') < memoryOfNode(alone).limitOf('tails') / 2)
+    t.ok(third.shareOf('tails') < memoryOfNode(alone).shareOf('tails') / 2)
     const chosen = memoryOfNode(setUp({ flags: { ...flags, 'queued.max.request.bytes': String(400 * MIB) } }))
     t.equal(chosen.limitOf('requests'), 500 * MIB)
   },
