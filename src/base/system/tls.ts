@@ -183,7 +183,7 @@ class ServerHandshake {
   start(done: (outcome: Handshake, socket?: tls.TLSSocket) => void): void {
     const raw = this.#raw
     this.#done = done
-    raw.once('data', (first) => {
+    raw.once('data', (first: Buffer) => {
       if (isProxyHeader(first)) return this.#fail(PROXY_HEADER_PROBLEM, ALERT.internalError)
       if (first[0] !== HANDSHAKE_RECORD) return this.#fail('the client does not use TLS', ALERT.internalError)
       raw.pause().unshift(first)

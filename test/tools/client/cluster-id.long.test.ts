@@ -33,7 +33,7 @@ t.test('no command reads or changes the cluster to which an advertised address l
     ['groups', 'delete', 'billing'],
     ['dump', '--output', `${t.testdir()}/dump`],
   ])
-    t.match(await run(...words), { code: 1, stderr: error }, words[0])
+    t.match(await run(...words), { code: 1, stderr: error }, words.join(' '))
   t.strictSame(valuesOf(await near.messages('orders')), ['near'])
   const { stdout } = await run('doctor', '--json')
   t.equal(process.exitCode, 2)
