@@ -1,3 +1,4 @@
+import { isProxyHeader, PROXY_HEADER_PROBLEM } from '../../protocol/proxy-header.ts'
 import { hold, release, type SlabPool } from '../base/slabs.ts'
 
 /** Length of the size field in front of every request and response. */
@@ -275,6 +276,7 @@ export class FrameReader {
 function describeSize(size: number, maxBytes: number, key: string | undefined): string {
   const bytes = Buffer.alloc(SIZE_BYTES)
   bytes.writeInt32BE(size)
+  if (isProxyHeader(bytes)) return PROXY_HEADER_PROBLEM
   const limit = `a frame of ${size} bytes; the limit is ${maxBytes}${key === undefined ? '' : ` (${key})`}`
   if (/^(GET|POST|PUT|HEAD|OPTI) ?$/.test(bytes.toString('latin1'))) return `${limit}: this looks like HTTP`
   if (bytes[0] === 0x16 && bytes[1] === 0x03) return `${limit}: this looks like TLS, which this listener does not use`

@@ -1,6 +1,6 @@
 import net from 'node:net'
 import type { Chunk } from '../chunks.ts'
-import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
+import { type HostPort, NetworkError, type Socket, type SocketHandlers, UNKNOWN_HOST } from '../network.ts'
 import { maybePoison } from '../poison.ts'
 import { restOfWrite } from './socket-handle.ts'
 import { SocketWriter } from './socket-writer.ts'
@@ -153,7 +153,7 @@ export const addressesOf = (socket: net.Socket): Pick<Socket, 'remote' | 'local'
  * dual-stack listener reports its IPv4 peers in the mapped form.
  */
 function plainHost(address: string | undefined): string {
-  if (address === undefined) return ''
+  if (address === undefined) return UNKNOWN_HOST
   return address.startsWith('::ffff:') && net.isIPv4(address.slice(7)) ? address.slice(7) : address
 }
 

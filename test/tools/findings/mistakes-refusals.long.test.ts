@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { STANDARD_AUTHORIZER } from '../../api/authorization.ts'
@@ -46,6 +49,20 @@ t.test(
     t.match(finding, { summary: /^A client on \S+ keeps failing .*TLS_HANDSHAKE_FAILED/, advice: /uses TLS/ })
   },
 )
+
+for (const tls of [false, true])
+  for (const [version, header] of ['PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n', '\r\n\r\n\0\r\nQUIT\n \0\0\0'].entries())
+    t.test(`PROXY headers of version ${version + 1} ${tls ? 'with' : 'without'} TLS give one finding`, async (t) => {
+      const { broker } = await start(t, { orders: {} }, { tls })
+      // The broker shares this event loop, so it accepts these health checks only after their reset.
+      const check = `{ const s = net.connect(${broker.port}, '127.0.0.1'); s.write(${JSON.stringify(header)}, () => s.resetAndDestroy()) }`
+      execFileSync(process.execPath, ['-e', check.repeat(5)])
+      const finding = await afterFailures(t, broker, async () => {
+        await once(connect(broker.port, '127.0.0.1').end(header).resume(), 'close')
+        throw new Error('closed')
+      })
+      t.match(finding, { summary: /^A client on 127\.0\.0\.1 /, advice: /^Turn the PROXY protocol off/ })
+    })
 
 t.test('a client that uses TLS at a port without TLS is reported', async (t) => {
   const { broker } = await start(t)
