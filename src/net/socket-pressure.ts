@@ -41,11 +41,11 @@ export class SocketPressure {
     const mostBytes = MAX_CHARGE_PER_BYTE * unconfirmedBytes
     const { limitBytes } = this.#charge
     if (mostBytes < IGNORED_LEVEL * LEAST_PART * limitBytes) return 0
-    const atMs = this.#clock.monotonicMs()
-    if (this.#last === undefined || atMs - this.#last.atMs >= REREAD.afterMs) {
+    if (this.#last === undefined || this.#clock.monotonicMs() - this.#last.atMs >= REREAD.afterMs) {
       const { socketBytes, processBytes } = this.#charge.read()
       const roomBytes = Math.max(PART_OF_FREE * (limitBytes - processBytes), LEAST_PART * limitBytes)
-      this.#last = { atMs, socketBytes, roomBytes }
+      // Taken after the read, or on a starved machine each figure would be outdated at once.
+      this.#last = { atMs: this.#clock.monotonicMs(), socketBytes, roomBytes }
       this.#sentSinceBytes = 0
     }
     const level = Math.min(this.#last.socketBytes + this.#sentSinceBytes, mostBytes) / this.#last.roomBytes

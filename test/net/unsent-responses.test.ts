@@ -129,3 +129,12 @@ t.test('a Fetch response may lie in its socket until the next request, or the cl
   await s.settle()
   t.equal(s.server.unsent.countedHeldBytes, 0)
 })
+
+t.test('a figure that takes long to read is not read again for each question', async (t) => {
+  let reads = 0
+  const clock = { monotonicMs: () => 1000 * reads, wallMs: () => 0 }
+  const socketCharge = () => ({ limitBytes: 128 * MIB, read: () => ({ socketBytes: 0, processBytes: reads++ }) })
+  const unsent = new UnsentResponses({ timers: new ManualTime(), clock, socketCharge }, () => 8 * MIB)
+  unsent.awaitConfirmation({ sendProgress: 0, abandon() {} }, MIB)
+  t.same([unsent.countedHeldBytes, unsent.countedUnsentBytes, reads], [0, 0, 1])
+})

@@ -98,9 +98,9 @@ export class NodeMemory {
     const nowMs = this.#clock?.monotonicMs() ?? 0
     const intervalMs = this.#split.growth < 1 ? RECOUNT_MS.usual : RECOUNT_MS.ample
     if (this.#counted !== undefined && nowMs - this.#countedMs < intervalMs) return this.#counted
-    this.#countedMs = nowMs
     this.#counted = new Borrowing(home, this.#split, (name) => this.useOf(name))
     this.#noteLasting(this.#counted.heldBy(LASTING))
+    this.#countedMs = this.#clock?.monotonicMs() ?? 0
     return this.#counted
   }
 

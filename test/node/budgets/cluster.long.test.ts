@@ -44,7 +44,7 @@ t.test(
           .filter(({ kind, nodeId }) => kind === 'memory-budget' && nodeId === 1)
           .sort((one, other) => one.summary.localeCompare(other.summary)),
         [
-          { clientId: 'bench', summary: /groups of broker 1 use 7\d%/, evidence: [/"job-\*"/] },
+          { clientId: 'bench', summary: /groups of broker 1 use 7\d%/, evidence: [/"job-\*"/, /Client/, /refused/] },
           { clientId: 'bench', summary: /producer ids/, topic: 'jobs', severity: 'error' },
           { clientId: 'bench', summary: /transactional ids/ },
         ],
