@@ -21,7 +21,8 @@ export class Application {
   #keys = 0
   #ends = []
 
-  constructor(cluster) {
+  constructor(cluster, size) {
+    this.size = size
     this.cluster = cluster
   }
 

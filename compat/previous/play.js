@@ -9,7 +9,7 @@ const END_MS = 10_000
 export async function play(drawn, binary) {
   const { work, event } = drawn
   const cluster = new Cluster(binary, drawn)
-  const app = new Application(cluster)
+  const app = new Application(cluster, drawn.memory.size)
   const cpuSeconds = {}
 
   async function phase(name, task) {

@@ -27,7 +27,7 @@ const schemaOf = (subject, half) => ({
 export const WORK = {
   'many producers': {
     topics: { orders: 250 },
-    half: (app) => inLanes(24, 8, () => app.write('orders', 1000, 20, { 'linger.ms': 100 })),
+    half: (app) => inLanes(24 * app.size, 8, () => app.write('orders', 1000, 20, { 'linger.ms': 100 })),
   },
 
   'many groups': {
@@ -36,10 +36,11 @@ export const WORK = {
       await app.write('orders', 1000, 100)
       const topics = [{ topic: 'orders', partitions: range(100).map((partition) => ({ partition, offset: '0' })) }]
       const commit = await app.committer()
-      await inLanes(GROUPS_A_HALF, 10, (index) => commit(`service-${half * GROUPS_A_HALF + index}`, topics))
+      await inLanes(GROUPS_A_HALF * app.size, 10, (index) => commit(`service-${half}-${index}`, topics))
     },
     // Without its commits, a group would begin at the end.
-    end: (app) => Promise.all([0, 2 * GROUPS_A_HALF - 1].map((index) => app.read('orders', `service-${index}`))),
+    end: (app) =>
+      Promise.all(['0-0', `1-${GROUPS_A_HALF * app.size - 1}`].map((name) => app.read('orders', `service-${name}`))),
   },
 
   'many partitions': {
@@ -55,8 +56,8 @@ export const WORK = {
 
   'a backlog': {
     topics: { clicks: 200 },
-    // Each layout stores 300 MB.
-    half: (app) => app.write('clicks', 15_000 / app.cluster.brokers, 10_000),
+    // Each layout stores up to 300 MB.
+    half: (app) => app.write('clicks', (15_000 * app.size) / app.cluster.brokers, 10_000),
   },
 
   'a slow reader': {
