@@ -58,6 +58,8 @@ const OF_README: readonly Headline[] = [
   ['A Java producer writes to one broker', 'Java producer, defaults', 'MB/s'],
   ['A small write beside a backfill on [slow disks](docs/disks.md)', BESIDE_BACKFILL, 'p50 ms'],
   ['The same, its slowest percent', BESIDE_BACKFILL, 'p99 ms'],
+  ['The backfill itself', BESIDE_BACKFILL, 'MB/s of the backfill'],
+  ['Latency on three nodes, with `linger.ms=0`', '3 nodes, 1,000 records a second, linger.ms=0', 'p99 ms'],
   ['Single replicated writes beside 3,000 quiet partitions', '3 nodes, 3,000 quiet partitions: writes', 'writes/s'],
   ['A Java consumer reads old records', 'Java consumer, old records', 'MB/s'],
 ]
