@@ -62,6 +62,21 @@ const STATES = {
     first.start().catch(() => {})
     await logs(first, 'still waiting to catch up')
   },
+  /** The other voter refuses connections, so broker 1 opens its port for checks. */
+  async 'starting-as-voter'({ nodes, first, toController }) {
+    // Without a quorum, a broker has only the producer ids that it has fetched before.
+    for (const address of nodes.bootstrap.slice(1)) {
+      const broker = await Connection.open(address)
+      const ask = () => broker.call(API_KEY.INIT_PRODUCER_ID, 0, { transactionalId: null, transactionTimeoutMs: 0 })
+      await eventually('a producer id', async () => (await ask()).errorCode === 0)
+      broker.close()
+    }
+    await first.stop()
+    toController.close()
+    first.start().catch(() => {})
+    const check = await eventually('the port is open', () => Connection.open(nodes.bootstrap[0]), WITHIN_MS)
+    check.close()
+  },
   /** Without a controller, the hand-over takes its full 30 s. */
   async stopping({ first, toController }) {
     toController.cut(isOfFirst)
@@ -73,7 +88,8 @@ const STATES = {
 /** Clients and brokers have separate listeners. Nodes reach the controller and broker 1 through links. */
 async function startCluster(state) {
   const [toController, toFirst] = await Promise.all([new Link().open(), new Link().open()])
-  const innerPort = await freePortRow(3)
+  const innerPort = await freePortRow(4)
+  const ownVoter = state === 'starting-as-voter' && `127.0.0.1:${innerPort + 3}`
   toFirst.target = innerPort
   let id = 0
   const configOf = (listeners) => {
@@ -86,12 +102,13 @@ async function startCluster(state) {
     return {
       ...own,
       'advertised.listeners': `${listeners},INNER://${toFirst.address}`,
+      ...(ownVoter && { 'process.roles': 'broker,controller', listeners: `${own.listeners},CONTROLLER://${ownVoter}` }),
       // It must go on sending heartbeats, as a voter whose syncs hang does.
       ...(state === 'demoted' && { 'controller.quorum.fetch.timeout.ms': '600000' }),
     }
   }
   const config = {
-    'controller.quorum.voters': `4@${toController.address}`,
+    'controller.quorum.voters': `${ownVoter ? `1@${ownVoter},` : ''}4@${toController.address}`,
     'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INNER:PLAINTEXT,CONTROLLER:PLAINTEXT',
     'inter.broker.listener.name': 'INNER',
     'group.initial.rebalance.delay.ms': '0',
