@@ -22,15 +22,16 @@ export function kindOf(frame: Buffer): Kind {
  * Removes the abandoned requests from `frames`. Writes with acks=0 stay, and so do requests of other APIs before them,
  * which may create their topic.
  *
- * @param keepsOthers keeps the later requests of other APIs too
+ * @param keeps the kinds that stay too
  * @returns whether a write stays
  */
-export function dropAbandoned(frames: FrameReader, keepsOthers: boolean): boolean {
+export function dropAbandoned(frames: FrameReader, keeps: { others: boolean; awaitedWrites: boolean }): boolean {
   const whole = takeAll(frames)
   const kinds = whole.map(kindOf)
-  const lastWrite = kinds.lastIndexOf('write without acks')
+  const stays = (kind: Kind) => kind !== 'awaited write' || keeps.awaitedWrites
+  const lastWrite = kinds.findLastIndex((kind) => kind !== 'other' && stays(kind))
   for (const [index, frame] of whole.entries()) {
-    if (kinds[index] !== 'awaited write' && (keepsOthers || index <= lastWrite)) {
+    if (stays(kinds[index]!) && (keeps.others || index <= lastWrite)) {
       const size = Buffer.allocUnsafe(SIZE_BYTES)
       size.writeInt32BE(frame.length)
       frames.push(Buffer.concat([size, frame]))

@@ -217,18 +217,19 @@ export class Admission {
     return this.#next !== undefined || this.#frames.bufferedBytes > 0
   }
 
-  /** The client has closed its socket. Drops what it has given up, and returns whether a write with acks=0 is left. */
-  dropAbandoned(): boolean {
+  /** The client has closed its socket. Drops what it has given up, and returns whether a write is left. */
+  dropAbandoned(keepsWrites: boolean): boolean {
     const [next, budget] = [this.#next, this.#budget]
     const kind = next && kindOf(next.frame)
-    if (kind === 'awaited write') this.#next = this.#turn = undefined
+    const dropsNext = kind === 'awaited write' && !keepsWrites
+    if (dropsNext) this.#next = this.#turn = undefined
     this.#budget = undefined
-    const hasWrite = dropAbandoned(this.#frames, this.awaitsTurn)
+    const hasWrite = dropAbandoned(this.#frames, { others: this.awaitsTurn, awaitedWrites: keepsWrites })
     budget?.forget(this.#connection)
     // Wakes the connections that wait for what this one had reserved.
     budget?.release(0)
-    if (kind === 'awaited write') next!.release()
-    return hasWrite || kind === 'write without acks'
+    if (dropsNext) next!.release()
+    return hasWrite || (this.#next !== undefined && kind !== 'other')
   }
 
   /** The client has closed its socket, so its request skips the queue of clients if that is allowed. */

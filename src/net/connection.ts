@@ -92,6 +92,8 @@ export class Connection implements ClientConnection {
   #pausedSinceMs: number | undefined
   #hasRequest = false
   #lingersForWrites = false
+  /** When the bytes last moved before the latest write started. */
+  #producedMs = Number.NEGATIVE_INFINITY
   #endTimer: Timer | undefined
 
   constructor(options: ConnectionOptions) {
@@ -331,6 +333,7 @@ export class Connection implements ClientConnection {
     request.isReusable = this.#options.reusesRequestBuffer(apiKey)
     this.clientId = clientId
     this.#hasRequest = true
+    if (apiKey === API_KEY.PRODUCE) this.#producedMs = this.lastActiveMs
     const isFetch = apiKey === API_KEY.FETCH || apiKey === API_KEY.SHARE_FETCH
     this.#bytesBeforeFetch = isFetch ? this.#outbox.addedBytes : undefined
     this.#options.unsent.awaitConfirmation(this, 0)
@@ -413,7 +416,9 @@ export class Connection implements ClientConnection {
   }
 
   #maybeLinger(): void {
-    this.#lingersForWrites = this.#admission.dropAbandoned()
+    // A producer whose writes are still starting has not timed out. It has only left without its responses.
+    const isUnderWay = this.#options.clock.monotonicMs() - this.#producedMs < LONG_PAUSE_MS
+    this.#lingersForWrites = this.#admission.dropAbandoned(isUnderWay)
     if (this.#hasBacklog) {
       this.#state = 'lingering'
       this.#admission.hurry()

@@ -4,6 +4,7 @@ import { encodeRequest } from '../../protocol/frame.ts'
 import type { Reply } from '../../src/base/request.ts'
 import { SHARED_MS } from '../../src/base/scheduling/turn-times.ts'
 import { kindOf } from '../../src/net/abandoned.ts'
+import { MAX_REQUESTS_IN_FLIGHT } from '../../src/net/admission.ts'
 import { memoryServer, replyTo, smallRequest } from './harness.ts'
 
 const BLOCKER = 100
@@ -111,6 +112,22 @@ for (const [wait, { sizes }] of Object.entries(WAITS))
       t.same(await startedAfter(wait, mixed, true), { started: [2, 4], isOpen: false })
     }
   })
+
+t.test('a burst of writes runs whole if its client leaves at once, and not if it has waited in vain', async (t) => {
+  for (const waitMs of [0, 2000]) {
+    const { connect, held, time, settle } = await memoryServer()
+    const client = await connect()
+    client.send(...Array.from({ length: 200 }, (_, id) => write(id, 1)))
+    await time.run(waitMs)
+    client.socket.end()
+    await settle()
+    for (const { answer } of held) {
+      answer()
+      await settle()
+    }
+    t.equal(held.length, waitMs === 0 ? 200 : MAX_REQUESTS_IN_FLIGHT)
+  }
+})
 
 t.test('the close of a guest is seen behind many large writes', async (t) => {
   const writes = [1, 2, 3, 4, 5].map((id) => write(id, 1, LARGE))
