@@ -11,7 +11,7 @@ import type { QuorumPeers } from '../quorum/ports.ts'
 export interface NodeQuorumPeers extends QuorumPeers {
   /** Returns the error message of each address whose latest request has failed. */
   failures(): string[]
-  /** Returns the number of nodes whose latest request has failed, and not by silence: nothing runs at their address. */
+  /** Returns the number of nodes whose latest request has found nothing at their address. */
   absentCount(): number
 }
 
@@ -32,14 +32,16 @@ export function quorumPeers(connector: NodeConnector, nodeId: number, traffic?: 
     },
     failures: () => [...failures.values()].map(({ error }) => error.message),
     absentCount: () =>
-      new Set([...failures.values()].flatMap(({ id, error }) => (id >= 0 && !isTimeout(error) ? id : []))).size,
+      new Set([...failures.values()].flatMap(({ id, error }) => (id >= 0 && showsAbsence(error) ? id : []))).size,
     close: () => pool.close(),
   }
 }
 
-/** A name server that is silent, as for a container that does not exist yet, leaves a node without an address. */
-const isTimeout = (error: Error): boolean =>
-  error instanceof PeerError && error.code === 'ETIMEDOUT' && !(error.cause instanceof LookupError)
+/** A proxy accepts the connection for an absent node, and closes it. A machine that is off has no route. */
+const ABSENCE_CODES = ['ECONNREFUSED', 'EPROXYREFUSED', 'ECLOSED', 'ECONNRESET', 'EHOSTUNREACH']
+
+const showsAbsence = (error: Error): boolean =>
+  error instanceof PeerError && (ABSENCE_CODES.includes(error.code) || error.cause instanceof LookupError)
 
 /** Tells a silent peer from an unreachable one, whose timeout has the failed connection attempt as its cause. */
 function rethrow(error: unknown): never {
