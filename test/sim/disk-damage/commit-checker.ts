@@ -1,6 +1,7 @@
 import { CLEANED_SUFFIX, partitionDirName } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { isFiller } from '../../../src/log/state/damage/copies.ts'
+import { PROFILE_KEY } from '../../../src/node/config/profiles.ts'
 import type { MetadataQuorum } from '../../../src/quorum/metadata-quorum.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
@@ -76,7 +77,7 @@ export class CommitChecker implements Checker {
   /** In development, a leader gives up damaged records by itself. If they were not committed yet, it commits the filler. */
   #noteFillers(node: SimNode, path: string, bytes: Buffer): void {
     const name = logOfSegment(path.slice(0, -CLEANED_SUFFIX.length))
-    if (name === undefined) return
+    if (name === undefined || node.flags[PROFILE_KEY] !== 'development') return
     const [pending, reference] = [this.#pending.get(node)!, this.logOf(name)]
     for (const { baseOffset, nextOffset } of [...intactBatches(bytes)].filter(isFiller)) {
       if (baseOffset < reference.end) continue

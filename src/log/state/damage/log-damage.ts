@@ -144,7 +144,7 @@ export class LogDamage {
             : from < to
               ? `no valid batch in the bytes ${from} to ${to - 1}`
               : 'a segment is missing or cut short',
-          mayBeCompacted: isUnproven && end <= this.#gaps.doubtedTo,
+          mayBeCompacted: isUnproven && end > this.#gaps.doubtedFrom && end <= this.#gaps.doubtedTo,
           mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#segments.first,
         }
       })

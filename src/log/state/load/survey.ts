@@ -162,11 +162,20 @@ export class Survey {
     if (isMetadataLog) return
     if (lastWriter === 'others' || !isVerified) gaps.doubtedTo = NONE
     else if (isCompactedByOthers) gaps.doubtedTo = compactedTo
-    else if (gaps.predates(compactedTo) || gaps.unnamedSegments.some((one) => this.#isAsWritten(one)))
-      gaps.doubtedTo = NONE
+    else if (gaps.predates(compactedTo)) gaps.doubtedTo = NONE
+    else this.#judgeUnnamedSegments()
     if (gaps.doubtedTo > 0) gaps.noteCompaction(compactedTo)
     // Replicas compact at different times, so a comparison would make each upgraded one copy the log anew.
     if (clean && lastWriter === 'others' && this.listed.length === 0) gaps.trustedTo = compactedTo
+  }
+
+  #judgeUnnamedSegments(): void {
+    const { gaps } = this.parts
+    const first = gaps.unnamedSegments.find((one) => this.#isAsWritten(one))
+    if (first === undefined) return
+    gaps.doubtedTo = NONE
+    // An earlier release rolls without naming its segments. After a clean stop, this is no copy of a running node.
+    if (this.facts.clean && first.baseOffset >= gaps.lastNamedBase) gaps.doubtedFrom = gaps.lastNamedBase
   }
 
   /** Tells a segment that a roll or a compaction has left from one that was cut short, and has kept its indexes. */

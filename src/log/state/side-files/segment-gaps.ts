@@ -17,6 +17,8 @@ export class SegmentGaps {
   trustedTo = 0
   /** The list may lack legal gaps below this offset. Until `endDoubt`, it is saved without its checksum. */
   doubtedTo = 0
+  /** It lacks none that end by this offset. */
+  doubtedFrom = 0
   /** True if the log has been compacted here, which may have left gaps inside its segments. */
   wasCompacted = false
   /** False for the metadata log, which has no legal gaps. */
@@ -59,6 +61,11 @@ export class SegmentGaps {
     return this.#segments.all.filter((one) =>
       one === this.#segments.active ? !named.has(one.baseOffset) : named.get(one.baseOffset) !== one.sizeBytes,
     )
+  }
+
+  /** The base offset of the segment that was active when the file was written. */
+  get lastNamedBase(): number {
+    return [...(this.#named?.keys() ?? [])].at(-1) ?? 0
   }
 
   /** Call it when a segment begins or is replaced. The file exists after the next `save`, even without gaps. */

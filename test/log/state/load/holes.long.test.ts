@@ -318,3 +318,13 @@ t.test('a segment of a compacted log that is lost or cut short is damage beyond 
         t.equal(servedWith(disk, disk.peek(GAP_LIST), { compactedTo: 9, recoveryPoint }), 'damage', `${base} ${bytes}`)
       }
 })
+
+t.test('so is a lost segment that the list names, after an earlier release has added segments', async (t) => {
+  const w = await filled('abxcdxefxg')
+  await compact(w)
+  const list = w.disk.peek(GAP_LIST)
+  for (const key of 'hijklm') w.append(batchOf(300, { key }))
+  await w.log.close()
+  for (const file of w.disk.paths().filter((path) => path.startsWith(name(3, '.')))) w.disk.remove(file)
+  t.equal(servedWith(w.disk, list, { clean: true, compactedTo: 9 }), 'damage')
+})
