@@ -1,6 +1,6 @@
 // Sets up the security that the flags --tls and --sasl ask for. This file is loaded only if one of these flags is
 // given.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { loopbackHost } from '../../base/loopback.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
@@ -99,6 +99,8 @@ function keptCa(dir: string, { flush }: { flush: boolean }): ReturnType<typeof n
       'its ca.pem and ca.key are not those that --tls has made; remove both to get new ones, or name another directory',
     )
   }
+  // Without its certificate, nothing shows that the key is ours.
+  if (kept.key) renameSync(keyPath, `${keyPath}.${Date.now()}.old`)
   const ca = newCa()
   // An empty ca.pem tells the next start that this one has not finished, and that no client has the certificate.
   writeFileSync(certPath, '', { flush })
