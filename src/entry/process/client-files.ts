@@ -99,8 +99,9 @@ function keptCa(dir: string, { flush }: { flush: boolean }): ReturnType<typeof n
       'its ca.pem and ca.key are not those that --tls has made; remove both to get new ones, or name another directory',
     )
   }
-  // Without its certificate, nothing shows that the key is ours.
-  if (kept.key) renameSync(keyPath, `${keyPath}.${Date.now()}.old`)
+  // Without the other file, nothing shows that this one is ours.
+  const single = kept.key ? keyPath : kept.cert && certPath
+  if (single) renameSync(single, `${single}.${Date.now()}.old`)
   const ca = newCa()
   // An empty ca.pem tells the next start that this one has not finished, and that no client has the certificate.
   writeFileSync(certPath, '', { flush })

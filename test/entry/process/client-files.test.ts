@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { withLocalSecurity } from '../../../src/entry/process/client-files.ts'
@@ -29,6 +29,10 @@ for (const [what, files] of Object.entries({
     writeFileSync(join(dir, 'ca.key'), '')
     start(dir)
     t.not(readFileSync(join(dir, 'ca.pem'), 'utf8'), made, 'and if only the key was lost')
+    t.ok(
+      readdirSync(dir).some((name) => readFileSync(join(dir, name), 'utf8') === made),
+      'the other file is kept',
+    )
   })
 
 for (const name of ['ca.pem', 'ca.key'])
