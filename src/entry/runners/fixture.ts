@@ -127,9 +127,9 @@ export class Fixture {
    */
   async enter(): Promise<EndTest> {
     const [begun, wasInTest] = [this.#testsBegun, this.isInTest]
-    if (this.#entered === 0 && !wasInTest) {
+    if (!wasInTest) {
       await this.prepare()
-      this.#session?.noteContents()
+      if (this.#entered === 0) this.#session?.noteContents()
     }
     this.#entered++
     return async (hasFailed, title) => {

@@ -11,6 +11,7 @@ type Body = (context: Context, done?: (error?: unknown) => void) => unknown
 const HOOK = { timeout: HOOK_TIMEOUT_MS }
 /** node:test skips the `after` hooks that follow a failed one, and an open broker would keep the process alive. */
 const LAST_HOOKS_WITHIN_MS = 20_000
+const LOOK_EVERY_MS = 100
 
 /** The limit of `--test-timeout`. Before Node 24 that holds for a whole file. */
 function defaultLimitMs(): number | undefined {
@@ -43,10 +44,16 @@ function endAfter(t: Context, end: EndTest): void {
 function closeLast(fixture: Fixture, after: typeof NodeTest.after): () => void {
   let timer: NodeJS.Timeout | undefined
   let moves = 0
-  after(async () => {
+  after(async (t) => {
     if (moves === 0) return fixture.close()
     await fixture.stopServices()
-    timer = setTimeout(() => fixture.close(), LAST_HOOKS_WITHIN_MS)
+    let leftMs = LAST_HOOKS_WITHIN_MS
+    timer = setInterval(() => {
+      leftMs -= LOOK_EVERY_MS
+      if (leftMs > 0 && !(t as Context).error && !t.signal.aborted) return
+      clearTimeout(timer)
+      void fixture.close()
+    }, LOOK_EVERY_MS)
   }, HOOK)
   // node:test finds the suite of a hook by the asynchronous context.
   return AsyncResource.bind(() => {

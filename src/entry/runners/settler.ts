@@ -25,6 +25,8 @@ export class Settler {
   readonly #limitMs: number
   /** The entries of `groups` whose commits show no end of their work. */
   readonly #endless = new Set<string | RegExp>()
+  /** The entries that were unfinished after a passed test, and have not caught up since. */
+  readonly #late = new Set<string | RegExp>()
   /** The services whose setting was named. */
   readonly #advised = new Set<Service>()
 
@@ -61,11 +63,19 @@ export class Settler {
     return outcome
   }
 
+  #stopAwaiting({ name }: Service, entry: string | RegExp, reason: string): void {
+    this.#endless.add(entry)
+    this.#run.warn(
+      `the fixture no longer waits for service ${name}, whose work may now reach into the next test: ${reason}`,
+    )
+  }
+
   #apply(service: Service, entry: string | RegExp, health: GroupHealth, { title, hasFailed }: EndedTest): void {
     const { warn } = this.#run
     const test = title === undefined ? 'the last test' : `the test "${title}"`
     switch (health.state) {
       case 'finished':
+        this.#late.delete(entry)
         if (health.hasCommitted) this.#endless.delete(entry)
         if (health.advice === undefined || this.#advised.has(service)) break
         this.#advised.add(service)
@@ -74,10 +84,7 @@ export class Settler {
         )
         break
       case 'endless':
-        this.#endless.add(entry)
-        warn(
-          `the fixture no longer waits for service ${service.name}, whose work may now reach into the next test: ${health.reason}`,
-        )
+        this.#stopAwaiting(service, entry, health.reason)
         service.isSpent ||= hasFailed
         break
       case 'behind':
@@ -88,6 +95,10 @@ export class Settler {
           `service ${service.name} has not finished the records of ${test} in time, and is replaced: ${health.cause}`,
         )
         service.isSpent = service.isStuck = true
+        if (hasFailed) break
+        // It may commit too seldom, or one offset too low. A new instance would do the same after each test.
+        if (this.#late.has(entry)) this.#stopAwaiting(service, entry, 'it has been late twice in a row')
+        this.#late.add(entry)
         break
       default:
         service.isSpent = true

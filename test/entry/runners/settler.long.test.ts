@@ -42,6 +42,17 @@ t.test('a service whose handler hangs at its first record is replaced, and a war
   await consumers[0]!.disconnect()
 })
 
+t.test('a service that stays one offset behind is awaited only twice', async (t) => {
+  let offset = 0
+  const commit = () => consumers.at(-1)!.commitOffsets([{ topic: 'orders', partition: 0, offset: `${offset++}` }])
+  const { billing, consumers } = billingWith(undefined, { autoCommit: false })
+  const { run, stderr } = await openFixture(t, { services: { billing }, ...SOON })
+  for (let count = 0; count < 4; count++)
+    t.equal(await run((broker, services) => getsInvoice(broker, services).then(commit)), undefined)
+  t.ok(consumers.length <= 3)
+  t.equal(stderr().match(/no longer waits for service billing/g)?.length, 1)
+})
+
 t.test('a seed is not awaited, outlasts a plain test that only reads, and is removed with one warning', async (t) => {
   const topics = { orders: { seed: ['tea'] }, invoices: 1 }
   const { run, stderr } = await openFixture(t, { topics, services: { billing: billingWith().billing } })

@@ -36,7 +36,7 @@ export async function observationsOf(
   )
   // These explain only why the application has done nothing.
   const obstacles = [
-    ...unreadInput(sources),
+    ...unreadInput(sources, events),
     known.describeMissingTopic(),
     ...events.filter((event) => event.kind === 'began' && event.skipped).map(({ text }) => text),
   ]
@@ -73,9 +73,11 @@ function misdirectedWrites({ coming, listedTopics }: ReportSources, contents: re
   })
 }
 
-function unreadInput({ known }: ReportSources): string[] {
+function unreadInput({ known }: ReportSources, events: readonly SeenEvent[]): string[] {
   const readers = known.readers()
-  const wasRead = (topic: string): boolean => known.all.some(({ inputs }) => inputs.has(topic))
+  const wasRead = (topic: string): boolean =>
+    known.all.some(({ inputs }) => inputs.has(topic)) ||
+    events.some((event) => event.kind === 'began' && event.topic === topic)
   return known.topicsOfTest.flatMap((topic) => {
     if (readers.size === 0 || wasRead(topic)) return []
     const cause = readElsewhere(known, topic) ?? `the groups read only ${listed(readers.keys())}`
