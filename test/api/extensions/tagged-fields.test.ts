@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { RegisterBrokerRecord } from '../../../protocol/metadata/00-register-broker-record.ts'
+import { BrokerRegistrationChangeRecord } from '../../../protocol/metadata/17-broker-registration-change-record.ts'
 import type { NamedField, Type } from '../../../protocol/schema/types.ts'
 import { TransactionLogValue } from '../../../protocol/transaction/transaction-log.ts'
 
@@ -17,6 +18,7 @@ t.test('the page of the protocol extensions has each tagged field that Odradek a
     ...API_TABLE.flatMap(({ request, response }) => [request, response]),
     TransactionLogValue,
     RegisterBrokerRecord,
+    BrokerRegistrationChangeRecord,
   ]
   const own = messages.flatMap(({ name, struct }) =>
     fieldsIn(struct)
