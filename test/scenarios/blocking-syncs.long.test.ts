@@ -146,9 +146,7 @@ t.test('a former leader of the quorum cuts its log while the syncs of partitions
   c.cut(id, BROKERS)
   await c.until(() => c.hasController && c.active.id !== id, 'another controller')
   c.heal()
+  const isCut = () => [...c.node(id).disk.files()].some(([path]) => path.includes('set-aside'))
+  await t.resolves(c.until(isCut, 'the cut of its log'))
   await c.allInSync()
-  t.ok(
-    [...c.node(id).disk.files()].some(([path]) => path.includes('set-aside')),
-    'its log was cut',
-  )
 })

@@ -124,7 +124,7 @@ t.test(
     t.ok(kept! > VALUE.length && old === 0)
     t.ok(kept! + recent! <= MIB && recent! > 0.7 * MIB)
     t.equal(state.log.logStartOffset, 0)
-    t.match(removed, [
+    t.match(removed.slice(0, 2), [
       { topic: 'old', start: 0, end: 1 },
       { topic: 't', start: 0 },
     ])

@@ -29,7 +29,8 @@ for (const [place, end] of Object.entries({ 'on its disk': 6, 'only in the store
       await cluster.allInSync()
       await cluster.stop(2)
       await cluster.until(
-        () => topic.leader === 1 && cluster.replica(1).isLeader && !cluster.replica(1).awaitsStore,
+        () =>
+          cluster.hasController && topic.leader === 1 && cluster.replica(1).isLeader && !cluster.replica(1).awaitsStore,
         'it leads again',
       )
       t.equal(await topic.offset(-2), start)

@@ -269,5 +269,8 @@ t.test('a consumer that still polls, but has stopped writing and committing, has
   await scene.send(['a', 'b'])
   await scene.send(['a'], INVOICES)
   await scene.consumeTo(1)
-  t.match(await scene.recorder.judge(), { provedNothing: true, checks: [{ text: /did not finish 1 further record/ }] })
+  t.match(await scene.recorder.judge(), {
+    provedNothing: true,
+    checks: [{ text: /did not finish 1 further record/ }, { kind: 'group' }, { kind: 'producers' }],
+  })
 })

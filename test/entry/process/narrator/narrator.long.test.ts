@@ -49,7 +49,7 @@ for (const [name, args, sasl] of [
       [
         /^info +topic orders was created with 3 partitions, because kafkajs asked for it/,
         /^info +billing began orders \(3 partitions\) at the end, since it has no commit\. It will not get 3 offsets of orders/,
-        /^warn +\[missed-records\] .* fromBeginning: true .* reset-offsets billing .* -b \S+/,
+        /^warn +\[missed-records\] .* fromBeginning: true\. .* reset-offsets billing .* -b \S+/,
         /^info +topic later was created/,
         /^info +red\\u001b\[31m began later \(3 partitions\) at the start, since it has no commit/,
       ],
