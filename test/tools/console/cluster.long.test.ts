@@ -17,7 +17,10 @@ t.test(
     await cluster.produce('spread', [{ value: 'kept', partition: moving }])
     await post('controls/nodes/1/kill')
     const down = await until<Cluster>('cluster', ({ unhealthy, quorum }) => unhealthy.length > 0 && quorum)
-    t.match(down, { nodes: [{ isLive: false }, { isLive: true }], unhealthy: [{ partition: lost, health: 'offline' }] })
+    t.match(down, {
+      nodes: [{ isLive: false }, { isLive: true }, { isLive: true }],
+      unhealthy: [{ partition: lost, health: 'offline' }],
+    })
     t.match(await post('topics/spread/search'), {
       records: [{ partition: moving }],
       problems: [/LEADER_NOT_AVAILABLE/],

@@ -57,7 +57,9 @@ t.test(
       t.match(await refusal('POST', 'group/offsets', { id: type, offsets: changes }), /^400 .* has members/)
       await heartbeat({ ...member, memberEpoch: -1 })
       await post('group/offsets', { id: type, offsets: changes })
-      t.match(await until<Group>(`group?id=${type}`, ({ lag }) => lag === 2), { partitions: [{ committed: 1 }] })
+      t.match(await until<Group>(`group?id=${type}`, ({ lag }) => lag === 2), {
+        partitions: [{ committed: 1 }, { committed: 0 }],
+      })
       await ok('DELETE', `group?id=${type}`)
     }
     t.strictSame(await get('groups'), { groups: [], problems: [] })

@@ -45,9 +45,10 @@ t.test(
     const routes = routesAt(broker.consoleUrl)
     const asked = () => broker.activity.requests({ clientId: 'odradek-console', api: 'Metadata' }).length
     await routes.get('topics')
+    t.equal(asked(), 2, "one is the check of the connection's cluster id")
     await broker.produce('a', ['x'])
     t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a', records: 1 }])
-    t.equal(asked(), 1)
+    t.equal(asked(), 2)
     await broker.produce('b', ['x'])
     t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a' }, { name: 'b' }])
     await broker.reset()

@@ -66,7 +66,8 @@ t.test('a cluster whose brokers are its controllers', async (t) => {
     await cluster.snapshot()
     await cluster.node(2).start()
     await cluster.restore()
-    for (const groupId of GROUPS) t.match(await cluster.waitForNoLag(groupId, { timeoutMs: 0 }), [{ offset: 1 }])
+    for (const groupId of GROUPS)
+      t.match(await cluster.waitForNoLag(groupId, { timeoutMs: 0 }), [{ offset: 1 }, { offset: 0 }, { offset: 0 }])
   })
 
   await t.test('starts again node by node, and cleared records do not return', async (t) => {

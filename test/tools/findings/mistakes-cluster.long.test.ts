@@ -57,7 +57,7 @@ t.test('the health checks of a three-node cluster', async (t) => {
       ])
       const summary = 'The cluster has no quorum and no active controller: voters 1, 2 are down.'
       t.match(findings[0], { kind: 'no-quorum', severity: 'error', summary })
-      t.match(state, { down: [1, 2], controllerId: null, voters: [1, 2, 3], findings: [{ summary }] })
+      t.match(state, { down: [1, 2], controllerId: null, voters: [1, 2, 3], findings: { 0: { summary } } })
       t.ok(findings.some(({ kind, topic }) => kind === 'partition-offline' && topic === 'orders'))
       t.match(stdout, /^error \[no-quorum\]/)
       t.match(stdout, /Writes with acks=all to topic orders time out in \d partitions?, and may be stored/)

@@ -77,7 +77,7 @@ t.test(
     }
     t.match(await onlyFinding(t, broker), {
       kind: 'group-rebalancing',
-      evidence: [/10 minutes ago: client kafkajs left/],
+      evidence: [/10 minutes ago: client kafkajs left/, /kafkajs left/, /kafkajs left/],
     })
   },
 )
@@ -124,7 +124,10 @@ t.test(
       await broker.clock.advance('1m')
     }
     await consume(t, kafka, 'orders')
-    t.match(await onlyFinding(t, broker), { kind: 'group-rebalancing', evidence: [/in 2\d of the last 30 minutes/] })
+    t.match(await onlyFinding(t, broker), {
+      kind: 'group-rebalancing',
+      evidence: [/in 2\d of the last 30 minutes/, /^The last reason/],
+    })
   },
 )
 

@@ -178,7 +178,7 @@ t.test(
     await send(await producerOf(t, kafka), 'orders', { timestamp: '1750000000' })
     await broker.clock.advance('15m')
     t.same(await broker.messages('orders'), [])
-    const evidence = [/1970-01-21 for Kafka.*In seconds it is 2025-06-15/]
+    const evidence = [/1970-01-21 for Kafka.*In seconds it is 2025-06-15/, /^Retention by time/]
     t.match(await onlyFinding(t, broker), { kind: 'timestamps-in-seconds', topic: 'orders', evidence })
   },
 )

@@ -141,7 +141,7 @@ t.test('a crashing group is told apart from a healthy one with the same client i
   const { broker, kafka } = await start(t, { orders: { seed: ['1', 'oops', '3'] } })
   await consume(t, kafka, 'orders', { groupId: 'audit' })
   for (const _ of [1, 2, 3]) await crash(t, kafka)
-  t.match(await onlyFinding(t, broker), { groupId: 'billing', evidence: [/3 times/] })
+  t.match(await onlyFinding(t, broker), { groupId: 'billing', evidence: [/3 times/, /oops/] })
 })
 
 t.test('a consumer that has ended at a record is undecided as soon as its lag grows', async (t) => {
