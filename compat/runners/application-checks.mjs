@@ -94,6 +94,19 @@ export const body = note('t')`,
   assert.equal(readFileSync(join(cwd, 'log'), 'utf8'), '(tt)(tt)(tt)')
 }
 
+function checkOverride(cwd) {
+  writeFileSync(
+    join(cwd, 'override.test.mjs'),
+    `import { withBroker } from 'odradek/vitest'
+import { expect } from 'vitest'
+const base = withBroker({ topics: ['orders'] }).extend({ order: 'tea' })
+base.beforeAll(({ broker }) => void expect(broker).toHaveProperty('produce'))
+const test = base.extend({ broker: ({ broker, order }, use) => broker.produce('orders', [order]).then(() => use(broker)) })
+for (const title of ['one', 'two']) test(title, async ({ broker }) => expect(await broker.messages('orders')).toHaveLength(1))`,
+  )
+  run([...VITEST, 'override'], cwd, 0)
+}
+
 /** Each check gets a new copy of `applications`, and throws if it fails. */
 export const APPLICATION_CHECKS = [
   ...Object.entries(RUNNERS).map(([name, runner]) => [
@@ -102,6 +115,7 @@ export const APPLICATION_CHECKS = [
   ]),
   ['Vitest: NestJS with request and reply, in the test and as processes', (cwd) => run([...VITEST, 'nest'], cwd, 0)],
   ['Vitest: without isolation, each file that shares a test gets one broker', checkSharedTest],
+  ['Vitest: test.beforeAll gets the broker, and an override of it runs for each test', checkOverride],
 ].map(([name, check], index) => [
   `applications, ${name}`,
   () => {

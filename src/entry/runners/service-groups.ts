@@ -38,7 +38,7 @@ export class ServiceGroups {
 
   /**
    * Removes the members of the last instance, for whose sessions a new one would wait.
-   * @param mayBeConnected whether that instance has failed to stop
+   * @param mayBeConnected whether those that look connected go too
    */
   async beforeStart(mayBeConnected: boolean): Promise<void> {
     const { view, known } = this.#sources

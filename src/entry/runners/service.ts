@@ -7,8 +7,11 @@ import { type Instance, startInstance, whyNotReady } from './instance.ts'
 import { ServiceGroups } from './service-groups.ts'
 
 const START_WITHIN_MS = 60_000
-/** kafkajs stops only after the backoff of its retry, and not at all while a handler hangs. */
-const STOP_WITHIN_MS = { usual: 20_000, stuck: 3000, dead: 1000 }
+/**
+ * kafkajs stops only after the backoff of its retry, and not at all while a handler hangs. A stuck service may also be
+ * healthy, and drain for as long as `docker stop` allows.
+ */
+const STOP_WITHIN_MS = { usual: 20_000, stuck: 10_000, dead: 1000 }
 /** The time in which the broker notices that a client has died. */
 const NOTICED_WITHIN_MS = 1000
 const ASK_AGAIN_MS = 50
@@ -31,6 +34,8 @@ export class Service {
   isSpent = false
   /** Whether it has not finished its records in time. */
   isStuck = false
+  /** Whether its members may outlast its stop, and still look connected. */
+  mayLeaveMembers = false
   readonly #option: ServiceOption<Running>
   readonly #host: ServiceHost
   #instance: Instance | undefined
@@ -38,7 +43,6 @@ export class Service {
   /** An instance that had crashed when the test stopped or replaced it. */
   #crashed: Instance | undefined
   #stopping: Promise<unknown> | undefined
-  #hasFailedToStop = false
 
   constructor(name: string, option: ServiceOption<Running>, host: ServiceHost) {
     this.name = name
@@ -101,7 +105,7 @@ export class Service {
     await this.#stopping
     if (this.isRunning) return
     const { running, run, variables } = this.#host
-    await this.groups.beforeStart(this.#hasFailedToStop)
+    await this.groups.beforeStart(this.mayLeaveMembers)
     run.sources.known.endExcuse(this.name)
     const starting = startInstance(this.name, this.#option, running, variables, () => this.#onExit())
     const instance = await run
@@ -112,7 +116,7 @@ export class Service {
       })
     this.#instance = this.#latest = instance
     this.isSpent = true
-    this.isStuck = this.#hasFailedToStop = false
+    this.isStuck = this.mayLeaveMembers = false
     await this.#awaitReady(instance)
   }
 
@@ -146,7 +150,7 @@ export class Service {
     this.#instance = undefined
     const ending = this.#host.run.within(limitMs, (async () => how())(), () => `service ${this.name} has not stopped`)
     this.#stopping = ending.catch(() => {
-      this.#hasFailedToStop = true
+      this.mayLeaveMembers = true
     })
     await ending
   }

@@ -36,6 +36,8 @@ export class Session {
   #contents = ''
   #coordinators: unknown[] = []
   #isUsed = false
+  /** Whether the last test was a plain one that has left a trace. */
+  #followsPlainTest = false
   /** Whether the exit of a command fails the waits. Those with which the fixture cleans up must go on. */
   #failsWaits = true
   #preparing: Promise<void> | undefined
@@ -108,7 +110,13 @@ export class Session {
       this.running.faults.list().length > 0 ||
       this.#hasLostNode ||
       this.#services.some((one) => !one.isRunning || one.hasExited || one.isExcused || one.groups.isDisconnected)
-    return hasLeftTrace ? this.endTest(hasFailed, title) : undefined
+    if (hasFailed && !hasLeftTrace && this.#followsPlainTest)
+      this.run.warn(
+        `the fixture has emptied the topics before the test "${title}", also of what a hook for all tests had written: with between: 'nothing', tests share their records`,
+      )
+    const verdict = hasLeftTrace ? await this.endTest(hasFailed, title) : undefined
+    this.#followsPlainTest = hasLeftTrace
+    return verdict
   }
 
   async endTest(
@@ -119,7 +127,7 @@ export class Session {
     const { run } = this
     const { between } = this.#options
     const services = this.#services
-    this.#failsWaits = false
+    this.#failsWaits = this.#followsPlainTest = false
     try {
       // The report of a failure shows the moment of the failure.
       const report = hasFailed ? await run.report() : undefined
@@ -128,8 +136,9 @@ export class Session {
       if (services.length > 0 && between !== 'nothing') await run.mend()
       const awaitsCommits = between === 'clear' && !hasLostNode
       const { crashed, causes } = await this.#settler.settle(services, { title, hasFailed, awaitsCommits })
-      // A consumer may notice only during the next test that its coordinator has changed.
-      if (hasLostNode) for (const service of services) service.isSpent ||= service.groups.entries.length > 0
+      // A consumer may notice only during the next test that its coordinator has changed, and its LeaveGroup may get lost.
+      for (const service of services)
+        if (hasLostNode && service.groups.entries.length > 0) service.isSpent = service.mayLeaveMembers = true
       if (report === undefined && crashed.size === 0) return undefined
       const crash = report ? undefined : Array.from(crashed, crashText).join('\n')
       return { crash, report: this.#complete(report ?? (await run.report()), causes) }

@@ -12,9 +12,13 @@ interface Task {
   readonly result?: { readonly hooks?: Readonly<Record<string, string>>; readonly errors?: readonly unknown[] }
 }
 
+interface Extendable {
+  extend(...args: unknown[]): Extendable
+}
+
 /** The part of the module `vitest` that is used. */
 export interface Vitest {
-  readonly test: { extend(fixtures: object): unknown }
+  readonly test: Extendable
   readonly beforeAll: Hook
   readonly beforeEach: Hook
   readonly afterAll: Hook
@@ -52,6 +56,17 @@ function onRead(context: object, name: string, listener: () => void): void {
       value = next
     },
   })
+}
+
+/** A user's fixture with one of these names would inherit their file scope. So it extends `ofTestScope()` instead. */
+function withOverrides(test: Extendable, names: readonly string[], ofTestScope: () => Extendable): Extendable {
+  const extend = test.extend.bind(test)
+  test.extend = (...args) => {
+    const other = (): Extendable => ofTestScope().extend(...args)
+    const overrides = names.some((name) => args[0] === name || name in Object(args[0]))
+    return overrides ? other() : withOverrides(extend(...args), names, other)
+  }
+  return test
 }
 
 // Vitest reads from the source of hooks and fixtures which fixtures they need.
@@ -95,11 +110,14 @@ export function vitestTest(fixture: Fixture, { test, beforeAll, beforeEach, afte
     const members = names.map((name) => [name, [({}, use: Use) => use(fixture.context[name]), { scope, auto: false }]])
     return { odradek: [ofTest, { auto: true }], ...Object.fromEntries(members) }
   }
-  try {
-    // Since Vitest 4.1, which has `aroundAll`, `test.beforeAll` gets the fixtures of file scope.
-    return test.extend({ ...file, ...withScope('aroundAll' in test ? 'file' : 'test') })
-  } catch {
-    // Those versions refuse that scope in a `describe`.
-    return test.extend(withScope('test'))
+  const extended = (scope: 'test' | 'file'): Extendable => {
+    try {
+      return test.extend({ ...file, ...withScope(scope) })
+    } catch {
+      // Since 4.1, Vitest refuses file scope in a `describe`.
+      return test.extend(withScope('test'))
+    }
   }
+  // Since Vitest 4.1, which has `aroundAll`, `test.beforeAll` gets the fixtures of file scope.
+  return 'aroundAll' in test ? withOverrides(extended('file'), names, () => extended('test')) : extended('test')
 }

@@ -87,6 +87,25 @@ t.test('the test after the loss of a node gets a new consumer, also if the node 
   }
 })
 
+t.test('after the loss of a node, a new instance does not wait for a member that has failed to leave', async (t) => {
+  const { billing, consumers } = billingWith()
+  const sizes: number[] = []
+  const start = async (cluster: RunningCluster) => {
+    const admin = clientOf(cluster).admin()
+    sizes.push((await admin.describeGroups(['billing']).finally(admin.disconnect)).groups[0]!.members.length)
+    const stop = await billing(cluster)
+    t.teardown(stop)
+    return async () => {
+      cluster.faults.error('LeaveGroup', 'NOT_COORDINATOR', { times: 1 })
+      await consumers.at(-1)!.stop()
+    }
+  }
+  const options = { services: { billing: start as never }, waitTimeoutMs: 60_000 }
+  const { run, fixture } = await openFixture(t, options, { name: 'cluster', start: startCluster })
+  await run(() => (fixture.running as RunningCluster).node(3).kill())
+  t.same([await run(getsInvoice), sizes], [undefined, [0, 0]])
+})
+
 t.test('40 tests that only expect a wrong value get no cause, beside a group without topics', async (t) => {
   const emitter = async (broker: { bootstrapServers: string }) => {
     const consumer = clientOf(broker).consumer({ groupId: 'emitter', ...QUICK })
@@ -102,4 +121,26 @@ t.test('40 tests that only expect a wrong value get no cause, beside a group wit
     })
     t.match(failure?.report, /^What the broker saw .*\nTopics:/)
   }
+})
+
+t.test('a plain test that misses the records of the plain test before it is told why', async (t) => {
+  const { run, stderr } = await openFixture(t, {})
+  const fail = () => Promise.reject(new Error('no records'))
+  await run(fail, { isPlain: true })
+  t.notMatch(stderr(), /has emptied/)
+  await run((broker) => broker.produce('orders', ['tea']), { isPlain: true })
+  await run(fail, { isPlain: true })
+  t.match(stderr(), /has emptied the topics before the test "a title".*between: 'nothing'/)
+})
+
+t.test('inside a plain test, each test gets what its own hook has written', async (t) => {
+  const { fixture, run } = await openFixture(t, {})
+  const endParent = await fixture.enter()
+  for (const value of ['tea', 'milk']) {
+    const end = await fixture.enter()
+    await fixture.running.produce('orders', [value])
+    await run(async (broker) => t.match(await broker.messages('orders'), [{ value }]))
+    await end(false)
+  }
+  await endParent(false)
 })
