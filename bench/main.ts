@@ -7,6 +7,7 @@ import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
 import { disks } from './disks/disks.ts'
 import { dump } from './dump.ts'
+import { figures } from './figures/figures.ts'
 import { fixture } from './fixture.ts'
 import { garbage } from './garbage/garbage.ts'
 import { growth } from './growth/growth.ts'
@@ -25,6 +26,8 @@ import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|registry|transactions|tls-crowd|console|trace|chaos|all [options]
+       npm run bench -- figures [--resume]
+                    measures the figures of docs/performance.md and README.md, and writes both; bench/README.md says what it needs
        npm run bench -- start --against COMMIT [options]
                     compares the start, the idle memory, startCluster and a small test, also under Jest, with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -48,10 +51,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- waits [PART OF A NAME ...]
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
-                    compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
-                    without names, writes all rows to bench/results.md, one by one
+                    compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older
        npm run bench -- compare PART OF A NAME ... --against COMMIT [options]
-                    puts another commit in Apache Kafka's place, and writes no table
+                    puts another commit in Apache Kafka's place
        npm run bench -- compare apart [PART OF A NAME ...] [options]
                     compares with Apache Kafka on three brokers that are 20 ms apart (default: 3 rounds of 3 seconds);
                     exits with 1 if a row is below 0.9 of Apache Kafka's, or a request fails
@@ -66,9 +68,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --per-second N       latency, background: requests per second (default: 1000)
   --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 60)
   --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
-  --merge              compare, waits, disks backfill: write the rows to bench/results.md, README.md and docs/performance.md;
-                       compare without names: measure only the rows that are from another build
-  --trial              compare: skip the warm-up and write no table, to try the rows
+  --resume             figures: keep what the last run has measured on this build
+  --trial              compare: skip the warm-up, to try the rows
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
@@ -93,8 +94,8 @@ export interface Settings {
    */
   workloads: readonly string[]
   profile: string | null
-  /** These two fields say whether `--merge` and `--trial` were given. */
-  merges: boolean
+  /** These two fields say whether `--resume` and `--trial` were given. */
+  resumes: boolean
   isTrial: boolean
 }
 
@@ -102,6 +103,7 @@ export interface Settings {
 const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
 const VERBS = {
   ...OWN,
+  figures,
   fixture,
   garbage,
   scrub,
@@ -137,7 +139,7 @@ const { values, positionals } = parseArgs({
     pid: { type: 'string' },
     against: { type: 'string' },
     profile: { type: 'string' },
-    merge: { type: 'boolean', default: false },
+    resume: { type: 'boolean', default: false },
     trial: { type: 'boolean', default: false },
   },
 })
@@ -148,7 +150,7 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
-if (first === 'compare' || first === 'garbage' || values.merge) moveToNewerNode()
+if (first === 'compare' || first === 'garbage' || first === 'figures') moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({
@@ -164,7 +166,7 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     commit: verb === 'guard' ? (words[0] ?? null) : (values.against ?? null),
     workloads: verb === 'guard' ? words.slice(1) : words,
     profile: values.profile ?? null,
-    merges: values.merge,
+    resumes: values.resume,
     isTrial: values.trial,
   })
   const report = { bench: verb, node: process.version, ...result }

@@ -1,4 +1,4 @@
-// Lists the measurements that compare Odradek with other brokers. Each is one row of the table in bench/results.md.
+// Lists the measurements that compare Odradek with other brokers.
 
 import { Connection } from '../connection.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'

@@ -6,10 +6,8 @@ import { promisify } from 'node:util'
 import { PROFILE_KEY } from '../../src/node/config/profiles.ts'
 import { ROOT } from '../../test/node/broker-process.ts'
 import { withBoth } from '../both-brokers.ts'
+import { type OnRow, summarize } from '../compare/summary.ts'
 import type { Settings } from '../main.ts'
-import { WAITS } from '../results/headlines.ts'
-import { ResultTable } from '../results/result-table.ts'
-import { summarize } from '../results/summary.ts'
 import { installNest, secondsAfterSave } from './nest.ts'
 import type { Client } from './readers.ts'
 import { type Stage, withStage } from './stage.ts'
@@ -89,9 +87,13 @@ const ROWS: readonly [name: string, measure: Measure, partitions?: number][] = [
 const shown = (seconds: number): string =>
   (seconds === Infinity ? `over ${ADDED_PARTITION_LIMIT_MS / 1000}` : seconds.toFixed(2)).padStart(12)
 
-export async function waits({ workloads, merges }: Settings): Promise<object> {
-  const table = merges ? new ResultTable('waits') : undefined
-  const rows = ROWS.filter(([name]) => workloads.length === 0 || workloads.some((part) => name.includes(part)))
+export function waits({ workloads }: Settings): Promise<object> {
+  const names = ROWS.map(([name]) => name)
+  return measureWaits(names.filter((name) => workloads.length === 0 || workloads.some((part) => name.includes(part))))
+}
+
+export async function measureWaits(names: readonly string[], onRow?: OnRow): Promise<object> {
+  const rows = ROWS.filter(([name]) => names.includes(name))
   execFileSync(join(ROOT, 'compat/waits/install.sh'), { stdio: ['ignore', 2, 2] })
   if (rows.some(([, measure]) => measure === secondsAfterSave)) installNest()
   const result: Record<string, string[]> = { seconds: ['     Odradek', 'Apache Kafka'] }
@@ -102,7 +104,7 @@ export async function waits({ workloads, merges }: Settings): Promise<object> {
     for (const [name, measure, partitions = 1] of rows) {
       const figures: { s: number }[] = []
       for (const address of addresses) figures.push({ s: await withStage(address, partitions, measure) })
-      table?.write(`${WAITS}: ${name}`, summarize([figures]))
+      onRow?.(name, summarize([figures]))
       const seconds = figures.map(({ s }) => shown(s))
       process.stderr.write(`${name}: ${seconds.join('')}\n`)
       result[name] = seconds

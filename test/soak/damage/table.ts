@@ -32,6 +32,22 @@ export async function tableRow(name: string, cluster: DamagedCluster): Promise<s
   return `| ${[name, all, lost, unread, seconds, [...remarks, ...ended].join('; ')].join(' | ')} |`
 }
 
+export interface Cost {
+  readonly acknowledged: number
+  readonly lost: number
+  readonly unread: number
+  readonly seconds: string
+  readonly remarks: readonly string[]
+}
+
+/** Reads a case's row back, if this line of the soak's output has it. */
+export function costIn(line: string, name: string): Cost | undefined {
+  const [, first, all, lost, unread, seconds, remarks] = line.split('|').map((cell) => cell.trim())
+  if (first !== name) return undefined
+  const counts = { acknowledged: Number(all), lost: Number(lost), unread: Number(unread) }
+  return { ...counts, seconds: seconds!, remarks: remarks ? remarks.split('; ') : [] }
+}
+
 function intactValues(file: string): string[] {
   const bytes = readFileSync(file)
   const values: string[] = []

@@ -1,11 +1,13 @@
-import type { Figures } from '../compare/contender.ts'
 import { median } from '../numbers.ts'
+import type { Figures } from './contender.ts'
 
 /**
  * The table cells for one benchmark, keyed by the unit of the results, such as "MB/s". Each unit has three cells:
  * Odradek's result, the other broker's result, and their ratio.
  */
 export type Summary = Readonly<Record<string, readonly string[]>>
+
+export type OnRow = (name: string, summary: Summary) => void
 
 const shown = (value: number): string =>
   value.toLocaleString('en-US', value < 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 3 })

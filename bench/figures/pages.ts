@@ -1,0 +1,61 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT } from '../../test/node/broker-process.ts'
+import type { Cost } from '../../test/soak/damage/table.ts'
+import type { Summary } from '../compare/summary.ts'
+import { FAILURES, FIGURES, type Figure, SUBJECTS } from './subjects.ts'
+
+export interface Results {
+  /** The commit, Node's version and the machine. */
+  readonly build: string
+  readonly rows: Record<string, Summary>
+  /** The costs for Odradek and for Apache Kafka. */
+  readonly failures: Record<string, readonly Cost[]>
+}
+
+const WRITTEN = /(?<=<!-- Written by npm run bench\. -->).*(?=<!-- End of the written part\. -->)/s
+/** Such a remark tells only where the soak has stopped waiting. */
+const OF_A_WAIT = /within \d+ s|before it was ready/
+const APACHE_KAFKA = 'Apache Kafka 4.4.0'
+
+export function writePages(results: Results): void {
+  const origin = `From \`npm run bench -- figures\`, on ${results.build}.`
+  const headlines = FIGURES.filter(({ isInReadme }) => isInReadme)
+  replaceWritten('README.md', [figureTable(headlines, results), origin])
+  replaceWritten('docs/performance.md', [
+    origin,
+    ...SUBJECTS.flatMap(({ title, figures, other }) => [`## ${title}`, figureTable(figures, results, other)]),
+    '## What failures cost',
+    failureTable(results),
+  ])
+}
+
+function replaceWritten(page: string, blocks: readonly string[]): void {
+  const text = readFileSync(join(ROOT, page), 'utf8').replace(WRITTEN, () => `\n\n${blocks.join('\n\n')}\n\n`)
+  writeFileSync(join(ROOT, page), text)
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]) => `| ${cells.join(' | ')} |`
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n')
+}
+
+function figureTable(figures: readonly Figure[], { rows }: Results, other = APACHE_KAFKA): string {
+  const cellsOf = ({ words, row, unit }: Figure) => {
+    const medians = rows[row]![unit]!.slice(0, 2).map((cell) => cell.split(' ')[0]!)
+    return [words, unit.split(',')[0]!, ...medians]
+  }
+  return table(['Work', 'Unit', 'Odradek', other], figures.map(cellsOf))
+}
+
+function failureTable({ failures }: Results): string {
+  const rows = Object.entries(FAILURES).map(([name, words]) => [words, ...failures[name]!.map(described)])
+  return table(['Failure', 'Odradek', APACHE_KAFKA], rows)
+}
+
+function described({ acknowledged, lost, unread, seconds, remarks }: Cost): string {
+  const part = (count: number, fate: string) =>
+    count === 0 ? [] : `${count.toLocaleString('en-US')} of ${acknowledged.toLocaleString('en-US')} ${fate}`
+  const facts = remarks.filter((remark) => !OF_A_WAIT.test(remark))
+  return [`${seconds} s`, part(lost, 'lost'), part(unread > lost ? unread : 0, 'unread'), facts].flat().join('; ')
+}
