@@ -353,6 +353,34 @@ t.test('a kill at any step of a truncation or a reassignment does not look like 
   }
 })
 
+t.test('a kill while a log starts anew does not look like a loss, though its stored start is outdated', async (t) => {
+  for (const isTiered of [false, true]) {
+    for (const offset of [13, 100]) {
+      const w = new World()
+      const manager = await w.open()
+      const log = manager.getOrCreate('t', 0, TOPIC_ID, configWith({ 'remote.storage.enable': isTiered }))
+      log.truncateFullyAndStartAt(4)
+      await manager.checkpoints.write('logStart')
+      for (let segment = 0; segment < 2; segment++) {
+        append(log, 10)
+        log.roll()
+      }
+      await log.flush()
+      await manager.checkpoints.write('recoveryPoint')
+      log.highWatermark = 24
+      log.advanceLogStart(14)
+      log.removeOldest(1)
+      const disks: MemoryDisk[] = []
+      w.disk.hook = () => void disks.push(w.disk.copy())
+      log.truncateFullyAndStartAt(offset)
+      w.disk.hook = undefined
+      const logs = []
+      for (const disk of disks) logs.push((await w.open({ system: { ...w.options().system, disk } })).get('t', 0)!)
+      t.same(new Set(logs.map((log) => log.wasIncomplete)), new Set([false]), `at ${offset}, tiered: ${isTiered}`)
+    }
+  }
+})
+
 t.test('a replica that has moved is set aside without syncs, and without its deleted segments', async (t) => {
   const w = new World()
   const manager = await w.open()

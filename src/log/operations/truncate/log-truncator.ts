@@ -105,7 +105,8 @@ export class LogTruncator {
     const mustSync =
       history !== undefined || (offset < log.logEndOffset && log.segments.first.baseOffset < log.logEndOffset)
     this.#beginCut()
-    this.#lowerRecoveryPoint(Math.min(offset, log.logStartOffset, log.segments.first.baseOffset))
+    // A crash may leave no segment. The log then loads at its stored start offset, which can be any earlier one.
+    this.#lowerRecoveryPoint(0)
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
     const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)
