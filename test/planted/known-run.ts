@@ -93,6 +93,9 @@ type Result = Pick<SeedReport, 'seed' | 'violation'>
 /** Runs seeds until one fails, and returns the results of those that have ended. */
 type Simulate = (seeds: readonly number[]) => Promise<readonly Result[]>
 
+/** The results without a bug, by flags and seeds. The first few seeds find most bugs. */
+const soundResults = new Map<string, readonly Result[]>()
+
 function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: SimulatorLimits): Promise<Verdict> {
   const simulate: Simulate = async (some) => {
     const tasks = some.map((one) => parseOptions(bug.simulatorFlags ?? [], one))
@@ -104,8 +107,13 @@ function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: Simul
     await runPool({ jobs, tasks, worker: copy.compiled('test/sim/worker.ts'), report })
     return results
   }
+  const sound: Simulate = async (some) => {
+    const key = JSON.stringify([bug.simulatorFlags, some])
+    if (!soundResults.has(key)) soundResults.set(key, await simulate(some))
+    return soundResults.get(key)!
+  }
   const all = Array.from({ length: seeds }, (_, index) => seed + index)
-  return searchSeeds(all, (some) => withBug(copy, bug, () => simulate(some)), simulate)
+  return searchSeeds(all, (some) => withBug(copy, bug, () => simulate(some)), sound)
 }
 
 /** Looks for a seed that fails with the bug, and passes without it. */
