@@ -10,6 +10,8 @@ export interface KnownBug {
   readonly tests?: readonly string[]
   /** The flags with which `npm run sim` finds the bug. */
   readonly simulatorFlags?: readonly string[]
+  /** For a rare case: seeds whose traits favour it. They run before the others. */
+  readonly likelySeeds?: readonly number[]
   /** For a bug that measures the simulator: the tests that must catch it if 50 seeds do not. */
   readonly ownTests?: readonly string[]
   /** The text replacements that insert the bug. Each `find` must occur exactly once in its file. */

@@ -112,7 +112,7 @@ function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: Simul
     if (!soundResults.has(key)) soundResults.set(key, await simulate(some))
     return soundResults.get(key)!
   }
-  const all = Array.from({ length: seeds }, (_, index) => seed + index)
+  const all = [...(bug.likelySeeds ?? []), ...Array.from({ length: seeds }, (_, index) => seed + index)]
   return searchSeeds(all, (some) => withBug(copy, bug, () => simulate(some)), sound)
 }
 
