@@ -368,8 +368,9 @@ t.test('a kill while a log starts anew does not look like a loss, though its sto
       await log.flush()
       await manager.checkpoints.write('recoveryPoint')
       log.highWatermark = 24
+      if (isTiered) log.tiering.offloadBelow(14)
+      else log.removeOldest(1)
       log.advanceLogStart(14)
-      log.removeOldest(1)
       const disks: MemoryDisk[] = []
       w.disk.hook = () => void disks.push(w.disk.copy())
       log.truncateFullyAndStartAt(offset)

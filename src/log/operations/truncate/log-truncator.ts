@@ -98,6 +98,12 @@ export class LogTruncator {
     return fits(environment, dir, 'internal', copiedBytes + ENTRY_BYTES)
   }
 
+  /** Where the log may end after a crash in `startAt`. A tiered log without segments loads at its stored start. */
+  lowestEnd(offset: number): number {
+    const { logStartOffset, segments, remoteRange } = this.#log
+    return Math.min(offset, logStartOffset, segments.first.baseOffset, remoteRange?.from ?? offset)
+  }
+
   /** Removes all records, so that the next record is appended at `offset`. */
   startAt(offset: number, aside?: SetAsideWriter, history?: RemoteHistory): void {
     const log = this.#log
@@ -105,8 +111,7 @@ export class LogTruncator {
     const mustSync =
       history !== undefined || (offset < log.logEndOffset && log.segments.first.baseOffset < log.logEndOffset)
     this.#beginCut()
-    // A crash may leave no segment. The log then loads at its stored start offset, which can be any earlier one.
-    this.#lowerRecoveryPoint(0)
+    this.#lowerRecoveryPoint(this.lowestEnd(offset))
     this.#lowerCheckpoints()
     log.ownSegments?.beforeLogStart(log.dir, offset)
     const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)

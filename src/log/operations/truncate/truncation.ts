@@ -127,7 +127,7 @@ export class LogTruncation {
   *#startAt(offset: number, history?: RemoteHistory): DiskWork {
     const { localLogStartOffset, segments } = this.#log
     this.#begin(localLogStartOffset)
-    yield* this.#parts.truncator.expectCut(0)
+    yield* this.#parts.truncator.expectCut(this.#parts.truncator.lowestEnd(offset))
     yield* this.#cutWholeSegments(segments.first.baseOffset)
     yield* this.#prepareAside(segments.all)
     this.#commit(() => this.#parts.truncator.startAt(offset, this.#aside, history))

@@ -301,7 +301,9 @@ export class Survey {
   /** Where a log without segments goes on: at its mark, or behind tiered storage if it has the producer state there. */
   get emptyAt(): number {
     const { remoteRange, facts } = this
-    const marked = remoteRange === undefined && facts.lastWriter === 'us' ? this.#formerStart : 0
+    // An unknown range may only mean that the checkpoint has an outdated start.
+    const isTiered = this.mark?.isTiered || Number.isFinite(remoteRange?.to)
+    const marked = !isTiered && facts.lastWriter === 'us' ? this.#formerStart : 0
     const remoteEnd = remoteRange && this.#snapshots.includes(remoteRange.to) ? remoteRange.to : 0
     return Math.max(this.checkpointedStart, marked, remoteEnd)
   }
