@@ -10,7 +10,7 @@ export interface KnownBug {
   readonly tests?: readonly string[]
   /** The flags with which `npm run sim` finds the bug. */
   readonly simulatorFlags?: readonly string[]
-  /** For a rare case: seeds whose traits favour it. They run before the others. */
+  /** For a rare case: seeds that have found it, or whose traits favour it. They run before the others. */
   readonly likelySeeds?: readonly number[]
   /** For a bug that measures the simulator: the tests that must catch it if 50 seeds do not. */
   readonly ownTests?: readonly string[]
@@ -111,6 +111,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'truncated-batches-return',
     breaks: 'batches that are back from before a truncation count as damage',
     simulatorFlags: ['--disk-damage'],
+    likelySeeds: [434],
     patches: [
       {
         file: 'src/log/segment/truncated-batches.ts',
@@ -123,6 +124,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'lost-start-passes-for-retention',
     breaks: 'oldest segments that are gone after a crash are a hole',
     simulatorFlags: ['--disk-damage'],
+    likelySeeds: [110],
     patches: [
       {
         file: 'src/log/state/load/log-start.ts',
@@ -277,6 +279,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'empty-replica-leads',
     breaks: 'a replica whose log directory is missing does not become leader with an empty log',
+    likelySeeds: [967, 95, 986],
     patches: [
       {
         file: 'src/replica/replica-directory.ts',
@@ -369,6 +372,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'high-watermark-of-the-old-isr',
     breaks: 'the high watermark waits for replicas that the controller may have added to the ISR (KIP-497)',
+    likelySeeds: [992, 332, 519],
     patches: [
       {
         file: 'src/replica/leader-state.ts',
@@ -408,6 +412,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'expand-without-broker-epoch',
     breaks: 'a fetch with an old broker epoch does not bring a restarted broker into the ISR (KIP-903)',
+    likelySeeds: [275, 797, 538],
     patches: [
       {
         file: 'src/replica/leader-state.ts',
@@ -429,6 +434,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'lost-data-counts',
     breaks: 'after an unclean shutdown a broker is not an eligible leader replica (KIP-966)',
+    likelySeeds: [671, 716, 635],
     patches: [
       {
         file: 'src/controller/broker-registration.ts',
@@ -451,6 +457,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'any-leader-epoch',
     breaks: 'a request with another leader epoch is rejected (KIP-320)',
+    likelySeeds: [154, 308, 634],
     patches: [
       {
         file: 'src/replica/partition.ts',
@@ -478,6 +485,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'latest-before-it-is-known',
     breaks: 'a new leader returns no latest offset before it has committed a record of its epoch (KIP-207)',
+    likelySeeds: [154, 37, 973],
     patches: [
       {
         file: 'src/replica/partition.ts',
@@ -489,6 +497,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'two-votes-an-epoch',
     breaks: 'a voter grants one vote per epoch',
+    likelySeeds: [14, 77, 206],
     patches: [
       {
         file: 'src/raft/unattached.ts',
@@ -505,6 +514,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'vote-forgotten-at-restart',
     breaks: 'a voter remembers its vote after a restart (scenario F14)',
+    likelySeeds: [14, 77, 206],
     patches: [
       {
         file: 'src/quorum/quorum-state-store.ts',
@@ -550,6 +560,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'quorum-commits-former-epochs',
     breaks: 'a leader of the quorum commits records of earlier epochs only together with one of its own epoch',
+    likelySeeds: [85, 274, 254],
     patches: [
       {
         file: 'src/raft/leader.ts',
@@ -572,6 +583,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'quorum-lost-disk-votes',
     breaks: 'a voter that lost its disk has no vote until it is added again (KIP-853)',
+    likelySeeds: [557, 818, 691],
     patches: [
       {
         file: 'src/raft/voters.ts',
@@ -588,6 +600,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'quorum-removed-leader-counts',
     breaks: 'a leader that is removing itself from the voters does not count for the majority (KIP-853)',
+    likelySeeds: [382, 686, 889],
     patches: [
       {
         file: 'src/raft/leader.ts',
@@ -623,7 +636,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'long-aborted-transactions-forgotten',
     breaks: 'the response lists aborted transactions that began before the fetch offset, too',
-    simulatorFlags: ['--transactions'],
+    simulatorFlags: ['--disk-crashes'],
+    likelySeeds: [8],
     patches: [
       {
         file: 'src/log/operations/read/log-read.ts',
@@ -672,6 +686,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'share-snapshot-drops-states',
     breaks: 'a snapshot of a share partition has the states of all earlier updates',
     simulatorFlags: ['--groups'],
+    likelySeeds: [4],
     patches: [
       {
         file: 'src/coordinator/share/operations.ts',
@@ -719,7 +734,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'transactions-never-time-out',
     breaks: 'the coordinator aborts transactions that are open for longer than their timeout',
-    simulatorFlags: ['--transactions'],
+    simulatorFlags: ['--transactions', '--minutes', '0.3'],
+    likelySeeds: [521],
     patches: [
       {
         file: 'src/coordinator/transaction/transaction-shard.ts',
@@ -780,13 +796,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'roll-not-marked',
     breaks: 'a power failure just after a roll does not look like damage',
-    simulatorFlags: ['--disk-crashes'],
+    simulatorFlags: ['--crash-points'],
     patches: [{ file: 'src/log/state/roll.ts', find: 'this.#log.unsyncedMarks?.add(active)', replace: '' }],
   },
   {
     name: 'truncation-leaves-hole',
     breaks: 'a follower that crashes while it empties its log leaves no hole in it',
     simulatorFlags: ['--disk-crashes'],
+    likelySeeds: [35],
     patches: [
       {
         file: 'src/log/operations/truncate/log-truncator.ts',

@@ -36,6 +36,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     breaks: "a coordinator's state has all records of its log",
     ownTests: ['test/replica/serve/read-batches.test.ts'],
     simulatorFlags: SHORT_RUNS,
+    likelySeeds: [783, 258, 93],
     patches: [
       {
         file: 'src/replica/serve/read-batches.ts',

@@ -1,3 +1,4 @@
+import type { DiskFile } from '../../../src/base/disk.ts'
 import type { LogManager } from '../../../src/log/dirs/log-manager.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
@@ -28,13 +29,22 @@ interface CrashPoint {
   readonly assigned: readonly (string | undefined)[]
 }
 
+/** A sync in the background takes effect after the writes of the same turn, so a crash can come between the two. */
+class LateSyncDisk extends MemoryDisk {
+  override open(...args: Parameters<MemoryDisk['open']>): DiskFile {
+    const file = super.open(...args)
+    file.syncAsync = () => Promise.resolve().then(() => file.sync())
+    return file
+  }
+}
+
 /**
  * Runs a random workload, and simulates a crash just before randomly chosen disk operations. Each simulation copies the
  * disk, removes the data that a kill or a power failure could lose, and recovers the logs from the copy.
  */
 export async function runCrashPoints(seed: number): Promise<CrashPointsOutcome> {
   const random = new SeededRandom(seed)
-  const disk = new MemoryDisk({ hasJournal: true })
+  const disk = new LateSyncDisk({ hasJournal: true })
   const time = new ManualTime()
   const workload = new CrashWorkload(random, time, await openLogs(disk, time))
   const { partitions } = workload
@@ -93,7 +103,9 @@ async function recover(
   }
 }
 
-const losePower = (disk: MemoryDisk, random: SeededRandom): void => disk.losePower((limit) => random.below(limit))
+/** Often keeps all of a file or of the journal. An even draw would hardly ever leave a whole segment behind a torn one. */
+const losePower = (disk: MemoryDisk, random: SeededRandom): void =>
+  disk.losePower((limit) => (random.below(2) === 0 ? limit - 1 : random.below(limit)))
 
 /**
  * Simulates a second crash, to test that the repairs made after the first crash are durable. Closes the logs cleanly

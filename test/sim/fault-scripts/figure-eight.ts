@@ -23,7 +23,7 @@ export const figureEight: FaultScript = function* (context) {
   yield () => leads(second) || leads(third)
   const [successor, other] = leads(second) ? [second, third] : [third, second]
   context.cut(successor, other)
-  yield () => endOf(successor) > before
+  yield () => hasWrittenInOwnEpoch(successor)
   successor.kill('written')
   first.boot()
   context.heal(first, other)
@@ -32,8 +32,14 @@ export const figureEight: FaultScript = function* (context) {
   first.kill('written')
   successor.boot()
   context.heal(successor, other)
-  yield () => leads(successor) || leads(other)
+  yield () => [successor, other].some((node) => quorumOf(node)?.state === 'leader')
   yield context.after(OBSERVE_MS)
 }
 
-const endOf = (node: SimNode): number => quorumOf(node)?.log.logEndOffset ?? -1
+/** A kill loses the records that are only queued. */
+const endOf = (node: SimNode): number => quorumOf(node)?.log.writtenEndOffset ?? -1
+
+function hasWrittenInOwnEpoch(node: SimNode): boolean {
+  const quorum = quorumOf(node)
+  return quorum !== undefined && quorum.log.epochs.epochAt(endOf(node) - 1) === quorum.leader.epoch
+}
