@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus, totalmem, type } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '../../test/node/broker-process.ts'
+import { canUnshare } from '../../test/soak/damage/machine.ts'
 import { measureRows } from '../compare/compare.ts'
 import type { OnRow } from '../compare/summary.ts'
 import { ensureEquipped, measureBackfill } from '../disks/disks.ts'
@@ -21,6 +22,7 @@ const BACKFILL_SECONDS = 60
 export async function figures(settings: Settings): Promise<object> {
   if (settings.isTrial || settings.commit !== null) throw new Error('figures takes neither --trial nor --against')
   ensureEquipped()
+  if (!canUnshare()) throw new Error('the failures need root on Linux, iptables and strace')
   const build = thisBuild()
   const saved: Results | undefined =
     settings.resumes && existsSync(SAVED) ? JSON.parse(readFileSync(SAVED, 'utf8')) : undefined
