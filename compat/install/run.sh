@@ -3,6 +3,7 @@
 # Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
 #   compat/install/run.sh        the tarball with every package manager; the release branch with npm
 #   compat/install/run.sh all    also the release branch with the other managers, Python, the slow examples, `main` and `update`
+#   compat/install/run.sh npm    leaves out the other package managers and runtimes, and the workflows
 #   compat/install/run.sh main   only the tarball and main with npm, which builds main as it installs it
 #   compat/install/run.sh manual only the examples and installs of the manual, but all of them
 #   compat/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 24
@@ -158,6 +159,13 @@ install npm-branch npm install "$branch"
 install npm-tarball npm install "$tarball"
 check_types npm-tarball
 check 'npm-tarball: no package has an install script' has_no_scripts
+
+if [ "${1:-}" = npm ]; then
+  set_up_by_the_manual
+  test_without_the_clone
+  totals
+  exit
+fi
 
 check 'pnpm and yarn are installed' install_managers
 declare -A commands=([pnpm]=$managers/node_modules/.bin/pnpm [yarn]=$managers/node_modules/.bin/yarn)
