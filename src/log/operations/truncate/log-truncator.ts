@@ -98,12 +98,6 @@ export class LogTruncator {
     return fits(environment, dir, 'internal', copiedBytes + ENTRY_BYTES)
   }
 
-  /** Where the log may end after a crash in `startAt`. A tiered log without segments loads at its stored start. */
-  lowestEnd(offset: number): number {
-    const { logStartOffset, segments, remoteRange } = this.#log
-    return Math.min(offset, logStartOffset, segments.first.baseOffset, remoteRange?.from ?? offset)
-  }
-
   /** Removes all records, so that the next record is appended at `offset`. */
   startAt(offset: number, aside?: SetAsideWriter, history?: RemoteHistory): void {
     const log = this.#log
@@ -111,8 +105,12 @@ export class LogTruncator {
     const mustSync =
       history !== undefined || (offset < log.logEndOffset && log.segments.first.baseOffset < log.logEndOffset)
     this.#beginCut()
-    this.#lowerRecoveryPoint(this.lowestEnd(offset))
+    const lowestEnd = Math.min(offset, log.logStartOffset, log.segments.first.baseOffset)
+    this.#lowerRecoveryPoint(lowestEnd)
     this.#lowerCheckpoints()
+    // A crash may leave no segment. A tiered log then loads at its stored start, which must not be lower.
+    if (log.isTiered && (log.remoteRange?.from ?? lowestEnd) < lowestEnd)
+      saveRemoteRange(log, { from: lowestEnd, to: log.segments.first.baseOffset })
     log.ownSegments?.beforeLogStart(log.dir, offset)
     const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)
     aside?.report()

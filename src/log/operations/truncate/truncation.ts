@@ -125,9 +125,9 @@ export class LogTruncation {
   }
 
   *#startAt(offset: number, history?: RemoteHistory): DiskWork {
-    const { localLogStartOffset, segments } = this.#log
+    const { localLogStartOffset, logStartOffset, segments } = this.#log
     this.#begin(localLogStartOffset)
-    yield* this.#parts.truncator.expectCut(this.#parts.truncator.lowestEnd(offset))
+    yield* this.#parts.truncator.expectCut(Math.min(offset, logStartOffset, segments.first.baseOffset))
     yield* this.#cutWholeSegments(segments.first.baseOffset)
     yield* this.#prepareAside(segments.all)
     this.#commit(() => this.#parts.truncator.startAt(offset, this.#aside, history))
