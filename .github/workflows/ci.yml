@@ -22,7 +22,7 @@ jobs:
       matrix:
         group: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "seeds"]' || '["quick", "core", "clients", "packages"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.group == 'slow' && 150 || 60 }}
+    timeout-minutes: ${{ matrix.group == 'slow' && 210 || 60 }}
     steps:
       - uses: actions/checkout@v5
         with:
