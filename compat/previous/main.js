@@ -9,7 +9,7 @@ import { drawCases, KNOWN } from './cases.js'
 import { play } from './play.js'
 import { lossesOf, noteFor } from './verdict.js'
 
-const LAST_RELEASES = ['57d701f', '559b2c7']
+const LAST_RELEASES = ['559b2c7', 'e0ac524']
 /** A loss counts if it shows in each of these runs. */
 const RUNS = 3
 
