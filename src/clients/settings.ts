@@ -181,7 +181,6 @@ const REMEDIES = {
     'kafka-python': 'max_poll_interval_ms',
     'franz-go': 'kgo.RebalanceTimeout',
     Sarama: 'Consumer.Group.Rebalance.Timeout',
-    'kafka-go': 'RebalanceTimeout',
   },
 } satisfies Record<string, Remedies>
 
@@ -214,6 +213,9 @@ export function remedyFor(fault: Fault, client: AdvisedClient | undefined): stri
   const ofFramework = client && remedies.get(frameworkOf(client))
   return ofFramework ?? remedies.get(library) ?? remedies.get('other') ?? `${remedies.get('Java')} ${JAVA_NAMES}`
 }
+
+/** The Reader of kafka-go sends heartbeats and rejoins in the background, however long its handler takes. */
+export const limitsHandler = (library: AdvisedClient['library']): boolean => library !== 'kafka-go'
 
 /** These commit a record only after its handler has returned, whatever their interval. */
 const COMMIT_AFTER_HANDLER: readonly AdvisedClient['library'][] = ['kafkajs', 'kafka-python']

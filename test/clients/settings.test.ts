@@ -1,7 +1,7 @@
 import t from 'tap'
 import { remedyFor } from '../../src/clients/settings.ts'
 import { GRANTED } from '../../src/clients/shortcuts.ts'
-import { settingFor } from '../../src/tools/findings/setting-for.ts'
+import { adviceOnDropouts, settingFor } from '../../src/tools/findings/setting-for.ts'
 import type { Survey } from '../../src/tools/findings/survey.ts'
 
 const client = (library: string | null, clientId = 'billing', ...groupIds: string[]) => ({
@@ -14,8 +14,17 @@ t.test("a finding names a setting of the client's own library, whichever that is
   const surveyOf = (library: string) => ({ clients: [client(library)] }) as unknown as Survey
   t.match(settingFor(surveyOf('Sarama'), 'billing', 'earliest'), /^Set Consumer.Offsets.Initial/)
   for (const library of Object.keys(GRANTED).filter((name) => name !== 'Odradek'))
-    for (const fault of ['acks', 'earliest', 'readCommitted', 'commitSoon', 'handlerLimit'] as const)
+    for (const fault of ['acks', 'earliest', 'readCommitted', 'commitSoon'] as const)
       t.not(settingFor(surveyOf(library), 'billing', fault), remedyFor(fault, undefined), `${library}: ${fault}`)
+})
+
+t.test('a finding names a limit for slow handlers in each library but kafka-go, which has none', async (t) => {
+  for (const library of Object.keys(GRANTED).filter((name) => name !== 'Odradek')) {
+    const groups = new Map([['billing', { members: [client(library)] }]])
+    const survey = { clients: [client(library)], groups, chronicle: { groups: new Map() } } as unknown as Survey
+    const advice = adviceOnDropouts(survey, 'billing', (limit) => `Raise ${limit}`)
+    t.match(advice, library === 'kafka-go' ? /^A slow handler does not/ : /^Raise \S+$/, library)
+  }
 })
 
 t.test("a remedy has the names of the client's library, or says that they are Java's", async (t) => {

@@ -8,7 +8,7 @@ import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
 import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
-import { handlerLimitOf, libraryOf } from '../setting-for.ts'
+import { adviceOnDropouts, handlerLimitOf, libraryOf } from '../setting-for.ts'
 import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
 import { contentsText, count, duration, listed } from '../words.ts'
@@ -199,7 +199,11 @@ function findingOfSlowness(survey: Survey, one: Attempts): Finding {
       `Its consumer ${loopText(one)}.`,
       `Client ${clientId} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
     ],
-    advice: `The work on one batch takes longer than ${handlerLimitOf(survey, groupId)}. Raise that limit, or take fewer records at a time.`,
+    advice: adviceOnDropouts(
+      survey,
+      groupId,
+      (limit) => `The work on one batch takes longer than ${limit}. Raise that limit, or take fewer records at a time.`,
+    ),
     groupId,
   }
 }
@@ -229,12 +233,14 @@ const doubtAt = (one: Attempts, summary: string, advice: string): Finding => ({
   groupId: one.groupId,
 })
 
-const doubtOfLoop = (survey: Survey, one: Attempts): Finding =>
-  doubtAt(
+function doubtOfLoop(survey: Survey, one: Attempts): Finding {
+  const limit = handlerLimitOf(survey, one.groupId)
+  return doubtAt(
     one,
     `Group ${one.groupId} ${loopText(one)}.`,
-    `Either its consumer fails at this record or a later one, or it is restarted before it commits, or it exceeds ${handlerLimitOf(survey, one.groupId)}: see its log.`,
+    `Either its consumer fails at this record or a later one, or it is restarted before it commits${limit ? `, or it exceeds ${limit}` : ''}: see its log.`,
   )
+}
 
 function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
   const { atMs, how, end, isShort } = one.failures.at(-1)!

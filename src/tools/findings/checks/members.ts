@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
-import { handlerLimitOf } from '../setting-for.ts'
+import { adviceOnDropouts } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 import { LEFTOVER_ADVICE, leftoversOf } from './leftover-members.ts'
@@ -41,8 +41,7 @@ export const rebalancingGroups = (survey: Survey): Finding[] =>
             `The last reason: ${lastReason}.`,
           ],
       advice: hasDropouts
-        ? `If the work on one batch takes longer than ${handlerLimitOf(survey, groupId)}, raise that limit or ` +
-          'take fewer records at a time. Close consumers before their process ends.'
+        ? `${adviceOnDropouts(survey, groupId, raiseLimit)} Close consumers before their process ends.`
         : 'Look for a consumer that crashes and restarts, or that is created for each task. With group.instance.id a ' +
           'restart needs no rebalance.',
       groupId,
@@ -112,3 +111,6 @@ export const unreadPartitions = (survey: Survey): Finding[] =>
       groupId,
     }
   })
+
+const raiseLimit = (limit: string): string =>
+  `If the work on one batch takes longer than ${limit}, raise that limit or take fewer records at a time.`

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
-import { handlerLimitOf } from '../setting-for.ts'
+import { adviceOnDropouts } from '../setting-for.ts'
 import {
   isBeginning,
   isCommittingLate,
@@ -20,7 +20,8 @@ import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
 
 const lateAdvice = (survey: Survey, groupId: string): string =>
-  `The consumer commits when it is no longer a member. Raise ${handlerLimitOf(survey, groupId)}, or take fewer records at a time.`
+  'The consumer commits when it is no longer a member. ' +
+  adviceOnDropouts(survey, groupId, (limit) => `Raise ${limit}, or take fewer records at a time.`)
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */
 interface Watch {

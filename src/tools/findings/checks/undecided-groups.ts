@@ -101,9 +101,11 @@ function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
   const records = `up to ${count(total, 'record')} of ${listed(doubts.map(partitionKey))}`
   const received = doubts.every((one) => one.isFetched) ? 'has received' : 'may have received'
   const summary = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
+  const limit = handlerLimitOf(survey, groupId)
+  const cause = limit ? `its handler hangs and has exceeded ${limit}` : 'its consumer has failed'
   const advice = hasLeft(survey, groupId)
     ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
-      `Either its handler hangs and has exceeded ${handlerLimitOf(survey, groupId)}, or it has unsubscribed on purpose: see its log.`
+      `Either ${cause}, or it has unsubscribed on purpose: see its log.`
     : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
   const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
   return {
