@@ -99,6 +99,15 @@ export const netConfig = configTable({
     default: true,
     doc: 'Whether a broker of a cluster sends clients to the other brokers while it starts, has max.connections, or knows that its metadata is outdated.',
   }),
+  'odradek.port.check.delay.ms': int({
+    default: 15_000,
+    min: -1,
+    doc: 'Milliseconds after which a starting voter without a majority lets checks of its client ports pass, for voters that start in order. -1 means never.',
+  }),
+  'odradek.proxy.detection.enable': boolean({
+    default: true,
+    doc: 'Whether a node takes a changed source port for a proxy, behind which a failover waits for timeouts. Turn it off on all nodes behind a NAT without proxies.',
+  }),
   'odradek.sendfile.enable': boolean({
     default: true,
     doc: 'Whether fetched records go from the page cache to the socket without a copy. It applies on Linux, to listeners without TLS.',

@@ -33,6 +33,8 @@ export interface PeerChecksOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly nodeId: number
+  /** If this is false, the node does not tell its port, so neither side of a connection sees a proxy. */
+  readonly detectsProxies: boolean
   clusterId(): string
 }
 
@@ -53,13 +55,14 @@ export class PeerChecks {
 
   /** Returns the check for one new connection. */
   of(address: NodeAddress): PeerCheck {
-    const { clock, clusterId, nodeId } = this.#options
+    const { clock, clusterId, nodeId, detectsProxies } = this.#options
     const where = formatHostPort(address)
     const key = keyOf(address)
     let isConfirmed = false
     let doubtedSinceMs: number | undefined
     return {
       expected: { clusterId: clusterId(), nodeId: address.id < 0 ? ANY_NODE : address.id },
+      tellsPort: detectsProxies,
       greeted: (response, version, localPort) => {
         const error = wrongPeer(address, response)
         if (error !== undefined) return this.#report(key, 'warn', error)
@@ -98,7 +101,8 @@ export class PeerChecks {
     const where = formatHostPort(address)
     if (isProxied && !this.#proxied.get(where))
       this.#options.logger.info(
-        `${where} leads to node ${address.id} through a proxy; only a timeout shows its failure`,
+        `${where} leads to node ${address.id} through a proxy or NAT, so only a timeout shows its failure. ` +
+          'If no proxy is in between, odradek.proxy.detection.enable=false on all nodes gives a quicker failover',
       )
     if (this.#proxied.size >= MAX_REPORTED) this.#proxied.clear()
     this.#proxied.set(where, isProxied)

@@ -40,6 +40,7 @@ export interface PeerTraffic {
 export interface PeerCheck {
   /** The ids for ApiVersions (KIP-1242). */
   readonly expected: { readonly clusterId: string; readonly nodeId: number }
+  readonly tellsPort: boolean
   greeted(response: ApiVersionsResponse, version: number, localPort: number): PeerError | undefined
   /** Gets each response that `send` returns. */
   answered(response: unknown): PeerError | undefined
@@ -292,7 +293,7 @@ export class Peer {
     const { name: clientSoftwareName, version: clientSoftwareVersion } = software
     const api = apiByKey(ApiVersionsRequest.key) as Api
     const clientPort = this.#socket.local.port
-    const ofNode = check && { ...check.expected, clientPort }
+    const ofNode = check && { ...check.expected, clientPort: check.tellsPort ? clientPort : -1 }
     const body = version >= 3 ? { clientSoftwareName, clientSoftwareVersion, ...ofNode } : {}
     const frame = await this.#exchange(api, version, body, timeoutMs)
     const unsupported = frame.length >= 6 && frame.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION

@@ -29,17 +29,18 @@ interface ConnectorParts {
   readonly tls: NodeTls | undefined
   readonly logger: Logger
   readonly nodeId: number
+  readonly detectsProxies: boolean
   clusterId(): string
 }
 
 export function nodeConnectors(
   system: System,
   { interBroker, controller }: NodeListeners,
-  { sasl, tls, logger, nodeId, clusterId }: ConnectorParts,
+  { sasl, tls, logger, nodeId, detectsProxies, clusterId }: ConnectorParts,
 ): NodeConnectors {
   const netLogger = logger.child({}, 'odradek.net')
   const names = new NameProblems(system.clock, netLogger)
-  const checks = new PeerChecks({ clock: system.clock, logger: netLogger, nodeId, clusterId })
+  const checks = new PeerChecks({ clock: system.clock, logger: netLogger, nodeId, detectsProxies, clusterId })
   const connector = (listener: string | undefined, credentials: OwnCredentials | undefined): NodeConnector => {
     const unchecked = new Connector(system, {
       login: credentials && nodeLogin(system, credentials),

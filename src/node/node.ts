@@ -210,6 +210,7 @@ export class Node {
       tls: this.#tls,
       logger: this.#logger,
       nodeId: this.nodeId,
+      detectsProxies: this.#setup.config.values['odradek.proxy.detection.enable'],
       clusterId: () => this.clusterId,
     })
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)

@@ -33,7 +33,13 @@ async function world(greeting: { errorCode?: number; nodeId?: number }) {
   })
   const note = (line: string) => void lines.push(line)
   const logger = Object.assign(Object.create(silentLogger), { info: note, warn: note })
-  const checks = new PeerChecks({ clock: server.time, logger, nodeId: 1, clusterId: () => 'ours' })
+  const checks = new PeerChecks({
+    clock: server.time,
+    logger,
+    nodeId: 1,
+    detectsProxies: true,
+    clusterId: () => 'ours',
+  })
   const settled = async <T>(work: Promise<T>) => {
     work.catch(() => {})
     await server.time.run(0)

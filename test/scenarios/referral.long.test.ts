@@ -122,13 +122,26 @@ const accepts = (c: ScenarioCluster, id: number) =>
     () => false,
   )
 
-async function firstVoterAlone(t: Test) {
-  const c = await scenario(t)
+async function firstVoterAlone(t: Test, forMs = 18_000, config = {}) {
+  const c = await scenario(t, { config })
   for (const id of [1, 2, 3]) c.node(id).kill('written')
   c.node(1).boot()
-  await c.run(8000)
+  await c.run(forMs)
   return c
 }
+
+t.test('a client is served as soon as the port of a voter opens, if the other voters were only late', async (t) => {
+  const c = await firstVoterAlone(t, 12_000)
+  t.notOk(await accepts(c, 1))
+  for (const id of [2, 3]) c.node(id).boot()
+  for (let tries = 0; tries < 200 && !(await accepts(c, 1)); tries++) await c.run(100)
+  t.ok(await c.describePartition(1))
+})
+
+t.test('odradek.port.check.delay.ms opens the port of a lone voter sooner, or never', async (t) => {
+  t.ok(await accepts(await firstVoterAlone(t, 4000, { 'odradek.port.check.delay.ms': '2000' }), 1))
+  t.notOk(await accepts(await firstVoterAlone(t, 40_000, { 'odradek.port.check.delay.ms': '-1' }), 1))
+})
 
 t.test('voters that start in order, each after a check of the port before, form a cluster', async (t) => {
   const c = await firstVoterAlone(t)

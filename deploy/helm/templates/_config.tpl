@@ -15,6 +15,7 @@
 default.replication.factor: {{ min 3 .Values.voters }}
 min.insync.replicas: {{ min 2 .Values.voters }}
 odradek.internal.topics.min.replicas: {{ min 3 .Values.voters }}
+odradek.port.check.delay.ms: -1
 {{- if and .Values.logins.secret .Values.logins.acls }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users: User:node;User:admin

@@ -53,7 +53,7 @@ import { coordinatorLog } from './coordinator-log.ts'
 import { createDiagnostics } from './diagnostics.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
-import { PortChecks } from './port-checks.ts'
+import { PORT_CHECK_KEY, PortChecks } from './port-checks.ts'
 import { BrokerReplacedError } from './replaced-error.ts'
 import { ReplacementWatch } from './replacement-watch.ts'
 import { SharePart } from './share/share-part.ts'
@@ -260,12 +260,13 @@ export class BrokerPart {
    * that clients try their next address, as with Apache Kafka.
    */
   async #openPorts(): Promise<void> {
-    const { system, live, quorum, lacksVoters } = this.#resources
+    const { system, live, quorum, logger, lacksVoters } = this.#resources
     await this.server.open()
     const isOwnQuorum = isController(live.values) && quorum.voters.length === 1
     if (!live.values['odradek.refer.clients.enable'] || isOwnQuorum || !this.isOpenToClients) return
+    const delayMs = live.values[PORT_CHECK_KEY]
     if (this.server.closePorts() && isController(live.values) && !this.#isClosed)
-      this.#portChecks = new PortChecks(this.server, system.timers, lacksVoters)
+      this.#portChecks = new PortChecks(this.server, { timers: system.timers, logger, delayMs, lacksVoters })
   }
 
   async #maybeOpenTiering(): Promise<void> {
