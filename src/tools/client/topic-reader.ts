@@ -10,6 +10,8 @@ import { isPassing, isPassingForTopic, Retries } from './retry.ts'
 import { leaderOf, partitionKey, partitionText, positionText } from './topic-partitions.ts'
 
 const LIMITS = { maxWaitMs: 500, maxBytes: 32 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 }
+const BEYOND_THE_END =
+  'The partition ends before this offset. Probably the broker was reset, the topic was created again, or records were lost in an unclean election. Start reading anew.'
 
 export interface Position {
   readonly topic: string
@@ -148,6 +150,7 @@ export class TopicReader {
         position.offset = start.offset
         return []
       }
+      check(errorCode, positionText(position), BEYOND_THE_END)
     }
     check(errorCode, positionText(position))
     return [{ position, ...decode(answer, position.offset, this.#options) }]
