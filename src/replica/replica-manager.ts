@@ -24,7 +24,7 @@ import { alterReplicaLogDir } from './move/alter-log-dir.ts'
 import { type DirectoryReports, ReplicaMoves } from './move/replica-moves.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicationPorts, TransactionPartitions } from './ports.ts'
-import { compareReplicas } from './repair/compare.ts'
+import { Comparisons } from './repair/comparisons.ts'
 import { PeerReader } from './repair/peer-reader.ts'
 import { Repairs } from './repair/repairs.ts'
 import { countReplicas, type ReplicaCounts } from './replica-metrics.ts'
@@ -147,6 +147,7 @@ export class ReplicaManager {
   readonly #logs: LogManager
   readonly #brokerId: number
   readonly #repairs: Repairs
+  readonly #comparisons: Comparisons | undefined
   readonly #peers: PeerReader | undefined
   readonly #hosted: HostedPartitions
   readonly #newestImage: () => MetadataImage
@@ -222,6 +223,7 @@ export class ReplicaManager {
     })
     const { replication: ports, logger } = options
     this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
+    this.#comparisons = this.#peers && new Comparisons(this.#peers, system)
     this.#repairs = new Repairs({
       peers: this.#peers,
       timers,
@@ -358,7 +360,7 @@ export class ReplicaManager {
   /** Compares a log with its other replicas; see repair/compare.ts. */
   async compare(log: Log, pace: ScrubPace): Promise<void> {
     const partition = this.#hosted.get(log.topic, log.partition)
-    if (partition?.log === log && this.#peers !== undefined) await compareReplicas(partition, this.#peers, pace)
+    if (partition?.log === log) await this.#comparisons?.run(partition, pace)
   }
 
   /** Returns offsets by timestamp; see serve/list-offsets.ts. */
@@ -505,6 +507,7 @@ export class ReplicaManager {
     this.#hosted.close()
     this.fetchers?.close()
     this.#repairs.close()
+    this.#comparisons?.close()
     this.#peers?.close()
     this.moves.close()
     this.isr?.close()

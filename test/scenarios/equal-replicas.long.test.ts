@@ -91,6 +91,23 @@ t.test('a replica that stays outside the ISR reports that it was not compared', 
   t.same(c.replica(3).log.damage.comparison, { differences: [], omissions: ['replicas outside the ISR'] })
 })
 
+for (const away of [2, 3])
+  t.test(`what a round of broker 3 has left out is compared when broker ${away} is back in the ISR`, async (t) => {
+    const c = await scenario(t, { controllers: 1, topics: topicOn(ALL), isChecked: false })
+    await write(c, 'a', 12)
+    await c.run(1000)
+    const right = c.bytes(1)
+    makeForeign(c, 3)
+    c.cut(away, [1, 5 - away, 101])
+    await c.until(() => !c.partition().isr.includes(away), 'a smaller ISR', 90_000)
+    await scrub(c, [3])
+    t.notSame(c.bytes(3), right)
+    c.heal()
+    await c.allInSync()
+    await c.run(10_000)
+    t.same([c.bytes(3), c.replica(3).log.damage.comparison], [right, undefined])
+  })
+
 t.test('a broker that has restarted since the last comparison does not count as absent', async (t) => {
   const c = await scenario(t, { topics: topicOn(ALL), isChecked: false })
   await write(c, 'a', 12)

@@ -31,16 +31,21 @@ const MAX_DIFFERENCES = 100
 const RETRY_PAUSES_MS = [100, 200, 400, 800]
 const COMPACTED = 'compacted ranges'
 const UNSETTLED = 'ranges that were damaged or changing'
+const OTHER_PROGRAM = 'runs Apache Kafka or an earlier release'
 const NOT_IN_SYNC = 'replicas outside the ISR'
 
-/** Has the batches repaired that a majority contradicts, and notes in `log.damage` what stays open. */
-export async function compareReplicas(partition: Partition, peers: PeerReader, pace: ScrubPace): Promise<void> {
+/**
+ * Has the batches repaired that a majority contradicts, and notes in `log.damage` what stays open. Returns false if a
+ * later attempt may compare more.
+ */
+export async function compareReplicas(partition: Partition, peers: PeerReader, pace: ScrubPace): Promise<boolean> {
   const { log } = partition
   const comparison = new ReplicaComparison(partition, peers)
   if (partition.replicas.length > 1) await comparison.run(pace)
   const { differences, omissions } = comparison
   log.damage.comparison =
     differences.length + omissions.size > 0 ? { differences, omissions: [...omissions] } : undefined
+  return [...omissions].every((reason) => reason === COMPACTED || reason.endsWith(OTHER_PROGRAM))
 }
 
 class ReplicaComparison {
@@ -70,7 +75,7 @@ class ReplicaComparison {
     const end = this.#partition.isLeader ? log.highWatermark : log.logEndOffset
     if (start < end) this.#choosePeers()
     for (let from = start; from < end && !log.isClosed; ) {
-      if (!(await waitFor(() => !log.isClosed && log.highWatermark > from, pace, pauses))) return
+      if (!(await waitFor(() => !log.isClosed && log.highWatermark > from, pace, pauses))) break
       const { segments } = log
       const next = countWhile(segments.length, (index) => segments[index]!.baseOffset <= from)
       const to = Math.min(end, log.highWatermark, segments[next]?.baseOffset ?? end)
@@ -84,6 +89,7 @@ class ReplicaComparison {
         await pace.pause(pauses.shift()!)
       }
     }
+    if (!this.#partition.isInSync) this.omissions.add(NOT_IN_SYNC)
   }
 
   /** A replica may be the last to learn that it has joined the ISR. Returns false if it stays outside. */
@@ -152,8 +158,7 @@ class ReplicaComparison {
 
   #omit(id: number, code: number | undefined): void {
     if (code === undefined) this.omissions.add(`broker ${id} is absent`)
-    else if (code === ErrorCode.UNSUPPORTED_VERSION)
-      this.omissions.add(`broker ${id} runs Apache Kafka or an earlier release`)
+    else if (code === ErrorCode.UNSUPPORTED_VERSION) this.omissions.add(`broker ${id} ${OTHER_PROGRAM}`)
     else if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER && !this.#partition.isr.includes(id))
       this.omissions.add(`broker ${id} is not in sync`)
     else {
