@@ -403,6 +403,8 @@ export interface DamageEvidence {
   })[]
   /** Committed records that were gone at a start, and without which the broker has led. `file` keeps that report. */
   readonly lost?: readonly (OfPartition & Offsets & { readonly file?: string })[]
+  /** The first gap of each log that counts as compaction without a proof. `file` lists them all. */
+  readonly uncheckedGaps?: readonly (OfPartition & Offsets & { readonly file: string })[]
   readonly comparisons?: readonly (OfPartition & Comparison)[]
   /** True while a repair runs that has met no obstacle. */
   readonly isRepairing: boolean

@@ -64,6 +64,11 @@ export const SIDE_FILES = {
   damage: gapList('damage-checkpoint', { ifDamaged: 'the next start reads the whole log', onFullDisk: 'keep' }),
   /** See `LostEnds`. */
   losses: gapList('loss-checkpoint', { ifDamaged: 'the loss that it names is no longer reported', onFullDisk: 'keep' }),
+  /** See `UncheckedGaps`. */
+  uncheckedGaps: gapList('unchecked-gap-checkpoint', {
+    ifDamaged: 'the gaps that it names are no longer reported',
+    onFullDisk: 'keep',
+  }),
   /** See `RemoteRangeFile`. */
   remoteRange: gapList('remote-range-checkpoint', {
     ifDamaged: 'the next start assumes that all earlier records are in tiered storage',

@@ -36,6 +36,10 @@ export function damageOf(
     lost: [...logs.all()].flatMap(({ topic, partition, damage: { losses } }) =>
       losses.lost.map((offsets) => ({ topic, partition, ...offsets, file: losses.path })),
     ),
+    uncheckedGaps: [...logs.all()].flatMap(({ topic, partition, logStartOffset, damage: { unchecked } }) => {
+      const [gap] = unchecked.after(logStartOffset)
+      return gap ? { topic, partition, start: gap.from, end: gap.to, file: unchecked.path } : []
+    }),
     comparisons: [...logs.all()].flatMap(({ topic, partition, damage: { comparison } }) =>
       comparison ? { topic, partition, ...comparison } : [],
     ),

@@ -37,6 +37,7 @@ function visibleDamage(all: DamageEvidence, { services, may }: Caller): DamageEv
     logs: visible(all.logs),
     lost: visible(all.lost ?? []),
     scrub: { ...all.scrub, flaws: visible(all.scrub.flaws) },
+    uncheckedGaps: visible(all.uncheckedGaps ?? []),
     comparisons: visible(all.comparisons ?? []),
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),

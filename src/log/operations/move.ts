@@ -33,6 +33,7 @@ export function inheritState(log: LogState, other: LogState): void {
   log.compactedTo = other.compactedTo
   log.gaps.noteCompaction(other.compactedTo ?? 0)
   log.guard(() => log.damage.losses.inherit(other.damage.losses))
+  log.guard(() => log.damage.unchecked.add(other.damage.unchecked.after(other.logStartOffset)))
   log.highWatermark = other.highWatermark
   log.producers.verifications = other.producers.verifications
 }

@@ -3,6 +3,7 @@ import { byteSize } from '../../../base/byte-size.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { ClusterScrub, NodeScrub } from '../../../tools/client/scrub.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { uncheckedGapLines } from '../../../tools/findings/unchecked-gaps.ts'
 import { count, listed, sentence, withCommas } from '../../../tools/findings/words.ts'
 
 const total = <Item>(items: readonly Item[], of: (item: Item) => number): number =>
@@ -39,13 +40,15 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
     Boolean,
   )
   const isDamaged = remains.length > 0
+  const gaps = nodes.flatMap(({ last }) => uncheckedGapLines(last))
   const result =
     repaired === '' && !isDamaged
-      ? 'no damage'
+      ? `no damage${gaps.length > 0 ? ' in what could be checked' : ''}`
       : `${repaired || 'nothing'} repaired, ${remains.join(', ') || 'none lost'}`
   const lines = [
     ...nodes.flatMap((node) => damageLines(node, nameOf(node.first.nodeId))),
     ...omissionLines(nodes),
+    ...gaps,
     ...leftOut,
     `Checked ${byteSize(total(checked, bytesRead))} on ${where}: ${result}.`,
   ]

@@ -140,11 +140,13 @@ export class Repair {
       await examiner.examine(segment)
   }
 
-  /** Lists the gaps that may be the work of compaction as legal. */
-  acceptCompactedGaps(): void {
+  /** Lists the gaps that may be the work of compaction as legal, and as unchecked unless another replica has them too. */
+  acceptCompactedGaps({ isConfirmed = false } = {}): void {
     const { log } = this.#parts
     const accepted = log.damage.ranges.filter(({ mayBeCompacted }) => mayBeCompacted)
     if (accepted.length === 0) return
+    if (!isConfirmed)
+      log.guard(() => log.damage.unchecked.add(accepted.map(({ start, end }) => ({ from: start, to: end }))))
     for (const { start, end } of accepted) {
       const segment = log.segments.holding(start)!
       log.gaps.allow({ from: segment.damage.last!.start, to: end })

@@ -10,6 +10,7 @@ import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 import type { SegmentGaps } from '../side-files/segment-gaps.ts'
 import { LostEnds } from './lost-ends.ts'
+import { UncheckedGaps } from './unchecked-gaps.ts'
 
 /** The offsets [start, end), which this replica cannot read. */
 export interface DamagedRange {
@@ -52,6 +53,7 @@ export class LogDamage {
   /** The replicas that had not said whether they have the damaged records, by the file. Undefined if none was asked. */
   storedUnanswered: readonly number[] | undefined
   readonly losses: LostEnds
+  readonly unchecked: UncheckedGaps
   readonly #logger: Logger
   readonly #segments: Segments
   readonly #gaps: SegmentGaps
@@ -68,11 +70,13 @@ export class LogDamage {
     this.#file = new SideFile(home, SIDE_FILES.damage)
     this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
     this.losses = new LostEnds(home, logger)
+    this.unchecked = new UncheckedGaps(home)
   }
 
   /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
   load(names: ReadonlySet<string>): readonly SegmentGap[] {
     this.losses.load(names)
+    this.unchecked.load(names)
     this.storedUnanswered = this.#unansweredFile.read(names)
     const list = this.#file.read(names)
     if (list?.isVerified) this.#proven.push(...list.gaps)

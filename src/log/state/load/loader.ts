@@ -226,7 +226,7 @@ class Loader {
     const survey = this.#survey
     const { facts, damage, logStartOffset, madeUp, parts } = survey
     const endOffset = this.#endOffset
-    parts.gaps.trustedTo = 0
+    damage.unchecked.add(parts.gaps.endTrust())
     parts.gaps.truncateEnd(endOffset)
     damage.update(logStartOffset)
     damage.save()

@@ -29,6 +29,7 @@ import { type RemoteRange, RemoteRangeFile, UNKNOWN_RANGE } from '../side-files/
 import { SegmentGaps } from '../side-files/segment-gaps.ts'
 import { TxnIndexChecksums } from '../side-files/txn-index-checksums.ts'
 import { UnsyncedMarks } from '../side-files/unsynced-marks.ts'
+import { type Difference, judgeGaps } from './gap-verdict.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
 import { isHalfRemoved, judgeStart } from './log-start.ts'
@@ -160,22 +161,32 @@ export class Survey {
     gaps.needsFile = !isMetadataLog
     gaps.wasCompacted = compactedTo > 0
     if (isMetadataLog) return
-    if (lastWriter === 'others' || !isVerified) gaps.doubtedTo = NONE
-    else if (isCompactedByOthers) gaps.doubtedTo = compactedTo
-    else if (gaps.predates(compactedTo)) gaps.doubtedTo = NONE
-    else this.#judgeUnnamedSegments()
+    const list = !isVerified ? 'unverified' : gaps.predates(compactedTo) ? 'outdated' : 'current'
+    const unnamed = list === 'current' && lastWriter !== 'others' ? gaps.unnamedSegments : []
+    const differences = new Set(unnamed.filter((one) => this.#isAsWritten(one)).map((one) => this.#differenceOf(one)))
+    const hasKnownDamage = this.listed.length > 0
+    const { doubted, skipsComparison } = judgeGaps({
+      clean,
+      lastWriter,
+      isCompactedByOthers,
+      list,
+      differences,
+      hasKnownDamage,
+    })
+    if (skipsComparison) gaps.trustedTo = compactedTo
+    if (doubted === 'later segments') gaps.doubtedFrom = gaps.lastNamedBase
+    if (doubted !== 'nothing') gaps.doubtedTo = doubted === 'compacted part' ? compactedTo : NONE
     if (gaps.doubtedTo > 0) gaps.noteCompaction(compactedTo)
-    // Replicas compact at different times, so a comparison would make each upgraded one copy the log anew.
-    if (clean && lastWriter === 'others' && this.listed.length === 0) gaps.trustedTo = compactedTo
+    // An emptied first segment would otherwise pass for the retention of another program.
+    const [first, second] = segments.all
+    if (doubted === 'nothing' && second && first !== this.madeUp && gaps.hasShrunk(first!))
+      this.damage.prove({ from: first!.baseOffset, to: second.baseOffset })
   }
 
-  #judgeUnnamedSegments(): void {
+  #differenceOf(segment: Segment): Difference {
     const { gaps } = this.parts
-    const first = gaps.unnamedSegments.find((one) => this.#isAsWritten(one))
-    if (first === undefined) return
-    gaps.doubtedTo = NONE
-    // An earlier release rolls without naming its segments. After a clean stop, this is no copy of a running node.
-    if (this.facts.clean && first.baseOffset >= gaps.lastNamedBase) gaps.doubtedFrom = gaps.lastNamedBase
+    if (segment.baseOffset >= gaps.lastNamedBase) return 'later'
+    return gaps.hasShrunk(segment) ? 'shrunk' : 'other'
   }
 
   /** Tells a segment that a roll or a compaction has left from one that was cut short, and has kept its indexes. */

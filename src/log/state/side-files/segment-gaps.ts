@@ -29,6 +29,7 @@ export class SegmentGaps {
   #named: ReadonlyMap<number, number> | undefined
   #namesSegments = false
   #legal: readonly SegmentGap[] = []
+  #trusted: SegmentGap[] | undefined
   #compactedTo = 0
   #isUnsaved = false
 
@@ -63,6 +64,10 @@ export class SegmentGaps {
     )
   }
 
+  hasShrunk({ baseOffset, sizeBytes }: Segment): boolean {
+    return sizeBytes < (this.#named?.get(baseOffset) ?? 0)
+  }
+
   /** The base offset of the segment that was active when the file was written. */
   get lastNamedBase(): number {
     return [...(this.#named?.keys() ?? [])].at(-1) ?? 0
@@ -87,8 +92,20 @@ export class SegmentGaps {
 
   /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
   explains(gap: SegmentGap, hasInvalidBytes: boolean): boolean {
-    if (!hasInvalidBytes && gap.to <= this.trustedTo) this.allow(gap)
-    return this.has(gap)
+    if (this.has(gap)) return true
+    if (hasInvalidBytes || gap.to > this.trustedTo) return false
+    this.#trusted ??= []
+    this.#trusted.push(gap)
+    this.allow(gap)
+    return true
+  }
+
+  /** Returns the gaps that only `trustedTo` has made legal. */
+  endTrust(): readonly SegmentGap[] {
+    const trusted = this.#trusted ?? []
+    this.trustedTo = 0
+    this.#trusted = undefined
+    return trusted
   }
 
   has(gap: SegmentGap): boolean {

@@ -7,6 +7,7 @@ import { observationsOf } from '../../client/observations.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
+import { uncheckedGapLines } from '../unchecked-gaps.ts'
 import { count, duration, listed, offsetRange, sentence } from '../words.ts'
 import { expiringCertificates } from './certificates.ts'
 import { failingNames } from './names.ts'
@@ -22,6 +23,7 @@ const checkDisk = (commands: ClusterCommands, nodeId: number, until = 'the node 
 export async function damagedDisks(survey: Survey): Promise<Finding[]> {
   const nodes = await gather(survey)
   const { commands } = survey.client
+  for (const line of nodes.flatMap(uncheckedGapLines)) survey.unchecked.sentences.add(line)
   const damage = nodes.flatMap((node) => [
     ...damagedLogs(node, survey),
     ...lostEnds(node, commands),

@@ -34,6 +34,7 @@ async function troubledLog(): Promise<LogWorld> {
   flipBit(w.disk, segmentFile(DIR, 8, '.log'), 190)
   const log = w.open({ ...CLOSED, recoveryPoint: END + 2, highWatermark: END + 2 })
   await log.repair.examineBelow(END)
+  log.damage.unchecked.add([{ from: 16, to: 20 }])
   log.damage.noteUnanswered([2, 3])
   log.damage.losses.noteLeading(END)
   await log.close()

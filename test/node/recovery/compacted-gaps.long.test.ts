@@ -1,0 +1,43 @@
+import { rmSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
+import { run as runProgram } from '../broker-process.ts'
+import { filesIn } from './mishaps.ts'
+
+const topics = { prices: { partitions: 1, config: { 'cleanup.policy': 'compact', 'segment.bytes': '1048576' } } }
+const start = (dataDir: string) => startBroker({ dataDir, topics, profile: 'production', logLevel: 'error' })
+const run = (broker: { bootstrapServers: string }, command: string) =>
+  runProgram([command, '-b', broker.bootstrapServers])
+
+/** Returns a directory with four segments of one record each, whose second was emptied after a clean stop. */
+async function withEmptiedSegment() {
+  const dir = temporaryDir()
+  const broker = await start(dir)
+  for (const key of 'abcd') await broker.produce('prices', [{ key, value: Buffer.alloc(600_000) }])
+  await broker.stop()
+  for (const file of filesIn(dir).filter((name) => /^prices-0.0+1\.(log|\w*index)$/.test(name)))
+    truncateSync(join(dir, file))
+  return dir
+}
+
+t.test('scrub and doctor report an emptied segment of a compacted topic', async (t) => {
+  await using broker = await start(await withEmptiedSegment())
+  t.match(await run(broker, 'scrub'), { code: 2, stdout: /prices-0 on broker 1: offset 1 is damaged/ })
+  t.match(await run(broker, 'doctor'), { code: 2, stdout: /log-damaged/ })
+})
+
+t.test('a single replica serves a gap in doubt, and the commands name it until its file is removed', async (t) => {
+  const dir = await withEmptiedSegment()
+  rmSync(join(dir, '.kafka_cleanshutdown'))
+  await (await start(dir)).stop()
+  await using broker = await start(dir)
+  t.equal((await broker.messages('prices')).length, 3)
+  t.strictSame(await broker.findings(), [])
+  const stdout =
+    /Gaps in 1 partition on broker 1 could not be checked, such as offset 1 of prices-0.*in what could be checked/s
+  for (const command of ['scrub', 'doctor']) t.match(await run(broker, command), { code: 0, stdout })
+  rmSync(/remove (.*checkpoint)/.exec((await run(broker, 'doctor')).stdout)![1]!)
+  t.match(await run(broker, 'scrub'), { code: 0, stdout: /^Checked .*: no damage\.\n$/ })
+})
