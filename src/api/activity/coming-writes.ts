@@ -17,7 +17,10 @@ const TELLING_BYTES = 1024
 const BACKOFF = { factor: 3, maxMs: 6000 }
 /** A producer that is refused one of these backs off before it writes. */
 const BEFORE_WRITE: readonly number[] = [API_KEY.METADATA, API_KEY.ADD_PARTITIONS_TO_TXN]
-/** What a producer sends before its first Produce. Any other request shows that a client has begun its work. */
+/**
+ * What a client sends before its first Produce; that of NestJS first joins a group. Any other request shows that it has
+ * begun its work.
+ */
 const OF_START: readonly number[] = [
   API_KEY.API_VERSIONS,
   API_KEY.SASL_HANDSHAKE,
@@ -25,6 +28,9 @@ const OF_START: readonly number[] = [
   API_KEY.METADATA,
   API_KEY.GET_TELEMETRY_SUBSCRIPTIONS,
   API_KEY.INIT_PRODUCER_ID,
+  API_KEY.FIND_COORDINATOR,
+  API_KEY.JOIN_GROUP,
+  API_KEY.SYNC_GROUP,
 ]
 
 /** The answered Produce requests for one topic. */

@@ -56,6 +56,9 @@ export function connect(
     moveLeader: route('POST /topics/{topic}/leader'),
     clear: (given) => route('POST /clear')(isTestContext(given) ? {} : given),
     reset: (given?: { readonly nodes?: boolean | undefined }) => route('POST /reset')({ nodes: given?.nodes === true }),
+    beginTest: route('POST /test/begin'),
+    endTest: route('POST /test/end'),
+    testSummary: route('POST /test/summary'),
     snapshot: (name = 'default') => route('POST /snapshots/{name}')(name),
     restore: (name = 'default') => route('POST /snapshots/{name}/restore')(name),
     chaos: (given = {}) =>

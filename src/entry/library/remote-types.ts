@@ -1,9 +1,16 @@
 // These types are published with the package, so this file must not import the broker's implementation.
+
 import type { CheckedName } from '../../api/faults/checked-name.ts'
 import type { FaultOptions, HitOptions } from '../../api/faults/fault.ts'
 import type { ApiName, ErrorName } from '../../api/faults/names.ts'
 import type { ChaosControls } from '../../tools/chaos/controls.ts'
 import type { Activity, RunningNode, TestClock, TestControls } from '../../tools/controls/controls.ts'
+import type {
+  BeginTestOptions,
+  EndTestOptions,
+  TestEnd,
+  TestSummary,
+} from '../../tools/controls/isolation/remote-test-types.ts'
 
 type Promised<Method> = Method extends (...args: infer Args) => infer Result
   ? (...args: Args) => Promise<Awaited<Result>>
@@ -55,6 +62,12 @@ export interface RemoteControls extends Omit<TestControls, 'faults' | 'clock' | 
   readonly activity: Pick<Activity, 'events'> & {
     readonly [Name in 'requests' | 'clients' | 'producers' | 'transactions']: Promised<Activity[Name]>
   } & { groupEvents(groupId: string): ReturnType<Promised<Activity['groupEvents']>> }
+  /** Waits until the declared services are ready, and empties the topics. Without services, it resets the broker. */
+  beginTest(options?: BeginTestOptions): Promise<void>
+  /** Ends the faults, and waits until the services have finished the work of the test. */
+  endTest(options?: EndTestOptions): Promise<TestEnd>
+  /** Returns the new warnings and the report, and waits for nothing. */
+  testSummary(options?: Pick<EndTestOptions, 'failed'>): Promise<TestSummary>
   /** Lists the nodes of a cluster. */
   nodes(): Promise<NodeState[]>
   node(id: number): Record<NodeAction, () => Promise<NodeState>>

@@ -66,6 +66,11 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
    * returns to the state after the start, and starts them again. With `nothing`, tests may run concurrently.
    */
   between?: 'clear' | 'reset' | 'nothing'
+  /**
+   * The time without writes for which the end of a test waits, and the default of `waitForIdle`. Without it, the end of a
+   * test waits 100 ms if a service is a command or has no group.
+   */
+  quietMs?: number
 }
 
 /** Lets a test stop a service on purpose. The next test gets it running again. */

@@ -50,17 +50,19 @@ export class Fixture {
   #session: Session | undefined
 
   constructor(starter: Starter, given: Options = {}) {
-    const { services = {}, between = 'clear', env, ...ofBroker } = given
+    const { services = {}, between = 'clear', env, quietMs, ...ofBroker } = given
     if (!BETWEEN.includes(between)) throw new ConfigError(`between ${between}: choose one of ${BETWEEN.join(', ')}`)
     if (!isObject(services as unknown))
       throw new ConfigError(
         'services must map group ids to functions that start them, such as { billing: startBilling }, or names to objects with start or command',
       )
     for (const [name, service] of Object.entries(services)) checkService(name, service)
+    if (quietMs !== undefined && !(Number.isFinite(quietMs) && quietMs >= 0))
+      throw new ConfigError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
     checkEnvironment('env', env)
     this.name = starter.name
     this.#starter = starter
-    this.#options = { services, between, env, ofBroker }
+    this.#options = { services, between, env, quietMs, ofBroker }
   }
 
   get running(): Running {

@@ -1,25 +1,24 @@
 import { listed } from '../../base/words.ts'
 import type { GroupSources } from '../../tools/controls/application/group-progress.ts'
+import type { GroupEntry } from '../../tools/controls/isolation/settler.ts'
 import { evictMembers, findGroup } from '../../tools/local-cluster/groups.ts'
 import type { Running } from '../library/common.ts'
 
-type Entry = string | RegExp
-
 /** The consumer groups of one service, which its option `groups` names by ids and patterns. */
 export class ServiceGroups {
-  readonly entries: readonly Entry[]
+  readonly entries: readonly GroupEntry[]
   readonly #sources: GroupSources
   /** The entry of each group that is declared as a service. */
-  readonly #declared = new Map<string, Entry>()
+  readonly #declared = new Map<string, GroupEntry>()
   #startedAt = 0
 
-  constructor(entries: readonly Entry[], sources: GroupSources) {
+  constructor(entries: readonly GroupEntry[], sources: GroupSources) {
     this.entries = entries
     this.#sources = sources
   }
 
   /** The declared groups, and those that have matched a pattern since, each with its entry. */
-  get current(): Map<string, Entry> {
+  get current(): Map<string, GroupEntry> {
     const matches = this.entries.flatMap((entry) => this.#idsOf(entry).map((id) => [id, entry] as const))
     return new Map([...matches, ...this.#declared])
   }
@@ -72,7 +71,7 @@ export class ServiceGroups {
     }
   }
 
-  #idsOf(entry: Entry): string[] {
+  #idsOf(entry: GroupEntry): string[] {
     if (typeof entry === 'string') return [entry]
     return this.#sources.known.assignedAfter(this.#startedAt).filter((groupId) => groupId.search(entry) >= 0)
   }

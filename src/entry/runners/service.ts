@@ -1,4 +1,5 @@
 import { pause } from '../../base/time.ts'
+import type { GroupEntry, Trouble, WatchedService } from '../../tools/controls/isolation/settler.ts'
 import type { TestRun } from '../../tools/controls/test-run.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
@@ -26,18 +27,18 @@ export interface ServiceHost {
 }
 
 /** A service of the application, which a fixture starts and stops. */
-export class Service {
+export class Service implements WatchedService {
   readonly name: string
   readonly groups: ServiceGroups
   readonly controls: ServiceControls
-  /** Whether the next test gets a new instance. */
-  isSpent = false
-  /** Whether it has not finished its records in time. */
-  isStuck = false
-  /** Whether its members may outlast its stop, and still look connected. */
-  mayLeaveMembers = false
   readonly #option: ServiceOption<Running>
   readonly #host: ServiceHost
+  /** Why the next test gets a new instance. */
+  readonly #troubles = new Set<Trouble>()
+  /** Set from its launch until its groups have their partitions, and so also after a start that has failed. */
+  #isStarting = false
+  /** Whether its members may outlast its stop, and still look connected. */
+  #mayLeaveMembers = false
   #instance: Instance | undefined
   #latest: Instance | undefined
   /** An instance that had crashed when the test stopped or replaced it. */
@@ -78,6 +79,20 @@ export class Service {
     return this.#instance !== undefined
   }
 
+  /** Whether the next test cannot use this instance. */
+  get isSpent(): boolean {
+    return this.#isStarting || this.#troubles.size > 0
+  }
+
+  get runningGroups(): Map<string, GroupEntry> {
+    return this.isRunning && !this.hasExited ? this.groups.current : new Map()
+  }
+
+  /** Whether it may get work that no commit shows, such as an HTTP request whose send it does not await. */
+  get needsQuiet(): boolean {
+    return this.#option.command !== undefined || this.groups.entries.length === 0
+  }
+
   get hasExited(): boolean {
     return this.#instance?.process?.exit() !== undefined
   }
@@ -96,6 +111,13 @@ export class Service {
     return this.#host.run.sources.known.isExcused(this.name) || this.groups.isExcused
   }
 
+  /** Gives the next test a new instance. The reason decides how this one is stopped. */
+  replace(reason: Trouble): void {
+    this.#troubles.add(reason)
+    // Its LeaveGroup may go to the former coordinator.
+    this.#mayLeaveMembers ||= reason === 'disconnected'
+  }
+
   forgetCrash(): void {
     this.#crashed = undefined
   }
@@ -105,7 +127,7 @@ export class Service {
     await this.#stopping
     if (this.isRunning) return
     const { running, run, variables } = this.#host
-    await this.groups.beforeStart(this.mayLeaveMembers)
+    await this.groups.beforeStart(this.#mayLeaveMembers)
     run.sources.known.endExcuse(this.name)
     const starting = startInstance(this.name, this.#option, running, variables, () => this.#onExit())
     const instance = await run
@@ -115,8 +137,9 @@ export class Service {
         throw error
       })
     this.#instance = this.#latest = instance
-    this.isSpent = true
-    this.isStuck = this.mayLeaveMembers = false
+    this.#troubles.clear()
+    this.#isStarting = true
+    this.#mayLeaveMembers = false
     await this.#awaitReady(instance)
   }
 
@@ -134,14 +157,15 @@ export class Service {
           : `${name} has not joined all of its groups`
       throw new WaitTimeout(`services: ${problem}. If it needs more time, raise waitTimeoutMs. ${error.message}`)
     })
-    this.isSpent = false
+    this.#troubles.clear()
+    this.#isStarting = false
   }
 
   /** An instance that nothing can stop runs on. */
   async stop(): Promise<void> {
     const { stop, process } = this.#instance ?? {}
     if (stop === undefined) await this.#stopping
-    else if (!this.isStuck) await this.#end(stop, STOP_WITHIN_MS.usual)
+    else if (!this.#troubles.has('unfinished')) await this.#end(stop, STOP_WITHIN_MS.usual)
     else await this.#end(process?.kill ?? stop, STOP_WITHIN_MS[process ? 'usual' : 'stuck'])
   }
 
@@ -150,7 +174,7 @@ export class Service {
     this.#instance = undefined
     const ending = this.#host.run.within(limitMs, (async () => how())(), () => `service ${this.name} has not stopped`)
     this.#stopping = ending.catch(() => {
-      this.mayLeaveMembers = true
+      this.#mayLeaveMembers = true
     })
     await ending
   }

@@ -1,22 +1,20 @@
-import { GROUP_METADATA_TOPIC } from '../../api/internal-topics.ts'
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
-import { listed } from '../../base/words.ts'
-import { contentsOf } from '../../tools/controls/application/service-health.ts'
+import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
+import { type Outcome, Settler } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
 import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
+import { DEFAULT_QUIET_MS } from '../../tools/controls/waits/idle-wait.ts'
 import type { CommonOptions, Running } from '../library/common.ts'
-import { WaitTimeout } from '../library/errors.ts'
 import { setVariables, variablesFor } from './environment.ts'
 import { attach, type Verdict } from './failures.ts'
 import type { Environment, FixtureOptions, ServiceControls } from './fixture-types.ts'
 import { removeAfterDeath } from './last-cleanup.ts'
 import { Service } from './service.ts'
-import { Settler } from './settler.ts'
 
-/** `clear()` waits for open transactions, and that of a crashed service stays open. */
-const CLEAR_WITHIN_MS = 5000
+const WORDING = { consequence: 'is replaced', withReset: "with between: 'reset'" }
 
-export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env'>> {
+export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env' | 'quietMs'>> {
+  readonly quietMs: number | undefined
   readonly env: Environment<Running> | undefined
   readonly ofBroker: CommonOptions
 }
@@ -30,11 +28,8 @@ export class Session {
   readonly #services: Service[] = []
   readonly #settler: Settler
   readonly #cleanups: (() => void)[] = []
-  /** The topics that still have their seed. */
-  #seeded: string[]
   /** The state before the running test. */
   #contents = ''
-  #coordinators: unknown[] = []
   #isUsed = false
   /** Whether the last test was a plain one that has left a trace. */
   #followsPlainTest = false
@@ -47,9 +42,8 @@ export class Session {
     this.running = running
     this.run = testRuns.get(running.faults)!
     this.#options = options
-    const { topics = {}, waitTimeoutMs } = options.ofBroker
-    this.#settler = new Settler(this.run, waitTimeoutMs)
-    this.#seeded = Object.entries(topics).flatMap(([name, topic]) => (Object(topic).seed?.length ? name : []))
+    this.#settler = new Settler(this.run, WORDING)
+    this.run.defaults.quietMs = options.quietMs
     this.run.sources.view.waits.failure = () => (this.#failsWaits ? this.#crashes[0] : undefined)
   }
 
@@ -77,8 +71,7 @@ export class Session {
 
   stopServices(): Promise<void> {
     this.#failsWaits = false
-    this.#stopping ??= stopAll(this.#services)
-    for (const { groups } of this.#services) groups.expectStop()
+    this.#stopping ??= this.#stopForGood()
     return this.#stopping
   }
 
@@ -105,10 +98,13 @@ export class Session {
   /** A plain test may have nothing to do with this broker. If it has left no trace, it gets no report, and a seed stays. */
   async endPlainTest(hasFailed: boolean, title: string | undefined): Promise<Verdict | undefined> {
     await this.run.finishWrites()
+    const test = { title, hasFailed, awaitsCommits: false, quietMs: this.#quietMs }
+    // Its only write may be on its way.
+    if (contentsOf(this.run.sources.view) === this.#contents) await this.#settler.settle([], test)
     const hasLeftTrace =
       contentsOf(this.run.sources.view) !== this.#contents ||
       this.running.faults.list().length > 0 ||
-      this.#hasLostNode ||
+      this.#settler.nodeLoss.hasHappened ||
       this.#services.some((one) => !one.isRunning || one.hasExited || one.isExcused || one.groups.isDisconnected)
     if (hasFailed && !hasLeftTrace && this.#followsPlainTest)
       this.run.warn(
@@ -132,16 +128,13 @@ export class Session {
       // The report of a failure shows the moment of the failure.
       const report = hasFailed ? await run.report() : undefined
       await endCalls?.()
-      const hasLostNode = between === 'clear' && this.#hasLostNode
-      if (services.length > 0 && between !== 'nothing') await run.mend()
-      const awaitsCommits = between === 'clear' && !hasLostNode
-      const { crashed, causes } = await this.#settler.settle(services, { title, hasFailed, awaitsCommits })
-      // A consumer may notice only during the next test that its coordinator has changed, and its LeaveGroup may get lost.
-      for (const service of services)
-        if (hasLostNode && service.groups.entries.length > 0) service.isSpent = service.mayLeaveMembers = true
+      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs }
+      const mends = services.length > 0 && between !== 'nothing'
+      const outcome = await (mends ? this.#settler.endTest(services, test) : this.#settler.settle(services, test))
+      const crashed = markSpent(services, outcome)
       if (report === undefined && crashed.size === 0) return undefined
       const crash = report ? undefined : Array.from(crashed, crashText).join('\n')
-      return { crash, report: this.#complete(report ?? (await run.report()), causes) }
+      return { crash, report: this.#complete(report ?? (await run.report()), outcome.causes) }
     } finally {
       this.#isUsed = true
       this.#failsWaits = between === 'nothing'
@@ -153,19 +146,10 @@ export class Session {
     return this.#services.flatMap(({ crash }) => crash ?? [])
   }
 
-  /** Changes when a broker restarts, or the coordinator of a group moves. */
-  get #coordinatorsNow(): unknown[] {
-    const { view } = this.run.sources
-    const partitions = view.hasBroker ? view.findTopic(GROUP_METADATA_TOPIC)?.partitions.values() : undefined
-    const epochs = [...(partitions ?? [])].reduce((sum, { leaderEpoch }) => sum + leaderEpoch, 0)
-    return [epochs, ...view.nodes().filter(({ broker }) => broker)]
-  }
-
-  get #hasLostNode(): boolean {
-    const now = this.#coordinatorsNow
-    return (
-      Boolean(this.run.sources.view.faultyNodes?.describe()) || this.#coordinators.some((one) => !now.includes(one))
-    )
+  get #quietMs(): number {
+    const { between, quietMs } = this.#options
+    if (between === 'nothing') return 0
+    return quietMs ?? (this.#services.some(({ needsQuiet }) => needsQuiet) ? DEFAULT_QUIET_MS : 0)
   }
 
   #complete(report: Report, causes: readonly string[] = []): string {
@@ -185,7 +169,7 @@ export class Session {
       attach(error, { crash: undefined, report: this.#complete(await this.run.report()) })
       throw error
     }
-    this.#coordinators = this.#coordinatorsNow
+    this.#settler.nodeLoss.forget()
   }
 
   async #renew(): Promise<void> {
@@ -193,10 +177,10 @@ export class Session {
     for (const service of this.#services) {
       if (service.crash && !service.isSpent) this.run.warn(`${service.crash}, and is started again`)
       service.forgetCrash()
-      service.isSpent ||= service.hasExited
+      if (service.hasExited) service.replace('crashed')
     }
     await this.#stopSpent()
-    if (between === 'reset' || (between === 'clear' && !(await this.#hasCleared()))) {
+    if (between === 'reset' || (between === 'clear' && !(await this.#settler.clear(this.running)))) {
       await this.#stop(this.#services)
       await this.running.reset({ nodes: true })
     }
@@ -209,39 +193,45 @@ export class Session {
     for (let left = this.#services; left.some(({ isSpent }) => isSpent); ) {
       await this.#stop(left.filter(({ isSpent }) => isSpent))
       left = left.filter(({ isSpent }) => !isSpent)
-      if (this.#options.between === 'clear')
-        await this.#settler.settle(left, { title: undefined, hasFailed: false, awaitsCommits: true })
+      const test = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0 }
+      if (this.#options.between === 'clear') markSpent(left, await this.#settler.settle(left, test))
     }
   }
 
   /** One service that fails to stop must not fail all later tests. */
   async #stop(services: readonly Service[]): Promise<void> {
-    for (const service of services) service.isSpent = true
+    for (const service of services) service.replace('spent')
     await stopAll(services).catch((error) => this.run.warn(String(error)))
   }
 
-  async #hasCleared(): Promise<boolean> {
-    await this.run.mend()
-    try {
-      await this.running.clear({ timeoutMs: CLEAR_WITHIN_MS })
-    } catch (error) {
-      if (!(error instanceof WaitTimeout)) throw error
-      this.run.warn(`the fixture resets the broker, since ${error.message}`)
-      return false
-    }
-    if (this.#seeded.length > 0)
-      this.run.warn(
-        `the fixture has removed the seed of ${listed(this.#seeded)} after the first test: with between: 'reset', each test gets it`,
-      )
-    this.#seeded = []
-    return true
+  async #stopForGood(): Promise<void> {
+    const services = this.#services
+    for (const { groups } of services) groups.expectStop()
+    const { view } = this.run.sources
+    // A hook may have taken a node down, or a test with between: 'nothing'.
+    if (view.faultyNodes?.hasQuorum() && view.hasBroker && this.#settler.nodeLoss.hasHappened)
+      await this.#settler.awaitReconnection(services)
+    await stopAll(services)
   }
+}
+
+/** Marks the services that need a new instance, and returns those whose crash fails the test. */
+function markSpent(services: readonly Service[], { troubles }: Outcome<Service>): Set<Service> {
+  for (const { service, trouble } of troubles) service.replace(trouble)
+  for (const service of services) if (service.hasExited || service.isExcused) service.replace('spent')
+  const crashed = troubles.flatMap(({ service, trouble }) =>
+    trouble === 'crashed' && !service.isExcused ? service : [],
+  )
+  return new Set([...crashed, ...services.filter(({ crash }) => crash)])
 }
 
 const crashText = ({ name }: Service): string =>
   `service ${name} has crashed during this test. To stop it on purpose, use stop() of the test's argument services`
 
+/** A service without groups may be a database, so it stops after those that are listed below it. */
 async function stopAll(services: readonly Service[]): Promise<void> {
-  const outcomes = await Promise.allSettled(services.map((service) => service.stop()))
-  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
+  const stops = services.map((service) => (service.groups.entries.length > 0 ? service.stop() : undefined))
+  for (const [at, service] of [...services.entries()].reverse())
+    stops[at] ??= Promise.allSettled(stops.slice(at + 1)).then(() => service.stop())
+  for (const outcome of await Promise.allSettled(stops)) if (outcome.status === 'rejected') throw outcome.reason
 }

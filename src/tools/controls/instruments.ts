@@ -1,9 +1,9 @@
 import { ComingWrites } from '../../api/activity/coming-writes.ts'
+import { ConsumerTraffic } from '../../api/activity/consumer-traffic.ts'
 import { Positions } from '../../api/activity/positions.ts'
 import { InjectedFaults } from '../../api/faults/faults.ts'
 import { EarlyAcks } from '../../api/observer/early-acks.ts'
 import { AdjustableTime, ClockShift, REAL_TIME } from '../../base/adjustable-time.ts'
-import { pushBounded } from '../../base/bounded.ts'
 import { isObject } from '../../base/json/value.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
@@ -13,6 +13,7 @@ import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import type { PublicFinding as Finding } from '../findings/finding.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
+import type { SeededTopic } from '../initial-data/seeds.ts'
 import { moveLeader, replaceTopics } from '../local-cluster/cluster-admin.ts'
 import { ClusterView, type FaultyNodes } from '../local-cluster/cluster-view.ts'
 import { produce } from '../local-cluster/produce.ts'
@@ -29,12 +30,13 @@ import { ActivityLog } from './activity.ts'
 import type { GroupSources } from './application/group-progress.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'
 import { KnownGroups } from './application/known-groups.ts'
-import { goneLines, goneServices } from './application/services.ts'
+import { busyAtClearText, findBusy, goneLines, goneServices } from './application/services.ts'
 import { withCallSite, withCallSites } from './call-site.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type {
   ClearOptions,
   FindingsOptions,
+  IdleWaitOptions,
   ProducedRecord,
   RecordToProduce,
   ResetOptions,
@@ -44,11 +46,13 @@ import type {
 } from './controls.ts'
 import type { HttpChaos } from './http/chaos-routes.ts'
 import type { Controlled } from './http/http-routes.ts'
+import type { RemoteTests } from './isolation/remote-tests.ts'
+import { TestNotes } from './isolation/test-notes.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import type { Report } from './report/report.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
-import { createTestRun, testRuns } from './test-run.ts'
+import { createTestRun, testRuns, type WaitDefaults } from './test-run.ts'
 import { typedTopic } from './typed-topic.ts'
 import { expectStop, waitForGroup, waitForNoLag } from './waits/group-waits.ts'
 import { waitForIdle } from './waits/idle-wait.ts'
@@ -59,7 +63,6 @@ const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
 /** A follower that takes longer is worth a finding. */
 const FINDINGS_WAIT_MS = 3000
-const MAX_WARNINGS = 20
 
 export interface InstrumentsOptions {
   /**
@@ -107,17 +110,20 @@ export class Instruments {
   readonly #known: KnownGroups
   readonly #idleWarnings: IdleWarnings
   readonly #sources: GroupSources & MessageSources
+  readonly #defaults: WaitDefaults
+  readonly #notes = new TestNotes()
+  readonly #traffic = new ConsumerTraffic()
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
   readonly #changes = new OrderedTasks<'all'>()
   /** The calls of `produce` that have not ended. */
   #writes = 0
-  /** What has begun the current test, and its warnings. */
-  #test = { since: 'its start', warnings: [] as string[] }
+  #hasWarnedOfClear = false
+  #remoteTests: RemoteTests | undefined
   readonly #logger: Pick<Logger, 'warn'> = {
     warn: (message, fields) => {
-      pushBounded(this.#test.warnings, [message, ...Object.values(fields ?? {})].join(': '), MAX_WARNINGS)
+      this.#notes.addWarning([message, ...Object.values(fields ?? {})].join(': '))
       this.#options.logger.warn(message, fields)
     },
   }
@@ -127,6 +133,7 @@ export class Instruments {
     const logger = this.#logger
     this.#system = system
     this.#options = options
+    this.#defaults = { timeoutMs: options.waitTimeoutMs }
     const waits = new Waits(system.timers, (text, history = []) => {
       logger.warn(`a test is still waiting: ${text}`)
       for (const line of history) options.logger.warn(line)
@@ -151,10 +158,12 @@ export class Instruments {
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
     const { journals, requestLog: requests } = this.#activity
     this.#sources = { view: this.#view, known: this.#known, coming: this.#comingWrites, journals, requests }
-    waits.historyOf = async (subject) => [
-      ...('topic' in subject ? await goneLines(this.#sources, subject.topic) : []),
-      ...(await this.#activity.historyOf(subject)),
-    ]
+    waits.historyOf = async (subject) => {
+      // A test whose wait is in vain has used the broker, even if no client has.
+      this.#notes.hasActivity = true
+      const gone = 'topic' in subject ? await goneLines(this.#sources, subject.topic) : []
+      return [...gone, ...(await this.#activity.historyOf(subject))]
+    }
     this.observed = { view: this.#view, system, requests, journals, recording: undefined }
     const controls = this.#createControls()
     const topic = ((name, schema) => {
@@ -169,7 +178,11 @@ export class Instruments {
     testRuns.set(
       this.#faults,
       createTestRun({
-        sources: { ...this.#sources, positions: this.#positions },
+        sources: { ...this.#sources, positions: this.#positions, traffic: this.#traffic },
+        notes: this.#notes,
+        defaults: this.#defaults,
+        seededTopics: () =>
+          options.initialData().topics.flatMap(({ name, seed }: SeededTopic) => (seed?.length ? name : [])),
         report: () => this.#report(),
         system,
         logger,
@@ -193,6 +206,7 @@ export class Instruments {
       controls: this.controls,
       waitTimeoutMs: this.#options.waitTimeoutMs,
       messagePages: (topic, options) => messagePages(this.#sources, topic, this.#timed(options)),
+      tests: () => this.#loadRemoteTests(),
       members: this.#options.members,
       chaos: this.#options.chaos?.controls,
     }
@@ -204,7 +218,7 @@ export class Instruments {
       earlyAcks: this.#earlyAcks,
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
       clearedOffsetOf: this.#cleared.of,
-      listeners: [this.#positions, this.#comingWrites, this.#known, this.#idleWarnings],
+      listeners: [this.#positions, this.#comingWrites, this.#known, this.#idleWarnings, this.#traffic, this.#notes],
       listener: () => this.observed.recording?.listener,
       onGroupEvent: this.#activity.addGroupEvent,
       onJournal: this.#activity.journals.add,
@@ -231,6 +245,12 @@ export class Instruments {
     return this.#system.clock.wallMs() + this.#shift.aheadMs
   }
 
+  async #loadRemoteTests(): Promise<RemoteTests> {
+    const { RemoteTests } = await import('./isolation/remote-tests.ts')
+    this.#remoteTests ??= new RemoteTests(this.controls, testRuns.get(this.#faults)!)
+    return this.#remoteTests
+  }
+
   #endTest(): void {
     this.#view.waits.reportPending()
     this.#faults.clear()
@@ -249,9 +269,16 @@ export class Instruments {
     return { ...options, timeoutMs: options.timeoutMs ?? waitTimeoutMs }
   }
 
+  #withQuiet(options: IdleWaitOptions): IdleWaitOptions {
+    const { quietMs } = this.#defaults
+    if (quietMs === undefined || !isObject(options as unknown)) return options
+    return { ...options, quietMs: options.quietMs ?? quietMs }
+  }
+
   async #produce(name: string, given: unknown): Promise<ProducedRecord[]> {
     const view = this.#view
     this.#idleWarnings.expectWrites()
+    this.#notes.hasActivity = true
     this.#writes++
     try {
       const records = hasTypedRecords(given) ? await withSubjects(view, name, given) : given
@@ -272,7 +299,8 @@ export class Instruments {
   async #report(): Promise<Report> {
     return (await import('./report/report.ts')).reportOf({
       ...this.#sources,
-      ...this.#test,
+      since: this.#notes.since,
+      warnings: this.#notes.warnings,
       listedTopics: this.#options.initialData().topics.map(({ name }) => name),
       findings: () => this.#findings(),
     })
@@ -302,7 +330,7 @@ export class Instruments {
         waitForMessages(sources, topic, goal, this.#timed(options))) as TestControls['waitForMessages'],
       waitForGroup: (groupId, options) => waitForGroup(sources, this.#positions, groupId, this.#timed(options)),
       expectStop: (groupId) => expectStop(sources, groupId),
-      waitForIdle: (options) => waitForIdle({ ...sources, clock, warnings }, this.#timed(options)),
+      waitForIdle: (options) => waitForIdle({ ...sources, clock, warnings }, this.#withQuiet(this.#timed(options))),
       waitForNoLag: (groupId, options) => waitForNoLag(sources, groupId, this.#timed(options)),
       waitForPartition: (topic, index, options) => waitForPartition(view, topic, index, this.#timed(options)),
       moveLeader: (...args) => moveLeader(view, ...args),
@@ -335,14 +363,20 @@ export class Instruments {
     await this.#endDisruptions()
     // This notes the last record of each service that is gone, while the log has it.
     await goneServices(this.#sources)
+    // A fixture has waited for its own services, and has its own warnings.
+    const unawaited = this.#known.services.filter((groupId) => !this.#known.lasting.has(groupId))
+    const busy = this.#hasWarnedOfClear ? undefined : await findBusy(this.#sources, unawaited)
     await this.#cleared.clear(topics, options)
     this.#activity.beginAfter('clear')
     this.#known.cleared(topics.map(({ name }) => name))
     this.#beginTest('clear()')
+    if (busy === undefined) return
+    this.#hasWarnedOfClear = true
+    this.#logger.warn(busyAtClearText(busy))
   }
 
   #beginTest(control: string): void {
-    this.#test = { since: `the last ${control}`, warnings: [] }
+    this.#notes.beginAfter(control)
     this.#idleWarnings.beginTest()
     this.#comingWrites.beginTest()
   }

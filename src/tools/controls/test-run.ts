@@ -2,16 +2,26 @@ import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { endOfTurn } from '../../base/time.ts'
 import { Waits } from '../local-cluster/waits.ts'
-import type { HealthSources } from './application/service-health.ts'
 import type { TestControls } from './controls.ts'
+import type { HealthSources } from './isolation/service-health.ts'
+import type { TestNotes } from './isolation/test-notes.ts'
 import type { Report } from './report/report.ts'
 
 const WRITTEN_WITHIN_MS = 2000
+
+/** What holds for the waits that lack these options. */
+export interface WaitDefaults {
+  readonly timeoutMs: number | undefined
+  quietMs?: number | undefined
+}
 
 /** What the fixtures for test runners need beyond the public controls. */
 export interface TestRun {
   readonly sources: HealthSources
   readonly system: System
+  readonly notes: TestNotes
+  readonly defaults: WaitDefaults
+  seededTopics(): string[]
   /** Makes all waits fail within the milliseconds that `leftMs` returns, unless it returns undefined. */
   limitWaits(leftMs: () => number | undefined): void
   /** Warns of each wait that is pending, so that the report has it. */
@@ -35,17 +45,16 @@ export interface TestRun {
 /** By `faults`, which stays the same object when the controls are copied into a running broker. */
 export const testRuns = new WeakMap<TestControls['faults'], TestRun>()
 
-interface TestRunOptions {
-  readonly sources: HealthSources
-  readonly system: System
+interface TestRunOptions
+  extends Pick<TestRun, 'sources' | 'system' | 'notes' | 'defaults' | 'seededTopics' | 'report'> {
   readonly logger: Pick<Logger, 'warn'>
   /** Whether a call of `produce` has not ended. */
   isWriting(): boolean
-  report(): Promise<Report>
   endDisruptions(): Promise<void>
 }
 
-export function createTestRun({ sources, system, logger, isWriting, report, endDisruptions }: TestRunOptions): TestRun {
+export function createTestRun({ logger, isWriting, endDisruptions, ...given }: TestRunOptions): TestRun {
+  const { sources, system } = given
   const { waits, faultyNodes } = sources.view
   // The start or stop of one service goes on when the crash of another fails the waits of the test.
   const ownWaits = new Waits(system.timers, (text) => logger.warn(text))
@@ -54,9 +63,7 @@ export function createTestRun({ sources, system, logger, isWriting, report, endD
     await waits.atMost(WRITTEN_WITHIN_MS, () => !isWriting())
   }
   return {
-    sources,
-    system,
-    report,
+    ...given,
     finishWrites,
     limitWaits: (leftMs) => {
       waits.leftMs = ownWaits.leftMs = leftMs

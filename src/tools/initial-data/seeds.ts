@@ -10,7 +10,7 @@ import { inSteps, recordsToWrite } from '../local-cluster/given-records.ts'
 import { prepareWrite, type Write } from '../local-cluster/produce.ts'
 
 /** A topic to create, together with the initial records that are written to it at startup and after each reset. */
-interface SeededTopic extends TopicToCreate {
+export interface SeededTopic extends TopicToCreate {
   readonly seed?: readonly PlacedRecord[]
 }
 

@@ -75,7 +75,7 @@ t.test('start() replaces a service after a crash that the test expects', async (
   t.same([failure, consumers.length], [undefined, 2])
 })
 
-t.test('the test after the loss of a node gets a new consumer, also if the node was back before', async (t) => {
+t.test('the test after the loss of a node finds its service ready, also if the node was back before', async (t) => {
   const { billing, consumers } = billingWith()
   const options = { services: { billing }, waitTimeoutMs: 60_000 }
   const { run, fixture } = await openFixture(t, options, { name: 'cluster', start: startCluster })
@@ -83,11 +83,11 @@ t.test('the test after the loss of a node gets a new consumer, also if the node 
   for (const id of [1, 2, 3]) {
     const node = cluster.node(id)
     t.equal(await run(() => node.kill().then(() => (id === 3 ? node.start() : undefined))), undefined)
-    t.same([await run(getsInvoice), consumers.length], [undefined, id + 1])
+    t.same([await run(getsInvoice), consumers.length], [undefined, 1])
   }
 })
 
-t.test('after the loss of a node, a new instance does not wait for a member that has failed to leave', async (t) => {
+t.test('a service that does not fetch after the loss of a node is replaced, and its member is removed', async (t) => {
   const { billing, consumers } = billingWith()
   const sizes: number[] = []
   const start = async (cluster: RunningCluster) => {
@@ -102,6 +102,7 @@ t.test('after the loss of a node, a new instance does not wait for a member that
   }
   const options = { services: { billing: start as never }, waitTimeoutMs: 60_000 }
   const { run, fixture } = await openFixture(t, options, { name: 'cluster', start: startCluster })
+  consumers[0]!.pause([{ topic: 'orders' }])
   await run(() => (fixture.running as RunningCluster).node(3).kill())
   t.same([await run(getsInvoice), sizes], [undefined, [0, 0]])
 })

@@ -24,6 +24,21 @@ export async function goneServices(sources: GroupSources): Promise<GoneService[]
   return gone
 }
 
+/** Returns one of these groups that is connected, and has not committed a record that it must handle. */
+export async function findBusy(sources: GroupSources, groupIds: readonly string[]): Promise<string | undefined> {
+  const { view, known } = sources
+  for (const groupId of groupIds) {
+    if (known.isExcused(groupId) || !known.hasOpenLink(groupId)) continue
+    const progress = await GroupProgress.of(sources, groupId, await findGroup(view, groupId))
+    const open = await progress?.firstOpen(async (unread) => !(await progress.beganAfter(unread)))
+    if (typeof open === 'object') return groupId
+  }
+  return undefined
+}
+
+export const busyAtClearText = (groupId: string): string =>
+  `service ${groupId} has unfinished records at clear(), so its output may reach the next test. In place of clear(), these wait for it: use() in Python, Use(t) in Go, and the option services of @Odradek and of withBroker`
+
 export const goneText = ({ groupId, cause }: GoneService): string => `service ${groupId} is gone: ${cause}`
 
 /** Returns lines on the services and the named groups that are gone, for a wait that misses their output in `topic`. */

@@ -23,9 +23,10 @@ import { exactJsonOf, recordJsonOf } from '../remote/exact-records.ts'
 import type { Decoding, MessagePages } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
+import { TEST_ROUTES, type WithTests } from './test-routes.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
-export interface Controlled {
+export interface Controlled extends WithTests {
   readonly controls: TestControls
   readonly waitTimeoutMs?: number | undefined
   /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
@@ -87,7 +88,7 @@ const MESSAGES_FIELDS = {
   timeoutMs: TIMEOUT,
   format: optional(
     'string',
-    'text (the default); records for all headers, and bytes as base64; decoded for JSON by the schema registry. connect() uses decoded-records and typed-records.',
+    'text (the default); records for all headers, and bytes as base64; decoded for JSON, by the schema registry if there is one. connect() uses decoded-records and typed-records.',
   ),
 }
 
@@ -97,7 +98,7 @@ const plainJsonOf = (message: StoredMessage): unknown =>
 const MESSAGE_FORMATS: Readonly<Record<string, readonly [Decoding, (message: StoredMessage) => unknown]>> = {
   text: [false, (message) => message],
   records: [false, recordJsonOf],
-  decoded: ['schemas', plainJsonOf],
+  decoded: ['schemas-or-json', plainJsonOf],
   'decoded-records': ['schemas', exactJsonOf],
   'typed-records': ['typed', exactJsonOf],
 }
@@ -480,6 +481,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     run: (controlled) => nodesOf(controlled).map(shownNode),
   }),
   ...NODE_ROUTES,
+  ...TEST_ROUTES,
 ]
 
 /**

@@ -29,6 +29,10 @@ const ENCODINGS = { keyEncoding: ENCODING, valueEncoding: ENCODING }
 const HEADERS = list(object({ key: text, value: NULLABLE_TEXT }, { valueEncoding: ENCODING }))
 const PRODUCER = { producerId: integer, epoch: integer }
 const CHAOS_FAILURE = { kind: text, text, atMs: number }
+const TEST_SUMMARY = {
+  warnings: doc(list(text), 'The warnings that no earlier request has returned.'),
+  report: doc(NULLABLE_TEXT, 'Null unless the test has failed, and has used the broker.'),
+}
 const VERDICT = object({
   kind: oneOf('lost', 'doubled', 'reordered', 'skipped', 'gave up', 'stalled', 'exited', 'missing', 'twice', 'aborted'),
   text,
@@ -47,6 +51,14 @@ export const SCHEMAS = {
   Error: object({ error: text }),
   Fault: object({ id: integer, description: text, hits: integer }),
   Report: object({ text }),
+  TestSummary: object(TEST_SUMMARY),
+  TestEnd: object({
+    failure: doc(NULLABLE_TEXT, 'The message with which the test must fail, if a service has crashed.'),
+    crashed: list(text),
+    unfinished: doc(list(text), 'The services whose work may reach into the next test.'),
+    needsRestart: doc(boolean, 'Whether a caller that can restart the services should do so.'),
+    ...TEST_SUMMARY,
+  }),
   Clock: object({ now: TIME }),
   Message: object({
     ...PLACE,

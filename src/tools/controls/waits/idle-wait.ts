@@ -11,7 +11,7 @@ import { goneServices, goneText } from '../application/services.ts'
 import type { IdleWaitOptions } from '../controls.ts'
 import { heldBack } from './message-waits.ts'
 
-const DEFAULT_QUIET_MS = 100
+export const DEFAULT_QUIET_MS = 100
 /** Of a longer gap between two looks only this much counts as quiet: the broker may not have read its sockets. */
 const MAX_STEP_MS = 25
 /** Spring creates its producer at the first send, and commits while that producer connects and backs off. */
@@ -177,7 +177,7 @@ class IdleWait {
 
   #comingWrite(topics: ReadonlySet<string>): string | undefined {
     const { view, coming, known } = this.#sources
-    const startMs = Math.min(START_FACTOR * this.#quietMs, Math.max(MAX_START_MS, this.#quietMs))
+    const startMs = firstWriteWithin(this.#quietMs)
     const isOfService = (clientId: string): boolean =>
       this.#named?.some((id) => known.inputsOf(id).some(({ client }) => client.clientId === clientId)) ?? true
     const refused = coming
@@ -231,7 +231,11 @@ const behind = (groupId: string, cause: Cause): Unfinished => ({
   subject: { groupId },
 })
 
-function hasPassed(quiet: Quiet, nowMs: number): boolean {
+/** Returns the time that a client which has just connected gets for its first write. */
+export const firstWriteWithin = (quietMs: number): number =>
+  Math.min(START_FACTOR * quietMs, Math.max(MAX_START_MS, quietMs))
+
+export function hasPassed(quiet: Pick<Quiet, 'lookedMs' | 'leftMs'>, nowMs: number): boolean {
   quiet.leftMs -= Math.min(MAX_STEP_MS, nowMs - quiet.lookedMs)
   quiet.lookedMs = nowMs
   return quiet.leftMs <= 0

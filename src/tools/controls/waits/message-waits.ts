@@ -37,8 +37,8 @@ export async function messagesOf(
   return read(await currentPartitions(view, topic), decoderOf(view, topic, options.decode && 'schemas'))
 }
 
-/** `schemas` decodes what has a schema id. `typed` gives the values of `topic()`. */
-export type Decoding = 'schemas' | 'typed' | false | undefined
+/** `schemas` decodes what has a schema id. `schemas-or-json` parses JSON if there is no registry. `typed` gives the values of `topic()`. */
+export type Decoding = 'schemas' | 'schemas-or-json' | 'typed' | false | undefined
 
 function decoderOf(view: ClusterView, topic: string, decoding: Decoding): Convert {
   if (!decoding) return async (messages) => messages
@@ -47,7 +47,7 @@ function decoderOf(view: ClusterView, topic: string, decoding: Decoding): Conver
       'decoding needs a schema registry: start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()',
     )
   return (messages) =>
-    (decoding === 'typed'
+    (decoding === 'typed' || lookupOf(view) === undefined
       ? parsedMessages(view, topic, messages)
       : decodedMessages(view, messages)) as ReturnType<Convert>
 }

@@ -1,27 +1,40 @@
 // Waits at the end of a test until its services have finished, and finds out how they have fared.
+import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
+import type { ConsumerTraffic } from '../../../api/activity/consumer-traffic.ts'
 import type { Positions } from '../../../api/activity/positions.ts'
 import { type Clock, pause, type Timers } from '../../../base/time.ts'
 import { remedyFor } from '../../../clients/settings.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { findGroup } from '../../local-cluster/groups.ts'
-import { behindText, GroupProgress, type GroupSources } from './group-progress.ts'
-import type { Unread } from './unread.ts'
+import { behindText, GroupProgress, type GroupSources } from '../application/group-progress.ts'
+import type { Unread } from '../application/unread.ts'
+import { firstWriteWithin, hasPassed } from '../waits/idle-wait.ts'
 
 /** The time for a handler and its commit, for a group that is not awaited. */
 const COMMIT_MS = 1000
 /** The time for the same after a record was delivered again. */
 const RETRY_MS = 1500
 /** The time for a service to come back, or to get past a record that it fails at. */
-const RECOVERY_MS = 3000
+export const RECOVERY_MS = 3000
 /** A commit that comes this long after the last write is due to an interval, or to a slow handler without output. */
 const LATE_MS = 2000
 /** The pause between two looks is this share of the time so far, since most services are about to commit. */
 const PAUSE = { share: 0.1, leastMs: 1, mostMs: 20 }
 /** Counting the deliveries reads the journals. */
 const COUNT_EVERY_MS = 100
+/** A service that writes without end, such as a heartbeat, is never quiet. */
+const MAX_QUIET_ROUNDS = 3
+const QUIET_STEP_MS = 10
+
+interface Time {
+  readonly clock: Clock
+  readonly timers: Timers
+}
 
 export interface HealthSources extends GroupSources {
   readonly positions: Positions
+  readonly coming: ComingWrites
+  readonly traffic: ConsumerTraffic
 }
 
 export interface WatchedGroup {
@@ -54,20 +67,40 @@ export const contentsOf = (view: ClusterView, topics = view.hasBroker ? view.top
 
 export async function healthOf(
   sources: HealthSources,
-  { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
+  time: Time,
   groups: readonly WatchedGroup[],
-  hasTestFailed: boolean,
+  { hasFailed, quietMs }: { readonly hasFailed: boolean; readonly quietMs: number },
 ): Promise<GroupHealth[]> {
-  const startMs = clock.monotonicMs()
-  const watches = groups.map((group) => new GroupWatch(sources, group, hasTestFailed))
+  const { clock, timers } = time
+  const watches = groups.map((group) => new GroupWatch(sources, group, hasFailed))
+  let startMs = clock.monotonicMs()
+  let roundsLeft = quietMs > 0 ? MAX_QUIET_ROUNDS : 0
   for (;;) {
     const atMs = clock.monotonicMs() - startMs
     const found: (GroupHealth | undefined)[] = []
     for (const watch of watches) found.push(await watch.look(atMs))
     // A service may have written to one that was asked before it.
-    if (found.every((health) => health !== undefined) && !watches.some((watch) => watch.hasNewInput(atMs))) return found
-    await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
+    if (!found.every((health) => health !== undefined) || watches.some((watch) => watch.hasNewInput(atMs)))
+      await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
+    else if (roundsLeft === 0) return found
+    else {
+      roundsLeft = (await staysQuiet(sources, time, quietMs)) ? 0 : roundsLeft - 1
+      // The quiet time does not count against the limits of the groups.
+      startMs = clock.monotonicMs() - atMs
+    }
   }
+}
+
+/** Waits for `quietMs`, and for the first write of a client that has just connected. Returns whether nothing was written. */
+async function staysQuiet({ view, coming }: HealthSources, { clock, timers }: Time, quietMs: number): Promise<boolean> {
+  const before = contentsOf(view)
+  const quiet = { lookedMs: clock.monotonicMs(), leftMs: quietMs }
+  while (!hasPassed(quiet, clock.monotonicMs())) await pause(timers, Math.min(quiet.leftMs, QUIET_STEP_MS))
+  const withinMs = firstWriteWithin(quietMs)
+  const isStarting = (): boolean => coming.startingClient(withinMs) !== undefined
+  if (!isStarting()) return contentsOf(view) === before
+  await view.waits.atMost(withinMs, () => !isStarting())
+  return false
 }
 
 /** Remembers when a text has last changed. */
@@ -136,7 +169,7 @@ class GroupWatch {
     const { known, journals } = this.#sources
     const groupId = this.#groupId
     if (!known.isService(groupId)) return { state: 'finished', hasCommitted: false }
-    const { wasExpelled } = await import('./deliveries.ts')
+    const { wasExpelled } = await import('../application/deliveries.ts')
     // The coordinator has removed members whose clients run, as after `clock.advance` or `reset`.
     if (known.hasOpenLink(groupId) && (known.find(groupId)!.isEvicted || wasExpelled(journals, groupId)))
       return { state: 'spent' }

@@ -1,0 +1,60 @@
+// The routes that a test fixture in another process calls around each test.
+import { endpointsOf } from '../../../http/endpoint.ts'
+import { optional } from '../../../http/fields.ts'
+import type { RemoteTests } from '../isolation/remote-tests.ts'
+import { ref } from './http-schemas.ts'
+
+export interface WithTests {
+  /** The console lacks this function, and does not serve these routes. */
+  readonly tests?: () => Promise<RemoteTests>
+}
+
+const command = endpointsOf<WithTests, { readonly command: string }>()
+
+const FAILED = optional('boolean', 'The test has failed.')
+
+export const TEST_ROUTES = [
+  command({
+    command: 'begin-test',
+    method: 'POST',
+    path: '/test/begin',
+    doc: 'Waits until the declared services are ready, and empties the topics. Without services, it resets the broker.',
+    fields: {
+      title: optional('string', 'Name of the test, for messages.'),
+      services: optional('string', 'Groups to declare as services, separated by commas.'),
+      timeoutMs: optional(
+        'integer',
+        'Milliseconds to wait for a service; default 10,000, and 60,000 for its first join.',
+      ),
+    },
+    returns: ref('Nothing'),
+    run: async ({ tests }, { services, ...options }) => {
+      await (await tests!()).begin({ ...options, services: services?.split(',').filter(Boolean) })
+      return {}
+    },
+  }),
+  command({
+    command: 'end-test',
+    method: 'POST',
+    path: '/test/end',
+    doc: 'Ends the faults, waits until the services of the test have finished, and returns those that have crashed.',
+    fields: {
+      failed: FAILED,
+      quietMs: optional(
+        'integer',
+        'Milliseconds without writes after the last commit; default 100, and 0 without services.',
+      ),
+    },
+    returns: ref('TestEnd'),
+    run: async ({ tests }, options) => (await tests!()).end(options),
+  }),
+  command({
+    command: 'test-summary',
+    method: 'POST',
+    path: '/test/summary',
+    doc: 'Returns the new warnings, and the report if a failed test has used the broker.',
+    fields: { failed: FAILED },
+    returns: ref('TestSummary'),
+    run: async ({ tests }, { failed = false }) => (await tests!()).summary(failed),
+  }),
+]

@@ -1,0 +1,181 @@
+// The end of a test, for the fixtures of Node's runners and for the HTTP routes.
+import { listed } from '../../../base/words.ts'
+import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import type { TestControls } from '../controls.ts'
+import type { TestRun } from '../test-run.ts'
+import { NodeLoss } from './node-loss.ts'
+import { type GroupHealth, healthOf } from './service-health.ts'
+
+/** Most libraries commit every 5 seconds, and the wait must fit a runner's hook. */
+const LIMIT_MS = { least: 7000, most: 60_000 }
+/** `clear()` waits for open transactions, and that of a crashed service stays open. */
+const CLEAR_WITHIN_MS = 5000
+
+/** A group id, or the pattern that has matched it. It stays the same when a new instance has another id. */
+export type GroupEntry = string | RegExp
+
+export interface WatchedService {
+  readonly name: string
+  /** By group id. It is empty while the service is known not to run. */
+  readonly runningGroups: ReadonlyMap<string, GroupEntry>
+}
+
+export interface EndedTest {
+  readonly title: string | undefined
+  readonly hasFailed: boolean
+  /** False if waiting gains nothing, since the services are replaced anyway, or tests share their records. */
+  readonly awaitsCommits: boolean
+  /** The time without writes that must follow the commits. */
+  readonly quietMs: number
+}
+
+/**
+ * Why a service needs a new instance. A `disconnected` one has not come back after the loss of a node. A `spent` one is
+ * not at fault: the test has stopped it, for example.
+ */
+export type Trouble = 'crashed' | 'unfinished' | 'disconnected' | 'spent'
+
+export interface Outcome<Service> {
+  readonly troubles: { readonly service: Service; readonly trouble: Trouble }[]
+  /** Lines for the report. */
+  readonly causes: string[]
+}
+
+/** The parts of the warnings that depend on whether the fixture can restart a service. */
+export interface Wording {
+  /** What becomes of a service that is late. */
+  readonly consequence: string
+  /** How each test gets new services and a reset. */
+  readonly withReset: string
+}
+
+export const testName = (title: string | undefined): string =>
+  title === undefined ? 'the last test' : `the test "${title}"`
+
+/** Waits until the services have finished the work of a test, and names those that need a new instance. */
+export class Settler {
+  readonly nodeLoss: NodeLoss
+  readonly #run: TestRun
+  readonly #wording: Wording
+  readonly #limitMs: number
+  /** The groups whose commits show no end of their work. */
+  readonly #endless = new Set<GroupEntry>()
+  /** The groups that were unfinished after a passed test, and have not caught up since. */
+  readonly #late = new Set<GroupEntry>()
+  /** The services whose setting was named. */
+  readonly #advised = new Set<string>()
+  #hasCleared = false
+
+  constructor(run: TestRun, wording: Wording) {
+    this.nodeLoss = new NodeLoss(run)
+    this.#run = run
+    this.#wording = wording
+    this.#limitMs = Math.min(Math.max(run.defaults.timeoutMs ?? DEFAULT_TIMEOUT_MS, LIMIT_MS.least), LIMIT_MS.most)
+  }
+
+  /** Ends the faults, brings back the nodes, and waits for the services. */
+  async endTest<Service extends WatchedService>(
+    services: readonly Service[],
+    test: EndedTest,
+  ): Promise<Outcome<Service>> {
+    const hasLostNode = this.nodeLoss.hasHappened
+    await this.#run.mend()
+    const disconnected = hasLostNode ? await this.awaitReconnection(services) : undefined
+    return this.settle(services, test, disconnected)
+  }
+
+  /** Returns the groups that have not got over the loss of a node, each with the reason. */
+  async awaitReconnection(services: readonly WatchedService[]): Promise<Map<string, string>> {
+    this.nodeLoss.forget()
+    return this.nodeLoss.awaitGroups(() => services.flatMap(({ runningGroups }) => [...runningGroups.keys()]))
+  }
+
+  async settle<Service extends WatchedService>(
+    services: readonly Service[],
+    test: EndedTest,
+    disconnected?: ReadonlyMap<string, string>,
+  ): Promise<Outcome<Service>> {
+    const { sources, system, warn } = this.#run
+    // The records of a failed test have often had its whole time limit.
+    const limitMs = test.hasFailed ? LIMIT_MS.least : this.#limitMs
+    const groups = services.flatMap((service) =>
+      Array.from(service.runningGroups, ([groupId, entry]) => {
+        const isAwaited = test.awaitsCommits && !this.#endless.has(entry) && !disconnected?.has(groupId)
+        return { service, groupId, entry, limitMs: isAwaited ? limitMs : 0 }
+      }),
+    )
+    const healths = await healthOf(sources, system, groups, test)
+    const outcome: Outcome<Service> = { troubles: [], causes: [] }
+    for (const [at, { service, groupId, entry }] of groups.entries()) {
+      const health = healths[at]!
+      if ('cause' in health && health.cause) outcome.causes.push(health.cause)
+      if (disconnected?.has(groupId)) {
+        outcome.troubles.push({ service, trouble: 'disconnected' })
+        warn(
+          `service ${service.name} has not recovered from the loss of a node in ${testName(test.title)}, and ${this.#wording.consequence}: ${disconnected.get(groupId)}`,
+        )
+      }
+      // The records that keep coming may be those of a service that is about to be replaced.
+      if (health.state === 'endless' && healths.some(({ state }) => state === 'unfinished')) continue
+      const trouble = this.#judge(service.name, entry, health, test)
+      if (trouble) outcome.troubles.push({ service, trouble })
+    }
+    return outcome
+  }
+
+  /** Empties the topics. Returns false if that takes a reset. */
+  async clear(controls: Pick<TestControls, 'clear'>): Promise<boolean> {
+    const { mend, warn, seededTopics } = this.#run
+    await mend()
+    try {
+      await controls.clear({ timeoutMs: CLEAR_WITHIN_MS })
+    } catch (error) {
+      if (!(error instanceof WaitTimeout)) throw error
+      warn(`the fixture resets the broker, since ${error.message}`)
+      return false
+    }
+    const seeded = this.#hasCleared ? [] : seededTopics()
+    if (seeded.length > 0)
+      warn(`the fixture has removed the seed of ${listed(seeded)}: ${this.#wording.withReset}, each test gets it`)
+    this.#hasCleared = true
+    return true
+  }
+
+  #stopAwaiting(name: string, entry: GroupEntry, reason: string): void {
+    this.#endless.add(entry)
+    this.#run.warn(
+      `the fixture no longer waits for service ${name}, whose work may now reach into the next test: ${reason}. The tests stay isolated ${this.#wording.withReset}`,
+    )
+  }
+
+  #judge(name: string, entry: GroupEntry, health: GroupHealth, { title, hasFailed }: EndedTest): Trouble | undefined {
+    const { warn } = this.#run
+    const { consequence, withReset } = this.#wording
+    switch (health.state) {
+      case 'finished':
+        this.#late.delete(entry)
+        if (health.hasCommitted) this.#endless.delete(entry)
+        if (health.advice === undefined || this.#advised.has(name)) return undefined
+        this.#advised.add(name)
+        warn(
+          `after ${testName(title)}, the fixture has waited seconds for the commit of service ${name}. Unless its handler is that slow: ${health.advice}`,
+        )
+        return undefined
+      case 'endless':
+        this.#stopAwaiting(name, entry, health.reason)
+        return hasFailed ? 'spent' : undefined
+      case 'behind':
+        return hasFailed ? 'spent' : undefined
+      case 'unfinished':
+        warn(
+          `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}. The ${health.cause}`,
+        )
+        // It may commit too seldom, or one offset too low. A new instance would do the same after each test.
+        if (!hasFailed && this.#late.has(entry)) this.#stopAwaiting(name, entry, 'it has been late twice in a row')
+        if (!hasFailed) this.#late.add(entry)
+        return 'unfinished'
+      default:
+        return health.state
+    }
+  }
+}
