@@ -56,6 +56,11 @@ const CHECKS = [
   ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
   ['node:test: a shared broker', ['suite/shared.test.mjs'], RUN_SHARED],
   ['node:test: a cluster', ['suite/cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
+  ...['kafkajs', 'confluent-kafka'].map((library) => [
+    `node:test: killed nodes, and a service on ${library}`,
+    ['suite/node-loss.test.mjs', 'billing.cjs', 'applications/mailer.py'],
+    ['node-loss.test.mjs', library],
+  ]),
   ['Playwright: a web server', ['playwright.config.js', 'shop.spec.js', 'suite/shop.js'], RUN_PLAYWRIGHT, OWN_NETWORK],
   ['node:test: fake timers', [], ['--test', 'node.test.mjs']],
   ['odradek run: a suite that expects localhost:9092', [], RUN_ON_9092, OWN_NETWORK],

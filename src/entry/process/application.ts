@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { StringDecoder } from 'node:string_decoder'
 import spawn from 'cross-spawn'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
@@ -46,7 +47,10 @@ export class Application {
   }
 
   /** Starts the command. @throws CommandError if it cannot be started */
-  async start(options: { readonly cwd?: string | URL | undefined; readonly shell?: boolean } = {}): Promise<void> {
+  async start(
+    options: { readonly cwd?: string | URL | undefined; readonly shell?: boolean } = {},
+    onOutput?: (text: string) => void,
+  ): Promise<void> {
     const [program = '', ...words] = this.#command
     // This `spawn` comes from the package cross-spawn. Unlike Node's own `spawn`, it can find and start Windows batch
     // files such as npm.cmd and mvn.cmd.
@@ -58,11 +62,15 @@ export class Application {
     })
     this.output = ''
     this.pid = child.pid
-    for (const stream of [child.stdout!, child.stderr!])
+    for (const stream of [child.stdout!, child.stderr!]) {
+      const decoder = new StringDecoder()
       stream.on('data', (chunk: Buffer) => {
         ignoreWriteErrors(process.stderr).write(chunk)
-        this.output = (this.output + chunk.toString()).slice(-KEPT_OUTPUT)
+        const text = decoder.write(chunk)
+        this.output = (this.output + text).slice(-KEPT_OUTPUT)
+        onOutput?.(text)
       })
+    }
     const hasExited = () => child.exitCode !== null || child.signalCode !== null
     const tree = child.pid === undefined ? undefined : processTree(child.pid, hasExited)
     this.#tree = tree
@@ -90,6 +98,11 @@ export class Application {
   async stop(graceMs: number): Promise<boolean> {
     this.#isSignalled = true
     return this.#tree === undefined || endTree(this.#tree, graceMs)
+  }
+
+  /** A child such as `timeout` makes a process group of its own. */
+  processGroups(): Set<number> {
+    return new Set(this.#tree?.living().map(({ group }) => group))
   }
 
   async kill(): Promise<void> {

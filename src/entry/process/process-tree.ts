@@ -20,7 +20,7 @@ interface LivingProcess {
  * and the script that the shell runs.
  */
 export interface ProcessTree {
-  living(): readonly Pick<LivingProcess, 'pid' | 'parent'>[]
+  living(): readonly LivingProcess[]
   /** Kills all processes of the tree, and does not wait for their end. */
   kill(): void
 }
@@ -106,7 +106,7 @@ async function pollUntil(withinMs: number, isDone: (waitedMs: number) => boolean
 }
 
 const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
-  living: () => (!hasExited() && isAlive(pid) ? [{ pid, parent: process.pid }] : []),
+  living: () => (!hasExited() && isAlive(pid) ? [{ pid, parent: process.pid, group: pid }] : []),
   kill() {
     if (!hasExited()) spawnSync('taskkill', ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore', windowsHide: true })
   },

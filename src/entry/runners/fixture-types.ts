@@ -29,8 +29,10 @@ export interface StartedService<Running, Instance = unknown> extends ServiceBase
 
 export interface RunningCommand {
   readonly pid: number
-  /** The last 10,000 characters of its standard output and standard error. */
+  /** Its standard output and standard error. Of a longer text, at least the last 8 million characters are kept. */
   readonly output: string
+  /** The part of `output` since the current test has begun. */
+  readonly testOutput: string
 }
 
 /** A service in a process of its own, which finds the broker in `KAFKA_BOOTSTRAP_SERVERS`. */

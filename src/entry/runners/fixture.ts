@@ -131,7 +131,10 @@ export class Fixture {
     const [begun, wasInTest] = [this.#testsBegun, this.isInTest]
     if (!wasInTest) {
       await this.prepare()
-      if (this.#entered === 0) this.#session?.noteContents()
+      if (this.#entered === 0) {
+        this.#session?.noteContents()
+        this.#session?.beginOutput()
+      }
     }
     this.#entered++
     return async (hasFailed, title) => {
@@ -159,6 +162,7 @@ export class Fixture {
     try {
       const session = await this.#start()
       await session.prepare()
+      if (this.#entered === 0 && this.#tests.size === 1) session.beginOutput()
       run = session.run
       leftMs()
       const endCalls = this.#options.between === 'nothing' ? undefined : run.beginTest()

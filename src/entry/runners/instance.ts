@@ -1,8 +1,15 @@
 // Gives the three forms of a service one shape.
+import type { TestRun } from '../../tools/controls/test-run.ts'
 import type { Running } from '../library/common.ts'
 import type { ServiceOption, Variables } from './fixture-types.ts'
+import { whyNoAnswer } from './ready-url.ts'
 
-const ANSWER = { method: 'GET', headers: {}, timeoutMs: 10_000, maxBytes: 16 << 20 }
+export interface InstanceHost {
+  readonly running: Running
+  readonly run: TestRun
+  /** Those of the fixture's own `env`. */
+  readonly variables: Variables
+}
 
 /** One start of a service. */
 export interface Instance {
@@ -14,7 +21,11 @@ export interface Instance {
     kill(): Promise<void>
     /** Says how it has ended by itself. */
     exit(): string | undefined
+    /** Returns the last part, for a report. */
     output(): string
+    beginTest(): void
+    /** Makes its present children end too if the test's process dies. */
+    noteChildren(): void
   }
 }
 
@@ -24,18 +35,17 @@ const disposalOf = (value: unknown): (() => unknown) | undefined =>
 export async function startInstance(
   name: string,
   option: ServiceOption<Running>,
-  running: Running,
-  variables: Variables,
+  host: InstanceHost,
   onExit: () => void,
 ): Promise<Instance> {
+  const { running } = host
   if (typeof option === 'function') {
     const value = await option(running)
     const stop = typeof value === 'function' ? value : disposalOf(value)
     if (stop) return { value, stop }
     throw new TypeError(`services: ${name} must return a function that stops it, such as () => consumer.disconnect()`)
   }
-  if (option.command !== undefined)
-    return (await import('./command.ts')).startCommand(option, running, variables, onExit)
+  if (option.command !== undefined) return (await import('./command.ts')).startCommand(name, option, host, onExit)
   const value = await option.start(running)
   return { value, stop: option.stop ? () => option.stop!(value) : disposalOf(value) }
 }
@@ -48,14 +58,11 @@ export async function whyNotReady(
 ): Promise<string | undefined> {
   const ready = typeof option === 'function' ? undefined : option.ready
   if (ready === undefined) return undefined
+  if (typeof ready !== 'function') return whyNoAnswer(ready)
   try {
-    if (typeof ready === 'function') {
-      const result = await ready(value as never, running)
-      return result || result === undefined ? undefined : `ready returns ${result}`
-    }
-    const { status } = await (await import('../../base/system/read-url.ts')).exchangeHttp(new URL(ready), ANSWER)
-    return status < 500 ? undefined : `${ready} answers with the status ${status}`
+    const result = await ready(value as never, running)
+    return result || result === undefined ? undefined : `ready returns ${result}`
   } catch (error) {
-    return `${typeof ready === 'function' ? 'ready' : ready} fails with ${error}`
+    return `ready fails with ${error}`
   }
 }

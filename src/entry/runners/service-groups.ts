@@ -7,12 +7,16 @@ import type { Running } from '../library/common.ts'
 /** The consumer groups of one service, which its option `groups` names by ids and patterns. */
 export class ServiceGroups {
   readonly entries: readonly GroupEntry[]
+  readonly #service: string
   readonly #sources: GroupSources
   /** The entry of each group that is declared as a service. */
   readonly #declared = new Map<string, GroupEntry>()
+  /** The members that each listed group had before this start. */
+  readonly #formerMembers = new Map<string, Set<string>>()
   #startedAt = 0
 
-  constructor(entries: readonly GroupEntry[], sources: GroupSources) {
+  constructor(service: string, entries: readonly GroupEntry[], sources: GroupSources) {
+    this.#service = service
     this.entries = entries
     this.#sources = sources
   }
@@ -23,16 +27,27 @@ export class ServiceGroups {
     return new Map([...matches, ...this.#declared])
   }
 
+  /** Whether the test expects the stop of this service. The stop of another one with the same group does not count. */
   get isExcused(): boolean {
-    return [...this.#declared.keys()].some((id) => this.#sources.known.isExcused(id))
+    return [this.#service, ...this.#declared.keys()].some((id) => {
+      const { stopping, stoppedWith = this.#service } = this.#sources.known.find(id) ?? {}
+      return stopping !== undefined && stoppedWith === this.#service
+    })
   }
 
   get isDisconnected(): boolean {
     return [...this.#declared.keys()].some((id) => !this.#sources.known.hasOpenLink(id))
   }
 
-  expectStop(): void {
-    for (const groupId of this.current.keys()) this.#sources.known.expectStop(groupId)
+  /** @param goesOn whether another service keeps a group running */
+  expectStop(goesOn?: (groupId: string) => boolean): void {
+    for (const groupId of this.current.keys())
+      if (!goesOn?.(groupId)) this.#sources.known.expectStop(groupId, this.#service)
+  }
+
+  /** Removes the members whose clients are gone, so that the others of their groups get their partitions. */
+  async removeDead(): Promise<void> {
+    for (const groupId of this.#declared.keys()) await this.#evict(groupId, false)
   }
 
   /**
@@ -40,16 +55,24 @@ export class ServiceGroups {
    * @param mayBeConnected whether those that look connected go too
    */
   async beforeStart(mayBeConnected: boolean): Promise<void> {
-    const { view, known } = this.#sources
+    const { known } = this.#sources
     for (const [groupId, entry] of this.#declared) {
-      for (const { memberId } of (await findGroup(view, groupId))?.members ?? [])
-        if (mayBeConnected || typeof known.find(groupId)?.links.get(memberId) === 'number')
-          await evictMembers(view, groupId, 'its service was replaced', memberId)
+      const memberIds = await this.#evict(groupId, mayBeConnected)
+      if (entry === groupId) this.#formerMembers.set(groupId, new Set(memberIds))
       if (entry === groupId) known.endExcuse(groupId)
       else known.retire(groupId)
     }
     this.#declared.clear()
     this.#startedAt = known.moment
+  }
+
+  /** The broker may notice the death of a process only after the start of the next, and its member must not count. */
+  async awaitNewMembers(timeoutMs: number): Promise<void> {
+    for (const [groupId, former] of this.#formerMembers) {
+      const obstacle = async (): Promise<string | undefined> =>
+        (await this.#evict(groupId, false)).some((id) => !former.has(id)) ? undefined : 'it has no new member'
+      await this.#sources.view.waits.untilNo(obstacle, `group ${groupId} is not ready`, { timeoutMs })
+    }
   }
 
   /** @param membersOf counts the running services that list a group id */
@@ -69,6 +92,16 @@ export class ServiceGroups {
         known.lasting.add(groupId)
       }
     }
+  }
+
+  /** Returns the members that the group had. */
+  async #evict(groupId: string, mayBeConnected: boolean): Promise<string[]> {
+    const { view, known } = this.#sources
+    const memberIds = (await findGroup(view, groupId))?.members.map(({ memberId }) => memberId) ?? []
+    for (const memberId of memberIds)
+      if (mayBeConnected || typeof known.find(groupId)?.links.get(memberId) === 'number')
+        await evictMembers(view, groupId, 'its service was replaced', memberId)
+    return memberIds
   }
 
   #idsOf(entry: GroupEntry): string[] {

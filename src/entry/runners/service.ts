@@ -1,10 +1,9 @@
 import { pause } from '../../base/time.ts'
 import type { GroupEntry, Trouble, WatchedService } from '../../tools/controls/isolation/settler.ts'
-import type { TestRun } from '../../tools/controls/test-run.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
-import type { ServiceControls, ServiceOption, Variables } from './fixture-types.ts'
-import { type Instance, startInstance, whyNotReady } from './instance.ts'
+import type { ServiceControls, ServiceOption } from './fixture-types.ts'
+import { type Instance, type InstanceHost, startInstance, whyNotReady } from './instance.ts'
 import { ServiceGroups } from './service-groups.ts'
 
 const START_WITHIN_MS = 60_000
@@ -15,15 +14,14 @@ const START_WITHIN_MS = 60_000
 const STOP_WITHIN_MS = { usual: 20_000, stuck: 10_000, dead: 1000 }
 /** The time in which the broker notices that a client has died. */
 const NOTICED_WITHIN_MS = 1000
+/** A group may be unable to join until a later service has created its topic. */
+const HEAD_START_MS = 5000
 const ASK_AGAIN_MS = 50
 
-export interface ServiceHost {
-  readonly running: Running
-  readonly run: TestRun
-  readonly variables: Variables
+export interface ServiceHost extends InstanceHost {
   readonly waitTimeoutMs: number | undefined
-  /** Counts the running services that list a group id. */
-  membersOf(groupId: string): number
+  /** Returns the running services that list a group id. */
+  listing(groupId: string): readonly Service[]
 }
 
 /** A service of the application, which a fixture starts and stops. */
@@ -49,7 +47,11 @@ export class Service implements WatchedService {
     this.name = name
     this.#option = option
     this.#host = host
-    this.groups = new ServiceGroups(typeof option === 'function' ? [name] : (option.groups ?? []), host.run.sources)
+    this.groups = new ServiceGroups(
+      name,
+      typeof option === 'function' ? [name] : (option.groups ?? []),
+      host.run.sources,
+    )
     const latest = (): unknown => this.#latest?.value
     this.controls = {
       get instance() {
@@ -93,6 +95,11 @@ export class Service implements WatchedService {
     return this.#option.command !== undefined || this.groups.entries.length === 0
   }
 
+  /** Whether its option `groups` may have been forgotten. */
+  get omitsGroups(): boolean {
+    return typeof this.#option !== 'function' && this.#option.groups === undefined
+  }
+
   get hasExited(): boolean {
     return this.#instance?.process?.exit() !== undefined
   }
@@ -108,7 +115,7 @@ export class Service implements WatchedService {
   }
 
   get isExcused(): boolean {
-    return this.#host.run.sources.known.isExcused(this.name) || this.groups.isExcused
+    return this.groups.isExcused
   }
 
   /** Gives the next test a new instance. The reason decides how this one is stopped. */
@@ -116,6 +123,10 @@ export class Service implements WatchedService {
     this.#troubles.add(reason)
     // Its LeaveGroup may go to the former coordinator.
     this.#mayLeaveMembers ||= reason === 'disconnected'
+  }
+
+  beginTest(): void {
+    this.#latest?.process?.beginTest()
   }
 
   forgetCrash(): void {
@@ -126,10 +137,10 @@ export class Service implements WatchedService {
   async launch(): Promise<void> {
     await this.#stopping
     if (this.isRunning) return
-    const { running, run, variables } = this.#host
+    const { run } = this.#host
     await this.groups.beforeStart(this.#mayLeaveMembers)
     run.sources.known.endExcuse(this.name)
-    const starting = startInstance(this.name, this.#option, running, variables, () => this.#onExit())
+    const starting = startInstance(this.name, this.#option, this.#host, () => this.#onExit())
     const instance = await run
       .within(this.#limitMs(START_WITHIN_MS), starting, () => `service ${this.name} has not started`)
       .catch((error) => {
@@ -143,22 +154,29 @@ export class Service implements WatchedService {
     await this.#awaitReady(instance)
   }
 
+  /** Gives its groups some time to join, so that they get what the next service writes at its start. */
+  async giveHeadStart(): Promise<void> {
+    await this.#awaitGroups(HEAD_START_MS).catch((error) => {
+      if (!(error instanceof WaitTimeout)) throw error
+    })
+  }
+
   /** Waits until its groups have their partitions. */
   async declare(): Promise<void> {
     const { name } = this
-    const { running, membersOf } = this.#host
     // A function has connected when it returns, while a process has yet to load.
     const timeoutMs = this.#limitMs(this.#instance?.process ? START_WITHIN_MS : DEFAULT_TIMEOUT_MS)
-    await this.groups.declare(running, timeoutMs, membersOf).catch((error: Error) => {
+    await this.#awaitGroups(timeoutMs).catch((error: Error) => {
       if (!(error instanceof WaitTimeout)) throw error
       const problem =
         typeof this.#option === 'function'
           ? `${name} must be the group id of its service, which has not joined. For another group or none, write ${name}: { start, stop, groups }`
-          : `${name} has not joined all of its groups`
+          : `${name} has not joined all of its groups. List only those that join at its start, and not at its first request`
       throw new WaitTimeout(`services: ${problem}. If it needs more time, raise waitTimeoutMs. ${error.message}`)
     })
     this.#troubles.clear()
     this.#isStarting = false
+    this.#instance?.process?.noteChildren()
   }
 
   /** An instance that nothing can stop runs on. */
@@ -167,6 +185,12 @@ export class Service implements WatchedService {
     if (stop === undefined) await this.#stopping
     else if (!this.#troubles.has('unfinished')) await this.#end(stop, STOP_WITHIN_MS.usual)
     else await this.#end(process?.kill ?? stop, STOP_WITHIN_MS[process ? 'usual' : 'stuck'])
+  }
+
+  async #awaitGroups(timeoutMs: number): Promise<void> {
+    const { running, listing } = this.#host
+    if (this.#instance?.process) await this.groups.awaitNewMembers(timeoutMs)
+    await this.groups.declare(running, timeoutMs, (groupId) => listing(groupId).length)
   }
 
   async #end(how: () => unknown, limitMs: number): Promise<void> {
@@ -184,13 +208,13 @@ export class Service implements WatchedService {
   }
 
   #onExit(): void {
-    if (this.isExcused) this.groups.expectStop()
+    if (this.isExcused) this.#expectStop()
     this.#host.run.sources.view.waits.checkFailure()
   }
 
   #expectStop(): void {
     if (this.crash) this.#crashed ??= this.#instance
-    this.groups.expectStop()
+    this.groups.expectStop((groupId) => this.#host.listing(groupId).some((other) => other !== this))
   }
 
   async #hasDied(): Promise<boolean> {

@@ -1,4 +1,5 @@
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
+import { findBusy } from '../../tools/controls/application/services.ts'
 import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
 import { type Outcome, Settler } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
@@ -31,6 +32,7 @@ export class Session {
   /** The state before the running test. */
   #contents = ''
   #isUsed = false
+  #hasWarnedOfUnlisted = false
   /** Whether the last test was a plain one that has left a trace. */
   #followsPlainTest = false
   /** Whether the exit of a command fails the waits. Those with which the fixture cleans up must go on. */
@@ -56,9 +58,9 @@ export class Session {
       if (dir !== undefined) this.#cleanups.push(removeAfterDeath(dir))
       const variables = await variablesFor(running, env)
       this.#cleanups.push(setVariables(variables))
-      const membersOf = (groupId: string): number =>
-        this.#services.filter(({ isRunning, groups }) => isRunning && groups.entries.includes(groupId)).length
-      const host = { running, run, variables, membersOf, waitTimeoutMs: ofBroker.waitTimeoutMs }
+      const listing = (groupId: string): Service[] =>
+        this.#services.filter((one) => one.isRunning && !one.hasExited && one.groups.entries.includes(groupId))
+      const host = { running, run, variables, listing, waitTimeoutMs: ofBroker.waitTimeoutMs }
       for (const [name, option] of Object.entries(services)) this.#services.push(new Service(name, option, host))
       for (const { name, controls } of this.#services) this.controls[name] = controls
       await this.#startServices()
@@ -95,6 +97,11 @@ export class Session {
     this.#contents = contentsOf(this.run.sources.view)
   }
 
+  /** Begins the part of each command's output that belongs to a test. */
+  beginOutput(): void {
+    for (const service of this.#services) service.beginTest()
+  }
+
   /** A plain test may have nothing to do with this broker. If it has left no trace, it gets no report, and a seed stays. */
   async endPlainTest(hasFailed: boolean, title: string | undefined): Promise<Verdict | undefined> {
     await this.run.finishWrites()
@@ -129,9 +136,12 @@ export class Session {
       const report = hasFailed ? await run.report() : undefined
       await endCalls?.()
       const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs }
+      if (run.sources.view.hasBroker)
+        for (const service of services) if (!service.isRunning || service.hasExited) await service.groups.removeDead()
       const mends = services.length > 0 && between !== 'nothing'
       const outcome = await (mends ? this.#settler.endTest(services, test) : this.#settler.settle(services, test))
       const crashed = markSpent(services, outcome)
+      if (between === 'clear') await this.#warnOfUnlisted()
       if (report === undefined && crashed.size === 0) return undefined
       const crash = report ? undefined : Array.from(crashed, crashText).join('\n')
       return { crash, report: this.#complete(report ?? (await run.report()), outcome.causes) }
@@ -152,17 +162,39 @@ export class Session {
     return quietMs ?? (this.#services.some(({ needsQuiet }) => needsQuiet) ? DEFAULT_QUIET_MS : 0)
   }
 
+  async #warnOfUnlisted(): Promise<void> {
+    const { sources, warn } = this.run
+    const suspects = this.#services.flatMap(({ name, omitsGroups }) => (omitsGroups ? name : []))
+    if (suspects.length === 0 || this.#hasWarnedOfUnlisted) return
+    const listed = new Set(this.#services.flatMap(({ groups }) => [...groups.current.keys()]))
+    const groupId = await findBusy(
+      sources,
+      sources.known.assignedAfter(0).filter((id) => !listed.has(id)),
+    )
+    if (groupId === undefined) return
+    this.#hasWarnedOfUnlisted = true
+    warn(
+      `group ${groupId} has unfinished records at the end of a test, which may reach into the next. If it belongs to service ${suspects.join(' or ')}, give that groups: ['${groupId}'], and otherwise groups: []`,
+    )
+  }
+
   #complete(report: Report, causes: readonly string[] = []): string {
     const outputs = this.#services.filter(({ crash, isSpent }) => crash || isSpent)
     return report({ causes: [...this.#crashes, ...causes], outputs })
   }
 
-  /** They start in the order of the option, and join their groups at the same time. */
+  /** They start in the order of the option. Those that share a group join it together, which saves a rebalance. */
   async #startServices(): Promise<void> {
     const services = this.#services.filter(({ isRunning, isSpent }) => !isRunning || isSpent)
     this.#failsWaits = true
     try {
-      for (const service of services) await service.launch()
+      for (const [at, service] of services.entries()) {
+        await service.launch()
+        const isAlone = services[at + 1]?.groups.entries.every(
+          (entry) => typeof entry !== 'string' || !service.groups.entries.includes(entry),
+        )
+        if (isAlone) await service.giveHeadStart()
+      }
       await Promise.all(services.map((service) => service.declare()))
     } catch (error) {
       this.#failsWaits = false
@@ -185,6 +217,8 @@ export class Session {
       await this.running.reset({ nodes: true })
     }
     await this.#startServices()
+    // Tests that run concurrently share their output.
+    if (between !== 'nothing') this.beginOutput()
     this.#isUsed = false
   }
 

@@ -182,7 +182,7 @@ t.test('a failed start leaves nothing running', async (t) => {
     }
     const fixture = new Fixture(
       { name: 'broker', start },
-      { services: { first: () => () => stopped.push('first'), second: second as never } },
+      { services: { first: { start: () => {}, stop: () => stopped.push('first') }, second: second as never } },
     )
     await t.rejects(fixture.open(), message)
     await fixture.close()

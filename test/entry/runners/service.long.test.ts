@@ -5,11 +5,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { processTree } from '../../../src/entry/process/process-tree.ts'
+import { CommandOutput } from '../../../src/entry/runners/command-output.ts'
 import { Fixture } from '../../../src/entry/runners/fixture.ts'
 import type { RunningCommand } from '../../../src/entry/runners/fixture-types.ts'
+import type { Running } from '../../../src/index.ts'
 import { withoutSignals } from '../../platform.ts'
 import { until } from '../../until.ts'
-import { BROKER, node, openFixture, PATIENT } from './setup.ts'
+import { BROKER, node, openFixture, PATIENT, startReader } from './setup.ts'
 
 const STAYS = 'setInterval(() => {}, 1000)'
 const hasPrinted = ({ output }: RunningCommand): boolean => output.includes('\n')
@@ -110,20 +112,86 @@ for (const signal of ['SIGINT', 'SIGKILL'] as const)
     async (t) => {
       const TMPDIR = t.testdir()
       const [program, ...args] = node(`
-      const app = { command: 'trap "" TERM; sleep 600 & echo; wait', ready: ({ output }) => output }
+      const detaches = 'console.log(child_process.spawn("sleep", ["600"], { detached: true }).pid + "")'
+      const env = { NODE: process.execPath, DETACHES: detaches }
+      const app = { command: 'trap "" TERM; sleep 600 & "$NODE" -e "$DETACHES"', env, ready: ({ output }) => output }
       require('./dist/runners/node-test.cjs').withBroker({ services: { app } }).started()
-        .then(({ services }) => process.send(services.app.instance.pid))`)
+        .then(({ services }) => process.send(services.app.instance))`)
       const child = spawn(program!, args, {
         env: { ...process.env, TMPDIR },
         stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       })
-      const [pid] = await once(child, 'message')
+      const [{ pid, output }] = await once(child, 'message')
       const hasData = () => readdirSync(TMPDIR).some((name) => name.startsWith('odradek-'))
-      t.same([isGone(pid), hasData()], [false, true])
+      t.same([isGone(pid), isGone(Number(output)), hasData()], [false, false, true])
       child.kill(signal)
-      await until(() => isGone(pid) && !hasData(), 100)
+      await until(() => isGone(pid) && isGone(Number(output)) && !hasData(), 100)
     },
   )
+
+t.test('a command does not start while another process answers at its URL', async (t) => {
+  const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
+  t.teardown(() => void server.close())
+  await once(server, 'listening')
+  const ready = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const command = node(STAYS)
+  await t.rejects(openFixture(t, { services: { app: { command, ready } } }), /app.ready: .* answers before the command/)
+  await t.resolves(openFixture(t, { services: { app: { command, ready: () => fetch(ready) } } }))
+})
+
+t.test(
+  'a test reads all that a command has printed during it, and nothing else',
+  { skip: withoutSignals },
+  async (t) => {
+    const command = node(`process.on('SIGUSR2', () => console.log('€'.repeat(50000))); console.log('up'); ${STAYS}`)
+    const { run } = await openFixture(t, { services: { app: { command, ready: hasPrinted } } })
+    const line = `${'€'.repeat(50_000)}\n`
+    for (const [before, isPlain] of [false, true, true, false].entries()) {
+      const failure = await run(
+        async (_, { app }) => {
+          const instance = app!.instance as RunningCommand
+          process.kill(instance.pid, 'SIGUSR2')
+          await until(() => instance.testOutput.endsWith('\n'))
+          t.ok(instance.testOutput === line && instance.output === `up\n${line.repeat(before + 1)}`)
+        },
+        { isPlain },
+      )
+      t.equal(failure, undefined)
+    }
+  },
+)
+
+t.test('endless output is cut with one warning, and the part of the test stays', async (t) => {
+  let cuts = 0
+  const output = new CommandOutput(() => cuts++)
+  for (let test = 0; test < 10; test++) {
+    output.beginTest()
+    output.add(String(test).repeat(3e6))
+    t.ok(output.ofTest === String(test).repeat(3e6) && output.all.length <= 16e6)
+  }
+  t.equal(cuts, 1)
+})
+
+t.test('the report has the message of a crash that many lines follow', async (t) => {
+  const command = node(`throw Object.assign(new Error('no ' + 'database'), Array(30).fill('a field'))`)
+  await t.rejects(
+    openFixture(t, { services: { app: { command, groups: ['app'] } } }),
+    /Output of app:\n +Error: no database/,
+  )
+})
+
+t.test('a service without groups stops after those below it, and those with groups stop together', async (t) => {
+  const log: string[] = []
+  const logged = (name: string, stop?: () => unknown) => async () => {
+    log.push(`${name} begins`)
+    await stop?.()
+    log.push('ends')
+  }
+  const consuming = (name: string) => async (broker: Running) => logged(name, await startReader(broker, name))
+  const services = { database: { start: () => {}, stop: logged('database') }, a: consuming('a'), b: consuming('b') }
+  await (await openFixture(t, { services })).fixture.close()
+  t.same(log, ['a begins', 'b begins', 'ends', 'ends', 'database begins', 'ends'])
+})
 
 t.test('a wrong service is refused, with its name and the option', async (t) => {
   const start = () => {}

@@ -25,7 +25,7 @@ t.test('a service that never commits is awaited once, and not replaced', async (
   const { billing, consumers } = billingWith(undefined, { autoCommit: false })
   const { run, stderr } = await openFixture(t, { services: { billing }, ...SOON })
   t.same([await run(getsInvoice), await run(getsInvoice)], [undefined, undefined])
-  t.same([consumers.length, stderr().match(/no longer waits for service billing/g)?.length], [1, 1])
+  t.same([consumers.length, stderr().match(/no longer waits for service billing.*between: 'reset'/g)?.length], [1, 1])
 })
 
 t.test('a service whose handler hangs at its first record is replaced, and a warning names the test', async (t) => {
@@ -36,7 +36,10 @@ t.test('a service whose handler hangs at its first record is replaced, and a war
   const { billing, consumers } = billingWith((value) => value === 'hangs' && hanging)
   const { run, stderr } = await openFixture(t, { services: { billing }, ...SOON })
   t.equal(await run((broker) => broker.produce('orders', ['hangs'])), undefined)
-  t.match(stderr(), /billing has not finished the records of the test "a title" in time, and is replaced/)
+  t.match(
+    stderr(),
+    /billing has not finished the records of the test "a title" in time, and is replaced.*between: 'reset'/,
+  )
   t.same([await run(getsInvoice), consumers.length], [undefined, 2])
   release()
   await consumers[0]!.disconnect()

@@ -16,7 +16,7 @@ export const MAILER = {
   groups: [/^mailer-/],
   command: node(`
     const kafka = new (require('kafkajs').Kafka)({ clientId: 'mailer', brokers: [process.env.KAFKA_BOOTSTRAP_SERVERS], logLevel: 0 })
-    const [consumer, producer] = [kafka.consumer({ groupId: 'mailer-' + process.pid }), kafka.producer()]
+    const [consumer, producer] = [kafka.consumer({ groupId: process.env.MAILER_GROUP ?? 'mailer-' + process.pid, heartbeatInterval: 100, maxWaitTimeInMs: 100 }), kafka.producer()]
     const eachMessage = async ({ message: { value } }) =>
       value == 'fatal' ? process.exit(3) : producer.send({ topic: 'mails', messages: [{ value }] })
     Promise.all([producer.connect(), consumer.subscribe({ topic: 'invoices' })]).then(() => consumer.run({ eachMessage }))`),
@@ -40,6 +40,14 @@ export function billingWith(handle: (value: string) => unknown = () => {}, confi
     return () => consumer.disconnect().then(() => producer.disconnect())
   }
   return { billing, consumers }
+}
+
+/** Starts a consumer of orders that does nothing with them, and returns what stops it. */
+export async function startReader(broker: Running, groupId: string): Promise<() => Promise<void>> {
+  const consumer = clientOf(broker, groupId).consumer({ groupId, ...QUICK })
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ eachMessage: async () => {} })
+  return () => consumer.disconnect()
 }
 
 /** Opens a fixture. Its `run` plays a runner, and returns undefined for a test that passes. */

@@ -56,6 +56,8 @@ export interface KnownGroup {
   isNamed: boolean
   /** Set while the test expects its stop: the members that it had then. Any other member ends that. */
   stopping: Set<string> | undefined
+  /** The service of a fixture whose stop has set `stopping`. Undefined if the test has named the group itself. */
+  stoppedWith?: string | undefined
   /** Set from a reset, which removes its members, to its next assignment. */
   isEvicted: boolean
   /** Its first and last assignment. The numbers count the assignments and departures of all groups. */
@@ -114,8 +116,9 @@ export class KnownGroups implements Facts {
     group.stopping = undefined
   }
 
-  expectStop(groupId: string): void {
+  expectStop(groupId: string, service?: string): void {
     const group = this.#meet(groupId)
+    if (group.stopping === undefined || service === undefined) group.stoppedWith = service
     group.stopping = new Set(group.members.keys())
   }
 

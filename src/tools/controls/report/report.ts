@@ -15,7 +15,10 @@ import { contentsOf, recordLines } from './records.ts'
 
 const [SHORT, LONG] = [150, 450]
 const NO_CLIENT =
-  'no client has connected: an application needs bootstrapServers, which the option env of a fixture can pass'
+  'no client has connected: the application may not have started, or may use another address than that of this broker'
+const OUTPUT_LINES = 15
+/** The first line of an uncaught error in Node, Java or Go. Its frames and fields follow, and are indented. */
+const ERROR_LINE = /^(?!\s).*(Error|Exception|panic)\b/
 const QUIET_KINDS: readonly EventKind[] = ['connected', 'disconnected', 'cleared', 'removed']
 
 const isTelling = (event: SeenEvent): boolean =>
@@ -40,6 +43,22 @@ export interface Additions {
 }
 
 export type Report = (additions?: Additions) => string
+
+function outputLines(name: string, output: string): string[] {
+  const lines = stripVTControlCharacters(output).split(/\r?\n/).filter(Boolean)
+  const title = `Output of ${name}`
+  const shown = linesOf({
+    title,
+    lines,
+    maxLines: OUTPUT_LINES,
+    maxLength: SHORT,
+    rest: 'standard error',
+    keepsLast: true,
+  })
+  const errorAt = lines.findLastIndex((line) => ERROR_LINE.test(line))
+  const isHidden = errorAt >= 0 && errorAt < lines.length - OUTPUT_LINES
+  return isHidden ? shown.toSpliced(1, 0, `  ${safeLine(lines[errorAt]!, SHORT)}`) : shown
+}
 
 export async function reportOf(sources: ReportSources): Promise<Report> {
   const { view, known, since } = sources
@@ -72,16 +91,7 @@ export async function reportOf(sources: ReportSources): Promise<Report> {
         maxLength: LONG,
         rest: '',
       }),
-      ...outputs.flatMap(({ name, output }) =>
-        linesOf({
-          title: `Output of ${name}`,
-          lines: stripVTControlCharacters(output).split(/\r?\n/).filter(Boolean),
-          maxLines: 15,
-          maxLength: SHORT,
-          rest: 'standard error',
-          keepsLast: true,
-        }),
-      ),
+      ...outputs.flatMap(({ name, output }) => outputLines(name, output)),
       ...linesOf({ title: 'Topics', lines: records, maxLines: Infinity, maxLength: SHORT, rest: '' }),
       ...linesOf({
         title: 'Clients',
