@@ -1,5 +1,5 @@
 #!/bin/bash
-# Publishes what `npm run release` has built: the branch `release`, and the release on GitHub.
+# Publishes what `npm run release` has built: the branch `release`, the tag of the Go module, and the release on GitHub.
 # It skips what an earlier run has done, so a failed workflow can be run again.
 #   .github/publish.sh FILE-WITH-RELEASE-NOTES
 set -euo pipefail
@@ -13,6 +13,7 @@ is_prerelease=false
 
 if ! is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft); then
   $is_prerelease || git push origin release
+  git push origin "HEAD:refs/tags/go/$tag"
   gh release create "$tag" --draft --verify-tag --prerelease=$is_prerelease --notes-file "$notes"
   is_draft=true
 fi

@@ -5,6 +5,16 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      groups:
+        type: string
+        required: true
+  workflow_dispatch:
+    inputs:
+      groups:
+        description: The groups of .ci/run, as a JSON list
+        type: string
+        default: '["quick", "core", "clients", "packages"]'
   schedule:
     - cron: '17 3 * * *'
 
@@ -12,7 +22,7 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.event_name }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -20,7 +30,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "seeds"]' || '["quick", "core", "clients", "packages"]') }}
+        group: ${{ fromJSON(inputs.groups || github.event_name == 'schedule' && '["slow", "seeds"]' || '["quick", "core", "clients", "packages"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.group == 'slow' && 210 || 60 }}
     steps:
@@ -29,7 +39,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 20
       - uses: actions/setup-go@v6
         if: matrix.group == 'clients' || matrix.group == 'packages' || matrix.group == 'slow'
         with:
@@ -57,7 +67,9 @@ jobs:
           node-version: ${{ matrix.node }}
       - run: npm test
       # These long tests depend on the operating system: paths, file locks, sendfile, loopback addresses, sockets, native codecs.
-      - run: >-
+      - name: Run the long tests that depend on the operating system
+        if: ${{ !cancelled() }}
+        run: >-
           node scripts/test.js test/base/system/lock.long.test.ts test/node/sendfile.long.test.ts
           test/node/loopback.long.test.ts test/entry/library/start-cluster.long.test.ts test/entry/cli/dump.long.test.ts
           test/entry/library/leftovers.long.test.ts test/tiered/local-files.long.test.ts

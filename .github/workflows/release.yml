@@ -1,8 +1,10 @@
 name: Release
 
+# Only the push of a tag publishes. A manual start is a rehearsal, in which each job runs even if another has failed.
 on:
   push:
     tags: ['v*']
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -10,10 +12,11 @@ permissions:
 jobs:
   checks:
     uses: ./.github/workflows/ci.yml
+    with:
+      groups: '["quick", "core", "clients", "packages", "slow"]'
 
   # Each executable is built and started on its own platform, on the build of Node that Node's makers publish.
   executables:
-    needs: checks
     strategy:
       fail-fast: false
       matrix:
@@ -51,12 +54,15 @@ jobs:
           path: dist/release
 
   publish:
-    needs: executables
+    needs: [checks, executables]
+    if: >-
+      !cancelled() &&
+      (github.event_name != 'push' || (needs.checks.result == 'success' && needs.executables.result == 'success'))
     runs-on: ubuntu-24.04
     timeout-minutes: 15
-    environment: release
+    environment: ${{ github.event_name == 'push' && 'release' || '' }}
     permissions:
-      # The branch `release` and the release on GitHub.
+      # The branch `release`, the tag for Go, and the release on GitHub.
       contents: write
     steps:
       - uses: actions/checkout@v5
@@ -69,8 +75,13 @@ jobs:
       - name: Check that the tag, package.json and the changelog have the same version
         run: |
           version=$(node -p "require('./package.json').version")
-          test "$GITHUB_REF_NAME" = "v$version"
-          awk -v heading="## $version" '/^## / { inside = $0 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
+          heading="## $version"
+          if [ "$GITHUB_EVENT_NAME" = push ]; then
+            test "$GITHUB_REF_NAME" = "v$version"
+          elif ! grep -qxF "$heading" CHANGELOG.md; then
+            heading="$heading (unreleased)"
+          fi
+          awk -v heading="$heading" '/^## / { inside = $0 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
           test -s "$RUNNER_TEMP/notes.md"
       - run: npm run release
       - uses: actions/setup-java@v5
@@ -85,7 +96,13 @@ jobs:
           path: dist/release
       - run: sha256sum -- * >SHA256SUMS
         working-directory: dist/release
+      - uses: actions/upload-artifact@v4
+        if: github.event_name != 'push'
+        with:
+          name: release
+          path: dist/release
       - run: .github/publish.sh "$RUNNER_TEMP/notes.md"
+        if: github.event_name == 'push'
         env:
           GH_TOKEN: ${{ github.token }}
 
@@ -93,6 +110,7 @@ jobs:
   # needs no stored token.
   npm:
     needs: publish
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: release
@@ -112,6 +130,7 @@ jobs:
 
   pypi:
     needs: publish
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: release
@@ -129,6 +148,7 @@ jobs:
 
   image:
     needs: publish
+    if: ${{ !cancelled() && (github.event_name != 'push' || needs.publish.result == 'success') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
@@ -139,6 +159,7 @@ jobs:
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
       - uses: docker/login-action@v3
+        if: github.event_name == 'push'
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
@@ -155,6 +176,24 @@ jobs:
         with:
           context: .
           platforms: linux/amd64,linux/arm64
-          push: true
+          push: ${{ github.event_name == 'push' }}
           tags: ${{ steps.names.outputs.tags }}
           labels: ${{ steps.names.outputs.labels }}
+
+  summary:
+    needs: [checks, executables, publish, npm, pypi, image]
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      actions: read
+    steps:
+      - name: List each job with its platform, and the steps that have failed
+        run: |
+          gh run view "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --json jobs --jq '
+            "| Job | Result | Failed steps |", "|---|---|---|",
+            (.jobs[] | select(.status == "completed")
+              | "| \(.name) | \(.conclusion) | \([.steps[]? | select(.conclusion == "failure") | .name] | join("; ")) |")
+          ' >>"$GITHUB_STEP_SUMMARY"
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -34,5 +34,6 @@ failing='' publish
 
 diff - "$state/calls" < <(
   [ "$1" = next ] || echo 'git push origin release'
+  echo "git push origin HEAD:refs/tags/go/v$(node -p "require('./package.json').version")"
   printf '%s\n' 'gh release create' 'gh release upload' 'gh release edit' "with tag $1"
 )
