@@ -96,7 +96,7 @@ const own = { name: values.build ?? 'this build', binary: values.build ? binaryO
 const hasCgroups = await Container.canBeMade()
 for (const drawn of releases.length > 0 ? cases : []) {
   if (drawn.memory.mib && !hasCgroups) {
-    skip(drawn.name, 'a limit of memory needs root and cgroup v1')
+    skip(drawn.name, 'a limit of memory needs root and cgroups')
     continue
   }
   const startMs = Date.now()

@@ -118,5 +118,5 @@ if (!soak || !isLayout || !areCounts || !(Number(values.minutes ?? 1) > 0)) {
 }
 process.stdout.write(`soak ${name}: seed ${seed}\n`)
 const { passed, failed } = await soak()
-process.stdout.write(`${passed} passed, ${failed} failed\n`)
+process.stdout.write(`${passed} passed, ${failed} failed${passed + failed === 0 ? ', all skipped' : ''}\n`)
 process.exit(failed === 0 ? 0 : 1)

@@ -1,15 +1,30 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { memoryCgroup } from '../../../src/base/system/cgroup.ts'
+import { type MemoryCgroup, memoryCgroup, readOrNothing } from '../../../src/base/system/cgroup.ts'
 import type { Checks } from '../outcome.ts'
 import { until } from '../waiting.ts'
 
 const MIB = 1024 * 1024
 let made = 0
 
-/** A cgroup of v1 with a memory limit and no swap, below that of this process. */
+const FILES = {
+  1: { limit: 'memory.limit_in_bytes', swap: 'memory.swappiness', events: 'memory.oom_control', used: 'total_rss' },
+  2: { limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events', used: 'anon' },
+}
+
+/** In v2, a cgroup that has processes cannot limit its children. So the nearest ancestor that does is the parent. */
+function parentIn({ version, dirs }: MemoryCgroup): string {
+  const limitsChildren = (dir: string): boolean => readOrNothing(join(dir, 'cgroup.subtree_control')).includes('memory')
+  const parent = version === 1 ? dirs[0] : dirs.find(limitsChildren)
+  if (parent === undefined) throw new Error('no cgroup gives its children the memory controller')
+  return parent
+}
+
+/** A cgroup of v1 or v2 with a memory limit and no swap. */
 export class Container {
   readonly mib: number
+  readonly #cgroup = memoryCgroup()!
+  readonly #files = FILES[this.#cgroup.version]
   readonly #limited: string
   readonly #inner: string
   readonly #sampler: NodeJS.Timeout
@@ -18,18 +33,19 @@ export class Container {
   /** @param isInherited puts the limit on the parent of the processes' cgroup, as a slice of systemd does */
   constructor(mib: number, isInherited = false) {
     this.mib = mib
-    this.#limited = join(memoryCgroup()!.dirs[0]!, `odradek-soak-${process.pid}-${made++}`)
+    this.#limited = join(parentIn(this.#cgroup), `odradek-soak-${process.pid}-${made++}`)
     this.#inner = isInherited ? join(this.#limited, 'inner') : this.#limited
     mkdirSync(this.#limited)
-    writeFileSync(join(this.#limited, 'memory.swappiness'), '0')
-    writeFileSync(join(this.#limited, 'memory.limit_in_bytes'), String(mib * MIB))
+    const swap = join(this.#limited, this.#files.swap)
+    if (existsSync(swap)) writeFileSync(swap, '0')
+    writeFileSync(join(this.#limited, this.#files.limit), String(mib * MIB))
     if (isInherited) mkdirSync(this.#inner)
     this.#sampler = setInterval(() => this.#sample(), 25)
   }
 
   static async canBeMade(): Promise<boolean> {
     try {
-      if (memoryCgroup()?.version !== 1) return false
+      if (memoryCgroup() === undefined) return false
       await new Container(128).remove()
       return true
     } catch {
@@ -45,7 +61,8 @@ export class Container {
   /** Checks that the kernel has killed nothing, and prints the peak since the last call, without the page cache. */
   check(checks: Checks, what: string): void {
     this.#sample()
-    const kills = this.#field(this.#inner, 'memory.oom_control', 'oom_kill')
+    // v1 counts a kill only in the cgroup of the process.
+    const kills = this.#field(this.#cgroup.version === 1 ? this.#inner : this.#limited, this.#files.events, 'oom_kill')
     const peak = `${Math.round(this.#peakBytes / MIB)} of ${this.mib} MiB`
     checks.check(`${what}: a peak of ${peak}, and no kill by the kernel`, kills === 0, () => `${kills} kills`)
     this.#peakBytes = 0
@@ -61,7 +78,7 @@ export class Container {
   }
 
   #sample(): void {
-    this.#peakBytes = Math.max(this.#peakBytes, this.#field(this.#limited, 'memory.stat', 'total_rss'))
+    this.#peakBytes = Math.max(this.#peakBytes, this.#field(this.#limited, 'memory.stat', this.#files.used))
   }
 
   #field(dir: string, file: string, name: string): number {

@@ -13,7 +13,7 @@ const ORDERS = 3
 /** Runs real processes under memory limits that the kernel enforces. */
 export async function smallSoak(run: SoakRun, named: readonly string[], isShort: boolean): Promise<Outcome> {
   if (!(await Container.canBeMade())) {
-    say('# skip: enforced memory limits need root, and the memory controller of cgroup v1')
+    say('skipped: enforced memory limits need root, and the memory controller of cgroup v1 or v2')
     return { passed: 0, failed: 0 }
   }
   const cases: Record<string, () => Promise<Outcome>> = {
