@@ -75,6 +75,7 @@ export async function restoreTwoNodes(scene: RestoreScene): Promise<void> {
   killAll()
   const backups = restored.map(({ disk }) => disk.copy())
   await start(restored)
+  if (hasEnded(restored)) return
   await start([third])
   await world.sleep(500 + random.below(1500))
   await waitUntil(world, `${third.host} has all records`, () => scene.isComplete(third))
