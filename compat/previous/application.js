@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import net from 'node:net'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as pass } from 'node:timers/promises'
@@ -8,6 +10,8 @@ import { PASSWORD } from './cluster.js'
 
 /** A topic that broker 1 leads. */
 export const ON_FIRST = 'on-first'
+/** A topic of which each broker leads one partition. */
+export const ON_EACH = 'on-each'
 const USER = 'shop'
 const WITHIN_MS = 60_000
 /** kafkajs gives up sooner by default than an event lasts, or than a crowded machine needs for a handshake. */
@@ -16,6 +20,9 @@ const PATIENCE = { connectionTimeout: 10_000, retry: { retries: 12, maxRetryTime
 /** The clients of one case on one build, and the harm that they have met. */
 export class Application {
   harms = { errors: [], 'lost records': [], 'surplus records': [], 'strangers let in': [] }
+  outageMs = 0
+  /** The groups with an acknowledged commit. */
+  groups = []
   /** For each topic, how often each "KEY BYTES" must be read. Others may be there once. */
   #expected = new Map()
   #keys = 0
@@ -26,15 +33,51 @@ export class Application {
     this.cluster = cluster
   }
 
-  async prepare(partitionsByTopic = {}) {
+  /** Waits for a port as `nc -z` does, and then starts clients with their default patience. */
+  async startBehindCheck(address) {
+    const [host, port] = address.split(':')
+    const isOpen = () => {
+      const socket = net.connect(port, host)
+      return once(socket, 'connect').then(
+        () => socket.destroy(),
+        () => false,
+      )
+    }
+    await eventually('the port opens', isOpen, WITHIN_MS)
+    const admin = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING }).admin()
+    await Promise.all([
+      this.attempt('kcat at the start', () => this.#run(['kcat', '-L', '-b', address])),
+      this.attempt('a command at the start', () =>
+        this.#run([...this.cluster.command, 'topics', 'list', '-b', address]),
+      ),
+      this.attempt('kafkajs at the start', () => admin.connect().finally(() => admin.disconnect())),
+    ])
+  }
+
+  /** Opens the console's list of groups, and scrapes the metrics. */
+  async look() {
+    for (const url of [`${this.cluster.console}/api/groups`, `${this.cluster.metrics}/metrics`]) {
+      const response = await fetch(url)
+      const text = await response.text()
+      if (!response.ok) throw new Error(`${url}: ${text}`)
+    }
+  }
+
+  async prepare({ topics: partitionsByTopic = {}, topicConfig = {} }) {
     const { brokers, hasLogins } = this.cluster
     if (hasLogins) await this.addUser(USER)
     // Each build gets the same leaders.
     const replicasOf = (partition) => Array.from({ length: brokers }, (_, at) => ((partition + at) % brokers) + 1)
-    const topics = Object.entries({ [ON_FIRST]: 1, ...partitionsByTopic }).map(([topic, length]) => ({
-      topic,
-      replicaAssignment: Array.from({ length }, (_, partition) => ({ partition, replicas: replicasOf(partition) })),
-    }))
+    const topics = Object.entries({ [ON_FIRST]: 1, [ON_EACH]: brokers, ...partitionsByTopic }).map(
+      ([topic, length]) => ({
+        topic,
+        configEntries: Object.entries(topic in partitionsByTopic ? topicConfig : {}).map(([name, value]) => ({
+          name,
+          value: `${value}`,
+        })),
+        replicaAssignment: Array.from({ length }, (_, partition) => ({ partition, replicas: replicasOf(partition) })),
+      }),
+    )
     const admin = await this.connect((kafka) => kafka.admin())
     await admin.createTopics({ topics, waitForLeaders: false, timeout: WITHIN_MS })
     await admin.disconnect()
@@ -54,8 +97,9 @@ export class Application {
     this.#ends.push(() => program.kill())
     Readable.from(input).pipe(program.child.stdin)
     const { code, signal } = await program.exited
-    if (code !== 0) throw new Error(program.stderr.trim().split('\n').at(-1) || `ended with ${code ?? signal}`)
-    return program.stdout
+    if (code === 0) return program.stdout
+    const message = program.stderr.trim().split('\n').at(-1) || `ended with ${code ?? signal}`
+    throw Object.assign(new Error(message), { exitCode: code })
   }
 
   /** Runs a command of the build as the administrator, at a broker that events spare. */
@@ -107,6 +151,7 @@ export class Application {
         WITHIN_MS,
       )
       if (outcome instanceof Error) throw outcome
+      this.groups.push(groupId)
     }
   }
 
@@ -156,9 +201,24 @@ export class Application {
     this.#expected.get(topic).set(record, times)
   }
 
-  /** Writes with a new producer, which is idempotent unless `settings` say otherwise. */
+  /** Leaves a topic unread, because the node has reported its damage. */
+  giveUp(topic) {
+    this.#expected.delete(topic)
+  }
+
+  /** Gives keys of a compacted topic a value of another size. Their former records may then be gone. */
+  overwrite(topic, keys, formerBytes, bytes) {
+    for (const key of keys) this.#expected.get(topic)?.delete(`${key} ${formerBytes}`)
+    return this.writeKeys(topic, keys, bytes)
+  }
+
   write(topic, count, bytes, settings) {
-    const [keys, value] = [this.newKeys(count), Buffer.from(`${'x'.repeat(bytes)}\n`)]
+    return this.writeKeys(topic, this.newKeys(count), bytes, settings)
+  }
+
+  /** Writes with a new producer, which is idempotent unless `settings` say otherwise. */
+  writeKeys(topic, keys, bytes, settings) {
+    const value = Buffer.from(`${'x'.repeat(bytes)}\n`)
     const lines =
       bytes < 1000 ? [keys.map((key) => `${key}:${value}`).join('')] : keys.flatMap((key) => [`${key}:`, value])
     const usual = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS }

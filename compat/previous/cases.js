@@ -8,22 +8,28 @@ const TABLES = { work: WORK, ...SURROUNDINGS, event: EVENTS }
 
 /** Cases that have shown a fault which needs more than a pair. Each seed has them. */
 export const KNOWN = [
-  'new users, three processes, no limit, TLS with SCRAM and ACLs, direct, a broker is cut off',
-  'transactions, --brokers 3, no limit, plain, direct, a broker is full',
-  'many groups, one node, 256 MiB, plain, direct, no event',
-  'many producers, --brokers 3, 256 MiB, plain, direct, no event',
-  'a backlog, one node, 256 MiB, plain, direct, a restart',
+  'new users, three processes, no limit, TLS with SCRAM and ACLs, direct, one start, a broker is cut off',
+  'transactions, --brokers 3, no limit, plain, direct, one start, a broker is full',
+  'many groups, one node, 256 MiB, plain, direct, one start, no event',
+  'many producers, --brokers 3, 256 MiB, plain, direct, one start, no event',
+  'a backlog, one node, 256 MiB, plain, direct, one start, a restart',
+  'careless jobs, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
+  'a compacted topic, one node, no limit, plain, direct, one start, a segment is emptied',
+  'many partitions, three processes, no limit, plain, proxies, late voters, kill -9 during writes',
 ]
 
-/** A row's `needs` names a row of another table, without which it makes no sense. */
+/** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */
 function allCases() {
   let lists = [[]]
   for (const table of Object.values(TABLES))
     lists = lists.flatMap((list) => Object.entries(table).map((entry) => [...list, entry]))
   return lists
-    .filter((list) => list.every(([, { needs }]) => !needs || list.some(([name]) => name === needs)))
+    .filter((list) =>
+      list.every(([, { needs = [] }]) => [needs].flat().every((one) => list.some(([name]) => name === one))),
+    )
     .map((list) => ({
       name: list.map(([name]) => name).join(', '),
+      isOnlyKnown: list.some(([, row]) => row.isOnlyKnown),
       pairs: list.flatMap(([one], at) => list.slice(at + 1).map(([other]) => `${one}, ${other}`)),
       ...Object.fromEntries(Object.keys(TABLES).map((table, at) => [table, list[at][1]])),
     }))
@@ -31,7 +37,7 @@ function allCases() {
 
 export function drawCases(seed) {
   const random = new SeededRandom(seed)
-  const all = allCases()
+  const all = allCases().filter(({ name, isOnlyKnown }) => !isOnlyKnown || KNOWN.includes(name))
   const open = new Set(all.flatMap(({ pairs }) => pairs))
   const best = () => {
     const gains = all.map(({ pairs }) => pairs.filter((pair) => open.has(pair)).length)

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as pass } from 'node:timers/promises'
 import { cpuSeconds } from '../../dist/bench/child.js'
 import { newCa } from '../../dist/src/entry/library/local-security.js'
 import { makeCertificate } from '../../dist/src/security/tls/local-ca.js'
@@ -12,7 +13,7 @@ import { Link } from '../lib/link.js'
 export const PASSWORD = 'secret'
 const HOST = '127.0.0.1'
 /** Each has a port for each broker. */
-const USES = ['clients', 'proxy', 'inner', 'controller', 'registry']
+const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics']
 
 /** The brokers of one build in the surroundings of one case, started from the command line. */
 export class Cluster {
@@ -32,8 +33,9 @@ export class Cluster {
     this.hasLogins = drawn.security.hasLogins === true
   }
 
-  async start() {
-    const { layout, memory, path, event } = this.#case
+  /** If the other voters are late, `meanwhile` gets an address of the first one that needs no login. */
+  async start(meanwhile) {
+    const { layout, memory, path, event, start } = this.#case
     this.firstPort = await freePortRow(USES.length * this.brokers)
     const each = (length, make) => Promise.all(Array.from({ length }, (_, at) => make(at)))
     if (path.hasProxies)
@@ -46,7 +48,12 @@ export class Cluster {
     if (this.hasLogins) this.#writeKeys()
     this.addresses = await each(this.brokers, (at) => this.#address(path.hasProxies ? 'proxy' : 'clients', at))
     this.registry = `http://${this.#address('registry', layout.processes - 1)}`
-    await each(layout.processes, (at) => this.#launch(at))
+    this.console = `http://${this.#address('console', 0)}`
+    this.metrics = `http://${this.#address('metrics', 0)}`
+    await Promise.all([
+      each(layout.processes, (at) => pass(at > 0 ? start.lateMs : 0).then(() => this.#launch(at))),
+      start.lateMs && meanwhile(this.#address('inner', 0)),
+    ])
   }
 
   #writeKeys() {
@@ -63,7 +70,7 @@ export class Cluster {
   #address = (use, at) => `${HOST}:${this.#port(use, at)}`
 
   #launch(at) {
-    const { layout, work, event } = this.#case
+    const { layout, memory, work, event } = this.#case
     const config = {
       'advertised.listeners': `PLAINTEXT://${this.addresses[at]}`,
       ...(layout.processes > 1 && this.#memberConfig(at)),
@@ -81,6 +88,7 @@ export class Cluster {
         ? ['--tls', '--sasl', `scram-sha-256=admin:${PASSWORD}`, '--client-dir', this.clientDir]
         : [],
       work.hasRegistry ? ['--schema-registry', this.#port('registry', at)] : [],
+      memory.isWatched ? ['--console', this.#port('console', at), '--metrics', this.#port('metrics', at)] : [],
       ...Object.entries(config).map(([key, value]) => ['--set', `${key}=${value}`]),
     ].flat()
     this.programs[at] = new Program({ command: this.command, args, prefix: this.#containers[at]?.prefix })
@@ -115,13 +123,15 @@ export class Cluster {
     return ['-b', this.addresses.at(-1), ...login]
   }
 
-  async restartFirst() {
-    const [first] = this.programs
-    this.#endedCpuSeconds += cpuSeconds(first.child.pid)
-    first.signal('SIGTERM')
-    const { code, signal } = await first.exited
-    if (code !== 0) throw new Error(`the stop ended with ${code ?? signal}`)
-    await this.#launch(0)
+  async restart({ at = 0, by = 'SIGTERM', meanwhile } = {}) {
+    const program = this.programs[at]
+    if (program.exit) throw new Error('the broker has ended before its restart')
+    this.#endedCpuSeconds += cpuSeconds(program.child.pid)
+    program.signal(by)
+    const { code, signal } = await program.exited
+    if (code !== 0 && by === 'SIGTERM') throw new Error(`the stop ended with ${code ?? signal}`)
+    await meanwhile?.()
+    await this.#launch(at)
   }
 
   /** Stays 0 without /proc. */

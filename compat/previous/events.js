@@ -1,9 +1,12 @@
 // What happens to broker 1 between the two halves of the work. `around` gets the second half as `work`.
 import { once } from 'node:events'
+import { readdirSync, truncateSync } from 'node:fs'
 import net from 'node:net'
+import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
 import { eventually } from '../lib/runner.js'
 import { ON_FIRST } from './application.js'
+import { Ticker } from './ticker.js'
 
 const MAX_CONNECTIONS = 100
 /** Long enough for several retries of the impatient producers. */
@@ -11,13 +14,58 @@ const FULL_MS = 7000
 const IMPATIENT = { 'enable.idempotence': false, 'socket.timeout.ms': 2000 }
 
 export const EVENTS = {
-  'no event': { around: (_, work) => work() },
+  /** The first half of each case has no event either. */
+  'no event': { isOnlyKnown: true, around: (_, work) => work() },
 
   'a restart': {
     async around(application, work) {
-      await application.cluster.restartFirst()
+      await application.cluster.restart()
       await application.allInSync()
       await work()
+    },
+  },
+
+  /**
+   * Where other processes can take over, it stays down until they have. If it is the controller, broker 2 is killed
+   * instead, so that the builds' times can be compared.
+   */
+  'kill -9 during writes': {
+    async around(application, work) {
+      const { cluster } = application
+      const hasOthers = cluster.programs.length > 1
+      const at = hasOthers && /^LeaderId\W+1$/m.test(await application.odradek('quorum', 'status')) ? 1 : 0
+      const ticker = new Ticker(application)
+      try {
+        await ticker.served()
+        const working = work()
+        await ticker.served()
+        await cluster.restart({ at, by: 'SIGKILL', meanwhile: () => hasOthers && ticker.served() })
+        await Promise.all([working, ticker.served()])
+      } finally {
+        await ticker.stop()
+      }
+      await application.allInSync()
+    },
+  },
+
+  /** Its records count as lost unless `scrub` fails. */
+  'a segment is emptied': {
+    isOnlyKnown: true,
+    config: { 'odradek.profile': 'production' },
+    async around(application, work) {
+      const dir = join(application.cluster.dir, 'data-0', 'prices-0')
+      const meanwhile = () => {
+        const second = readdirSync(dir)
+          .filter((name) => name.endsWith('.log'))
+          .sort()[1]
+        for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(join(dir, second.replace('.log', suffix)))
+      }
+      await application.cluster.restart({ meanwhile })
+      await work()
+      await application.odradek('scrub').catch((error) => {
+        if (error.exitCode !== 2) throw error
+        application.giveUp('prices')
+      })
     },
   },
 

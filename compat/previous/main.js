@@ -7,17 +7,16 @@ import { PROGRAM, ROOT } from '../../dist/test/node/broker-process.js'
 import { Container } from '../../dist/test/soak/small/container.js'
 import { drawCases, KNOWN } from './cases.js'
 import { play } from './play.js'
-import { lossesOf, noteFor } from './verdict.js'
+import { judge, noteFor } from './verdict.js'
 
 const LAST_RELEASES = ['559b2c7', 'e0ac524']
-/** A loss counts if it shows in each of these runs. */
-const RUNS = 3
 
 const { values, positionals } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     known: { type: 'boolean' },
     only: { type: 'string', multiple: true, default: [] },
+    alone: { type: 'boolean' },
     list: { type: 'boolean' },
     build: { type: 'string' },
   },
@@ -52,30 +51,18 @@ function binaryOf(commit) {
   return binary
 }
 
-/** Returns what remains after the repeats, in which only the releases that were better off take part. */
-async function lastingLosses(drawn, own, releases) {
-  let [losses, log] = []
-  for (let run = 0; run < RUNS && losses?.length !== 0; run++) {
-    const builds = [own, ...releases.filter(({ name }) => losses?.some(({ release }) => release === name) ?? true)]
-    const outcomes = await Promise.all(builds.map(({ binary }) => play(drawn, binary)))
-    outcomes.forEach((outcome, at) => void note(`${builds[at].name}: ${summaryOf(outcome)}`))
-    const found = builds.flatMap(({ name }, at) => (at === 0 ? [] : lossesOf(outcomes[0], outcomes[at], name)))
-    // A case that no build finishes would otherwise pass without a comparison.
-    if (outcomes.every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
-      found.push({ release: builds[1].name, kind: 'no comparison', text: 'no build has finished' })
-    losses = found.filter(
-      (one) => losses?.some(({ release, kind }) => release === one.release && kind === one.kind) ?? true,
-    )
-    log = outcomes[0].log
-  }
-  return { losses, log }
+async function playOn(drawn, builds) {
+  const outcomes = await Promise.all(builds.map(({ binary }) => play(drawn, binary)))
+  outcomes.forEach((outcome, at) => void note(`${builds[at].name}: ${summaryOf(outcome)}`))
+  return outcomes
 }
 
-const summaryOf = ({ cpuSeconds, harms }) =>
+const summaryOf = ({ cpuSeconds, harms, outageMs }) =>
   [
     `CPU ${Object.values(cpuSeconds)
       .map((seconds) => seconds.toFixed(1))
       .join(' + ')} s`,
+    ...(outageMs > 0 ? [`${outageMs} ms without service`] : []),
     ...Object.entries(harms).flatMap(([kind, list]) => (list.length > 0 ? `${list.length} ${kind} (${list[0]})` : [])),
   ].join('; ')
 
@@ -90,22 +77,27 @@ if (values.list) {
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
-const commits = (positionals.length > 0 ? positionals : LAST_RELEASES).filter(isThere)
+const commits = values.alone ? [] : (positionals.length > 0 ? positionals : LAST_RELEASES).filter(isThere)
 const releases = commits.map((name) => ({ name, binary: binaryOf(name) }))
 const own = { name: values.build ?? 'this build', binary: values.build ? binaryOf(values.build) : PROGRAM }
 const hasCgroups = await Container.canBeMade()
-for (const drawn of releases.length > 0 ? cases : []) {
+for (const drawn of releases.length > 0 || values.alone ? cases : []) {
   if (drawn.memory.mib && !hasCgroups) {
     skip(drawn.name, 'a limit of memory needs root and cgroups')
     continue
   }
   const startMs = Date.now()
-  const { losses, log } = await lastingLosses(drawn, own, releases)
-  const passes = losses.every((loss) => noteFor(drawn.name, loss))
+  const { losses, accepted, log } = await judge(
+    commits,
+    (names) => playOn(drawn, [own, ...releases.filter(({ name }) => names.includes(name))]),
+    (loss) => noteFor(drawn.name, loss),
+  )
+  const passes = losses.length === 0
   counts[passes ? 'passed' : 'failed']++
   console.log(`${passes ? 'ok' : 'not ok'} - ${drawn.name} # time=${Date.now() - startMs}ms`)
-  for (const loss of losses)
-    note(`beside ${loss.release}, ${loss.kind}: ${loss.text} (${noteFor(drawn.name, loss) ?? 'not accepted'})`)
+  const textOf = ({ release, kind, text }) => `${release ? `beside ${release}, ` : ''}${kind}: ${text}`
+  for (const loss of losses) note(textOf(loss))
+  for (const loss of accepted) note(`accepted ${textOf(loss)} ("${noteFor(drawn.name, loss)}")`)
   if (!passes) note(log.join('\n'))
 }
 console.log(`# seed ${values.seed}, ${Math.round(process.uptime())} s`)

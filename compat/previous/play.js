@@ -19,7 +19,7 @@ export async function play(drawn, binary) {
   }
 
   async function run() {
-    await phase('start', () => cluster.start().then(() => app.prepare(work.topics)))
+    await phase('start', () => cluster.start((address) => app.startBehindCheck(address)).then(() => app.prepare(work)))
     await phase('writing', async () => {
       await app.attempt('the first half', () => work.half(app, 0))
       await event.around(app, () => app.attempt('the second half', () => work.half(app, 1)))
@@ -28,6 +28,7 @@ export async function play(drawn, binary) {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
+    if (drawn.memory.isWatched) await app.attempt('a look', () => app.look())
     if (cluster.hasLogins) await app.tryStranger('mallory')
   }
 
@@ -35,7 +36,7 @@ export async function play(drawn, binary) {
   for (const { exit } of cluster.programs)
     if (exit) app.harms.errors.push(`a broker ended: ${exit.code ?? exit.signal}`)
   const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8))
-  const outcome = structuredClone({ harms: app.harms, cpuSeconds, log })
+  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, log })
   await within(END_MS, 'the clients have not ended', app.end()).catch(() => {})
   await cluster.remove()
   return outcome

@@ -8,7 +8,13 @@ export const SURROUNDINGS = {
     '--brokers 3': { brokers: 3, processes: 1 },
     'three processes': { brokers: 3, processes: 3 },
   },
-  memory: { 'no limit': { size: 0.25 }, '1 GiB': { mib: 1024, size: 0.25 }, '256 MiB': { mib: 256, size: 1 } },
+  memory: {
+    'no limit': { size: 0.25 },
+    '1 GiB': { mib: 1024, size: 0.25 },
+    '256 MiB': { mib: 256, size: 1 },
+    '128 MiB with console and metrics': { needs: ['one node', 'plain'], mib: 128, size: 0.25, isWatched: true },
+  },
   security: { plain: {}, 'TLS with SCRAM and ACLs': { hasLogins: true } },
   path: { direct: {}, proxies: { hasProxies: true } },
+  start: { 'one start': {}, 'late voters': { needs: 'three processes', lateMs: 6000 } },
 }

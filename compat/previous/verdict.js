@@ -3,12 +3,26 @@ import { readFileSync } from 'node:fs'
 
 /** A smaller difference is within the noise of compilers and collectors. */
 const LEAST_CPU_SECONDS = 0.5
+/** An election or a start on a crowded machine varies by this much. */
+const LEAST_OUTAGE_MS = 3000
+/** Any loss but that of a record counts only if it shows in each of these runs. */
+const RUNS = 3
+const LOST = 'lost records'
+const OUTAGE = 'time without service'
+const WITHOUT_HARM = { harms: { errors: [] }, cpuSeconds: {} }
 
 /**
  * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "When you
  * upgrade" in CHANGELOG.md that tells users of it.
  */
-const ACCEPTED = []
+const ACCEPTED = [
+  {
+    release: '559b2c7',
+    cases: /three processes.*proxies.*kill -9/,
+    kind: OUTAGE,
+    note: 'A failover waits for the timeouts',
+  },
+]
 
 const upgradeNotes = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8')
   .split(/^#+ /m)
@@ -20,11 +34,14 @@ for (const { note } of ACCEPTED) assert(note && upgradeNotes.includes(note), `th
 export const noteFor = (caseName, { release, kind }) =>
   ACCEPTED.find((one) => release.includes(one.release) && one.kind === kind && one.cases.test(caseName))?.note
 
+const errorKinds = ({ harms }) => new Set(harms.errors.map((text) => text.replace(/\d+/g, 'N')))
+
 /** Lists in what a release was better off. */
-export function lossesOf(ours, theirs, release) {
+function lossesOf(ours, theirs, release) {
+  const countOf = (kind) => theirs.harms[kind]?.length ?? 0
   const harms = Object.entries(ours.harms)
-    .filter(([kind, { length }]) => length > theirs.harms[kind].length)
-    .map(([kind, list]) => ({ release, kind, text: `${list.length} against ${theirs.harms[kind].length}: ${list[0]}` }))
+    .filter(([kind, { length }]) => length > countOf(kind))
+    .map(([kind, list]) => ({ release, kind, text: `${list.length} against ${countOf(kind)}: ${list[0]}` }))
   // A release that has failed may have done less work.
   const times = Object.entries(theirs.harms.errors.length > 0 ? {} : theirs.cpuSeconds)
     .filter(([phase, seconds]) => ours.cpuSeconds[phase] >= seconds + Math.max(seconds, LEAST_CPU_SECONDS))
@@ -33,5 +50,41 @@ export function lossesOf(ours, theirs, release) {
       kind: `CPU time of ${phase}`,
       text: `${ours.cpuSeconds[phase].toFixed(1)} s against ${seconds.toFixed(1)} s`,
     }))
-  return [...harms, ...times]
+  const known = errorKinds(theirs)
+  const errors = [...errorKinds(ours)]
+    .filter((kind) => !known.has(kind))
+    .map((kind) => ({ release, kind: `the error "${kind}"`, text: 'the release has not had it' }))
+  const isSlower = theirs.outageMs > 0 && ours.outageMs >= theirs.outageMs + Math.max(theirs.outageMs, LEAST_OUTAGE_MS)
+  const outages = isSlower ? [{ release, kind: OUTAGE, text: `${ours.outageMs} ms against ${theirs.outageMs} ms` }] : []
+  return [...harms, ...errors, ...times, ...outages]
+}
+
+function lossesOfRun(ours, theirs, releases) {
+  if (releases.length === 0) return lossesOf(ours, WITHOUT_HARM, 'an outcome without harm')
+  const losses = releases.flatMap((name, at) => lossesOf(ours, theirs[at], name))
+  // A case that no build finishes would otherwise pass without a comparison.
+  if ([ours, ...theirs].every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
+    losses.push({ release: releases[0], kind: 'no comparison', text: 'no build has finished' })
+  return losses
+}
+
+/**
+ * Returns the losses that count, and those that `isAccepted`. `play` runs the case on this build and on the releases that
+ * it gets, and returns their outcomes in that order. Only the releases that were better off take part in a repeat.
+ */
+export async function judge(all, play, isAccepted = () => false) {
+  let [losses, accepted, log] = []
+  for (let run = 0; run < RUNS && losses?.length !== 0; run++) {
+    const releases = all.filter((name) => losses?.some(({ release }) => release === name) ?? true)
+    const [ours, ...theirs] = await play(releases)
+    const lost = ours.harms[LOST]
+    log = ours.log
+    if (lost.length > 0)
+      return { losses: [{ kind: LOST, text: `${lost.length}, such as ${lost[0]}` }], accepted: [], log }
+    const found = lossesOfRun(ours, theirs, releases)
+    const hasLasted = (one) => losses?.some(({ release, kind }) => release === one.release && kind === one.kind) ?? true
+    accepted ??= found.filter(isAccepted)
+    losses = found.filter((one) => hasLasted(one) && !isAccepted(one))
+  }
+  return { losses, accepted, log }
 }

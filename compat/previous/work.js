@@ -10,13 +10,19 @@ const GROUPS_A_HALF = 500
 const SUBJECTS = 20
 const HANDLER_MS = 300
 
-/** Runs `task` for each number below `count`, `width` at a time. */
-const inLanes = (count, width, task) =>
-  Promise.all(
-    range(width).map(async (lane) => {
-      for (let index = lane; index < count; index += width) await task(index)
-    }),
-  )
+/** Runs `task` for each number below `count`, `width` at a time. After an error, it waits for the other lanes. */
+async function inLanes(count, width, task) {
+  const lanes = range(width).map(async (lane) => {
+    for (let index = lane; index < count; index += width) await task(index)
+  })
+  await Promise.allSettled(lanes)
+  await Promise.all(lanes)
+}
+
+const ALL_AT_0 = [{ topic: 'orders', partitions: range(100).map((partition) => ({ partition, offset: '0' })) }]
+
+const tillOf = (app, index) =>
+  app.connect((kafka) => kafka.producer({ transactionalId: `till-${index}`, idempotent: true, maxInFlightRequests: 1 }))
 
 const schemaOf = (subject, half) => ({
   type: 'record',
@@ -34,13 +40,37 @@ export const WORK = {
     topics: { orders: 100 },
     async half(app, half) {
       await app.write('orders', 1000, 100)
-      const topics = [{ topic: 'orders', partitions: range(100).map((partition) => ({ partition, offset: '0' })) }]
       const commit = await app.committer()
-      await inLanes(GROUPS_A_HALF * app.size, 10, (index) => commit(`service-${half}-${index}`, topics))
+      await inLanes(GROUPS_A_HALF * app.size, 10, (index) => commit(`service-${half}-${index}`, ALL_AT_0))
     },
     // Without its commits, a group would begin at the end.
-    end: (app) =>
-      Promise.all(['0-0', `1-${GROUPS_A_HALF * app.size - 1}`].map((name) => app.read('orders', `service-${name}`))),
+    end: (app) => Promise.all([app.groups[0], app.groups.at(-1)].map((group) => app.read('orders', group))),
+  },
+
+  'careless jobs': {
+    isOnlyKnown: true,
+    topics: { orders: 100 },
+    config: { 'odradek.profile': 'production' },
+    async half(app, half) {
+      await app.write('orders', 1000, 100)
+      const commit = await app.committer()
+      await commit('service', ALL_AT_0)
+      await inLanes(half === 0 ? 10_000 : 0, 4, (job) => commit(`job-${job}`, ALL_AT_0)).catch((error) => {
+        if (error.type !== 'INVALID_COMMIT_OFFSET_SIZE') throw error
+      })
+    },
+    end: (app) => app.read('orders', 'service'),
+  },
+
+  'a compacted topic': {
+    topics: { prices: 1 },
+    topicConfig: { 'cleanup.policy': 'compact', 'segment.bytes': 2 ** 20, 'min.cleanable.dirty.ratio': 0.01 },
+    config: { 'log.cleaner.backoff.ms': 500 },
+    async half(app) {
+      const keys = app.newKeys(6000)
+      await app.writeKeys('prices', keys, 900)
+      await app.overwrite('prices', keys.slice(-2500), 900, 901)
+    },
   },
 
   'many partitions': {
@@ -73,9 +103,8 @@ export const WORK = {
       await consumer.subscribe({ topic: 'orders', fromBeginning: true })
       await consumer.run({ eachBatch, partitionsConsumedConcurrently: 3 })
       await app.read('orders')
-      await eventually('the slow reader has all', () => seen.length >= 2000, 60_000).finally(() =>
-        app.judge('orders', seen),
-      )
+      await eventually('the slow reader has all', () => new Set(seen).size >= 2000, 60_000)
+      app.judge('orders', seen)
     },
   },
 
@@ -83,8 +112,7 @@ export const WORK = {
     topics: { payments: 6 },
     half: (app) =>
       inLanes(3, 3, async (index) => {
-        const options = { transactionalId: `till-${index}`, idempotent: true, maxInFlightRequests: 1 }
-        const producer = await app.connect((kafka) => kafka.producer(options))
+        const producer = await tillOf(app, index)
         for (const round of range(6)) {
           const messages = app.newKeys(10).map((key) => ({ key, value: 'paid' }))
           const transaction = await producer.transaction()
@@ -93,6 +121,8 @@ export const WORK = {
           for (const { key } of messages) app.expect('payments', `${key} 4`, round % 3 === 1 ? 0 : 1)
         }
       }),
+    // A new producer ends what its predecessor has left open, which would hide later records from the reader.
+    end: (app) => inLanes(3, 3, async (index) => (await tillOf(app, index)).transaction()),
   },
 
   schemas: {

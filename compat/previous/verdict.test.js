@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { judge } from './verdict.js'
+
+const outcome = ({ errors = [], lost = [], outageMs = 0 } = {}) => ({
+  harms: { errors, 'lost records': lost },
+  cpuSeconds: { reading: 1 },
+  outageMs,
+})
+
+/** Returns the kinds of loss that count, if the two builds have these outcomes in turn. */
+async function kindsOf(ours, theirs = []) {
+  const play = async (releases) => [outcome(ours.shift()), ...releases.map(() => outcome(theirs.shift()))]
+  return (await judge(['release'], play)).losses.map(({ kind }) => kind)
+}
+const thrice = (one) => [one, one, one]
+
+test('a lost record fails a case at once, also in a repeat, and if the release has lost more', async () => {
+  assert.deepEqual(await kindsOf([{ lost: ['a'] }]), ['lost records'])
+  assert.deepEqual(await kindsOf([{ errors: ['x'] }, { lost: ['a'] }]), ['lost records'])
+  assert.deepEqual(await kindsOf([{ lost: ['a'] }], [{ lost: ['a', 'b'] }]), ['lost records'])
+})
+
+test('an error counts only if it shows in each of three runs', async () => {
+  assert.deepEqual(await kindsOf([{ errors: ['x'] }, { errors: ['x'] }]), [])
+  assert.deepEqual(await kindsOf(thrice({ errors: ['x'] })), ['errors', 'the error "x"'])
+})
+
+test('a new kind of error does not hide behind the errors of a release, and numbers make no new kind', async () => {
+  const theirs = () => thrice({ errors: ['port 1 refuses', 'port 2 refuses'] })
+  assert.deepEqual(await kindsOf(thrice({ errors: ['killed'] }), theirs()), ['the error "killed"'])
+  assert.deepEqual(await kindsOf(thrice({ errors: ['port 30 refuses'] }), theirs()), [])
+})
+
+test('a much longer time without service counts', async () => {
+  assert.deepEqual(await kindsOf(thrice({ outageMs: 8000 }), thrice({ outageMs: 1000 })), ['time without service'])
+  assert.deepEqual(await kindsOf(thrice({ outageMs: 2500 }), thrice({ outageMs: 1000 })), [])
+})
+
+test('without a release, each lasting harm counts', async () => {
+  assert.equal((await judge([], async () => [outcome({ errors: ['x'] })])).losses[0].kind, 'errors')
+  assert.deepEqual((await judge([], async () => [outcome({ outageMs: 9000 })])).losses, [])
+})
