@@ -10,6 +10,8 @@ export interface Metric {
    */
   readonly type: 'gauge' | 'counter'
   readonly samples: readonly Sample[]
+  /** True if no two samples have the same labels, which spares the memory for comparing them. */
+  readonly isDistinct?: boolean
 }
 
 export interface Sample {

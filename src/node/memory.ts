@@ -1,5 +1,5 @@
 import { MEMORY_KEY, NodeMemory } from '../base/budgets/node-memory.ts'
-import { BUDGETS, copiesOf } from '../base/budgets/table.ts'
+import { BUDGETS, copiesOf, FEATURE_BYTES } from '../base/budgets/table.ts'
 import { chosenOldSpaceBytes, defaultOldSpaceBytes, heapLimitBytes } from '../base/system/heap.ts'
 import { HELD_IN_PROCESS, heldInProcess, memoryBytes } from '../base/system/memory.ts'
 import type { Clock } from '../base/time.ts'
@@ -10,6 +10,11 @@ const SCHEMAS_LIMIT = 'odradek.schema.registry.max.bytes'
 const QUEUED_LIMIT = 'queued.max.request.bytes'
 
 type Setup = Pick<NodeSetup, 'config' | 'nodesInProcess' | 'brokersInProcess' | 'maxTailBytes'>
+
+const featureBytesOf = ({ config: { values } }: Setup): number =>
+  (values['odradek.console.listener'] ? FEATURE_BYTES.console : 0) +
+  (values['odradek.schema.registry.listener'] ? FEATURE_BYTES.registry : 0) +
+  (values['odradek.admin.listener'] ? FEATURE_BYTES.metrics : 0)
 
 /** Returns the budgets of a node. */
 export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0, clock?: Clock): NodeMemory {
@@ -23,6 +28,7 @@ export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0, clock
     nodes: setup.nodesInProcess ?? 1,
     brokers: setup.brokersInProcess ?? 1,
     isTiered: values['remote.log.storage.system.enable'],
+    featureBytes: featureBytesOf(setup),
     schemasBytes,
     chosen: {
       // Unlike in Apache Kafka, requests have a limit by default.

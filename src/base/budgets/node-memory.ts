@@ -10,6 +10,7 @@ import {
   neededBytes,
   neededHeapBytes,
   REPLICA_BYTES,
+  STORED_COST,
   shareOf,
   splitOf,
 } from './table.ts'
@@ -91,6 +92,14 @@ export class NodeMemory {
   /** Returns the limit that a budget has without borrowing. */
   shareOf(name: Budget): number {
     return shareOf(name, this.household, this.#split)
+  }
+
+  /**
+   * Returns how much loaded state does not count against the clients of a budget. It may come from a failed broker, or
+   * from a time before features were turned on.
+   */
+  inheritableOf(name: Budget): number {
+    return this.shareOf(name) + (this.#home.featureBytes ?? 0) / STORED_COST / this.#home.nodes
   }
 
   #maybeCount(): Borrowing {

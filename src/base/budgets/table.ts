@@ -4,6 +4,8 @@ const MIB = 1024 * 1024
 
 /** Node and the code of a broker, without the pages of the executable, which the kernel can drop and read again. */
 export const PROGRAM_BYTES: number = 42 * MIB
+/** What each of these adds to the program while it is turned on: its code, its thread and its work. */
+export const FEATURE_BYTES = { console: 24 * MIB, registry: 8 * MIB, metrics: 6 * MIB } as const
 /** A replica that has records, with its metadata. `npm run soak -- small full` measures it. */
 export const REPLICA_BYTES: number = 17 * 1024
 /** The part of that on the heap. */
@@ -69,7 +71,7 @@ const heap = (share: number, what: string, rest?: Partial<HeapRow>): HeapRow => 
 })
 
 const ROWS = {
-  program: { place: 'both', per: 'process', what: 'Node and the code' },
+  program: { place: 'both', per: 'process', what: 'Node and the code; more with console, schema registry or metrics' },
   replicas: { place: 'both', per: 'node', what: 'The replicas of a broker' },
   requests: outside(2.5, 160, 'Received requests, of which a fifth is for those of other nodes'),
   controllerRequests: outside(1, 160, "The same on a controller's listener"),
@@ -114,6 +116,8 @@ export interface Household {
   readonly nodes: number
   readonly brokers: number
   readonly isTiered: boolean
+  /** The sum of `FEATURE_BYTES` for what is turned on. */
+  readonly featureBytes?: number
   /** The replicas of one broker. */
   readonly replicas: number
   /** What the stored schemas of one node take. */
@@ -124,7 +128,9 @@ export interface Household {
   readonly expectedV8Bytes: number
 }
 
-type Layout = Pick<Household, 'nodes' | 'brokers' | 'isTiered'>
+type Layout = Pick<Household, 'nodes' | 'brokers' | 'isTiered' | 'featureBytes'>
+
+const programBytes = ({ featureBytes = 0 }: Layout): number => PROGRAM_BYTES + featureBytes
 
 /** Returns the budgets that a node has. */
 export const budgetsOf = ({ isTiered }: Layout): Budget[] =>
@@ -148,7 +154,7 @@ function outsideRange(layout: Layout): { least: number; full: number } {
 
 /** Returns the least memory for a process whose brokers have this many replicas each. */
 export const neededBytes = (layout: Layout, replicas: number): number =>
-  PROGRAM_BYTES + layout.brokers * replicas * REPLICA_BYTES + outsideRange(layout).least + LEAST_HEAP_BYTES
+  programBytes(layout) + layout.brokers * replicas * REPLICA_BYTES + outsideRange(layout).least + LEAST_HEAP_BYTES
 
 export const neededHeapBytes = ({ brokers }: Layout, replicas: number): number =>
   (8 / 7) * brokers * replicas * REPLICA_HEAP_BYTES
@@ -205,7 +211,7 @@ export function shareOf(name: Budget, home: Household, split: Split = splitOf(ho
     return partOfHeap(row, home, Math.min(split.heapBytes, home.v8Bytes(), heapBesideReplicas(home)))
   if (name === 'replicas') return maxReplicasOf(home) * REPLICA_BYTES
   // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
-  return name === 'program' ? PROGRAM_BYTES : Math.floor(home.bytes / 20 / home.nodes)
+  return name === 'program' ? programBytes(home) : Math.floor(home.bytes / 20 / home.nodes)
 }
 
 /** The parts of `unsentResponses` above which a remedy begins. */

@@ -58,7 +58,7 @@ export interface GroupCoordinatorOptions {
   readonly maxBatchBytes?: number
   /** Returns the memory limit of all groups of this broker. */
   readonly limitBytes: () => number
-  readonly shareBytes?: () => number
+  readonly inheritableBytes?: () => number
   /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
   readonly onExpelled?: ((expulsion: Expulsion) => void) | undefined
@@ -112,7 +112,7 @@ export class GroupCoordinator {
     this.budget = new MemoryBudget({
       budget: 'groups',
       limitBytes: options.limitBytes,
-      shareBytes: options.shareBytes,
+      inheritableBytes: options.inheritableBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

@@ -43,8 +43,8 @@ const isLoad = (client: Spender): boolean =>
 export interface MemoryBudgetOptions {
   readonly budget: BudgetUse['budget']
   limitBytes(): number
-  /** Returns the limit without what is borrowed from other budgets. */
-  readonly shareBytes?: (() => number) | undefined
+  /** Returns the most loaded state that does not count. The default is the limit. */
+  readonly inheritableBytes?: (() => number) | undefined
   /** Returns the estimated memory that the coordinator's state uses on this broker, summed over all its partitions. */
   heldBytes(): number
   readonly holdings: Holdings
@@ -68,7 +68,7 @@ export class MemoryBudget {
   readonly #withoutPattern = new Accounts()
   #counted: { readonly atMs: number; readonly heldBytes: number; readonly holders: Map<string, Holder> } | undefined
   /**
-   * Loaded state above the lowest level, up to the budget's share. It does not count for the higher levels, or else
+   * Loaded state above the lowest level, up to `inheritableBytes`. It does not count for the higher levels, or else
    * taking over another broker's partitions would lock out every client.
    */
   #inheritedBytes = 0
@@ -150,8 +150,8 @@ export class MemoryBudget {
   #levelsWith(bytes: number): { readonly all: number; readonly counted: number } {
     const [held, limit] = [this.#options.heldBytes(), this.#options.limitBytes()]
     if (held >= WARNING_LEVEL * limit) this.#warnings.filling()
-    const share = this.#options.shareBytes?.() ?? limit
-    this.#inheritedBytes = Math.min(this.#inheritedBytes, share, Math.max(0, held - LEVEL.patternAndClient * limit))
+    const most = this.#options.inheritableBytes?.() ?? limit
+    this.#inheritedBytes = Math.min(this.#inheritedBytes, most, Math.max(0, held - LEVEL.patternAndClient * limit))
     return { all: (held + bytes) / limit, counted: (held + bytes - this.#inheritedBytes) / limit }
   }
 

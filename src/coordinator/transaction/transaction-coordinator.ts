@@ -44,7 +44,7 @@ export interface TransactionCoordinatorOptions extends OverdueOptions {
   readonly transactionVersion: () => number
   /** Returns the memory limit of all transactional ids of this broker. */
   readonly limitBytes: () => number
-  readonly shareBytes?: () => number
+  readonly inheritableBytes?: () => number
   readonly onTimedOut?: (transactionalId: string) => void
 }
 
@@ -76,7 +76,7 @@ export class TransactionCoordinator implements TransactionRequests {
     const budget = new MemoryBudget({
       budget: 'transactional ids',
       limitBytes: options.limitBytes,
-      shareBytes: options.shareBytes,
+      inheritableBytes: options.inheritableBytes,
       holdings: (report) => {
         for (const shard of this.#runtime.states()) shard.holdings(report)
       },

@@ -100,9 +100,9 @@ const nodeConfigTable = configTable({
       parseHttpAddress(text)?.port ? undefined : 'expected host:port or a port; the port must not be 0',
   }),
   'odradek.metrics.max.series': int({
-    default: 50000,
+    default: null,
     min: 0,
-    doc: "Most series of groups and topics that /metrics has under kafka_exporter's names. 0 turns them off.",
+    doc: "Most series of groups and topics that /metrics has under kafka_exporter's names. 0 turns them off. The default is 50,000, and less in under 256 MiB for each broker.",
   }),
   'odradek.metrics.partitions': boolean({
     default: false,

@@ -1,5 +1,5 @@
 import type { NodeMemory } from '../../base/budgets/node-memory.ts'
-import { BUDGETS, type Budget, budgetsOf, PROGRAM_BYTES, REPLICA_BYTES } from '../../base/budgets/table.ts'
+import { BUDGETS, type Budget, budgetsOf, REPLICA_BYTES } from '../../base/budgets/table.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { readOrNothing } from '../../base/system/cgroup.ts'
 
@@ -9,7 +9,7 @@ export function memoryMetrics(memory: NodeMemory): Metric[] {
   const copiesOf = (name: Budget) => (BUDGETS[name].per === 'node' ? household.nodes : 1)
   const used = new Map(names.map((name) => [name, memory.useOf(name)]))
   const ownBytes = anonymousBytes()
-  used.set('program', Math.min(PROGRAM_BYTES, ownBytes))
+  used.set('program', Math.min(memory.limitOf('program'), ownBytes))
   used.set('replicas', household.replicas * REPLICA_BYTES)
   const counted = names.filter((name) => BUDGETS[name].place !== 'page cache')
   used.set('garbage', Math.max(0, ownBytes - counted.reduce((sum, name) => sum + copiesOf(name) * used.get(name)!, 0)))

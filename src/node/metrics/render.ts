@@ -27,21 +27,32 @@ export async function renderMetrics(metrics: readonly Metric[]): Promise<Rendere
     collectDefaultMetrics({ register: ofProcess })
   }
   const blocks: string[] = []
-  let count = 0
-  for (const { name, help, type, samples } of metrics) {
-    // Prometheus refuses a series that occurs twice, so samples with equal labels are added up.
-    const series = new Map<string, { labels: string; value: number }>()
-    for (const sample of samples.length === 0 ? [{ value: 0 }] : samples) {
-      const pairs = labelPairs(sample)
-      const key = pairs.toSorted().join()
-      const labels = pairs.length === 0 ? '' : `{${pairs.join()}}`
-      series.set(key, { labels, value: (series.get(key)?.value ?? 0) + sample.value })
-      if (++count % SAMPLES_PER_STEP === 0) await ownLoopTurn()
+  const lines: string[] = []
+  for (const { name, help, type, samples, isDistinct } of metrics) {
+    lines.push(`# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`)
+    const series = isDistinct || samples.length < 2 ? samples : await addedUp(samples)
+    for (const sample of series.length === 0 ? [{ value: 0 }] : series) {
+      const labels = labelPairs(sample).join()
+      lines.push(`${name}${labels && `{${labels}}`} ${numberText(sample.value)}\n`)
+      if (lines.length < SAMPLES_PER_STEP) continue
+      // Until they are joined, lines take several times their length.
+      blocks.push(lines.splice(0).join(''))
+      await ownLoopTurn()
     }
-    const lines = Array.from(series.values(), ({ labels, value }) => `${name}${labels} ${numberText(value)}\n`)
-    blocks.push(`# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n${lines.join('')}`)
+    lines.push('\n')
   }
-  return { contentType: ofProcess.contentType, text: [...blocks, await ofProcess.metrics()].join('\n') }
+  return { contentType: ofProcess.contentType, text: [...blocks, ...lines, await ofProcess.metrics()].join('') }
+}
+
+/** Prometheus refuses a series that occurs twice, so samples with equal labels are added up. */
+async function addedUp(samples: readonly Sample[]): Promise<Sample[]> {
+  const series = new Map<string, Sample>()
+  for (const [index, { labels = {}, value }] of samples.entries()) {
+    const key = labelPairs({ labels, value }).sort().join()
+    series.set(key, { labels, value: (series.get(key)?.value ?? 0) + value })
+    if ((index + 1) % SAMPLES_PER_STEP === 0) await ownLoopTurn()
+  }
+  return [...series.values()]
 }
 
 const labelPairs = ({ labels = {} }: Sample): string[] =>

@@ -1,3 +1,5 @@
+import type { Household } from '../../base/budgets/table.ts'
+import { MIB } from '../../base/byte-size.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
@@ -11,6 +13,11 @@ import { nodeMetrics } from './node-metrics.ts'
 import { PauseWatch } from './pauses.ts'
 import type { Probes } from './probes.ts'
 import { type RenderedMetrics, renderMetrics } from './render.ts'
+
+/** The default limit of series, and the memory of a broker from which it holds. Half the memory has a quarter. */
+const FULL = { series: 50_000, bytes: 256 * MIB }
+const defaultMaxSeries = ({ bytes, brokers }: Household): number =>
+  Math.floor(FULL.series * Math.min(1, bytes / brokers / FULL.bytes) ** 2)
 
 /** Answers `GET /metrics`. It uses the timers of the process, because in a test cluster it outlives a killed node. */
 export class Scraper {
@@ -53,6 +60,7 @@ export class Scraper {
       { value: Math.round(performance.timeOrigin / 1000), labels: { node_id: String(config['node.id']) } },
     ])
     if (open === undefined) return [ready, started]
+    const maxSeries = config['odradek.metrics.max.series'] ?? defaultMaxSeries(open.logs.environment.memory.household)
     const partitions = config['odradek.metrics.partitions']
     return [
       ready,
@@ -61,7 +69,7 @@ export class Scraper {
       ...this.#loop.metrics(),
       ...this.#pauses.metrics(),
       ...linuxIoMetrics(),
-      ...(await exporterMetrics(open, config['odradek.metrics.max.series'], { clock, timers: systemTimers })),
+      ...(await exporterMetrics(open, maxSeries, { clock, timers: systemTimers })),
     ]
   }
 }

@@ -2,9 +2,10 @@
 // offsets are used instead.
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { Connection } from './client.ts'
+import type { Client, Connection } from './client.ts'
 import { ClientError } from './client-error.ts'
 import type { GroupInfo } from './group-types.ts'
+import { partSize, takeTurn } from './in-parts.ts'
 import { checkAll, type Outcome } from './outcomes.ts'
 import { nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
 
@@ -17,6 +18,9 @@ const FETCH_VERSION = 8
 const COMMIT_VERSION = 8
 /** The generation and member id that an offset commit carries if its sender is not a member of the group. */
 const NO_MEMBER = { generationId: -1, memberId: '' }
+/** A list of all groups asks for about this many offsets at a time, which a small broker can answer. */
+export const OFFSETS_IN_PART = 4000
+const FIRST_PART_GROUPS = 8
 
 export interface CommittedOffset extends TopicPartition {
   readonly offset: number
@@ -87,6 +91,23 @@ export const offsetsOfGroups = (
   type: string,
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> => (type === 'share' ? shareStartOffsets : committedOffsets)(coordinator, groupIds)
+
+/** Does the same for many groups. Only an answer shows how large groups are, so it decides how many the next part has. */
+export async function* offsetsInParts(
+  client: Client,
+  coordinator: Connection,
+  type: string,
+  groupIds: readonly string[],
+): AsyncGenerator<GroupOffsets> {
+  for (let [start, size] = [0, FIRST_PART_GROUPS]; start < groupIds.length; ) {
+    const endTurn = start > 0 ? await takeTurn(client) : undefined
+    const groups = await offsetsOfGroups(coordinator, type, groupIds.slice(start, start + size)).finally(endTurn)
+    const largest = Math.max(1, ...groups.map(({ offsets }) => offsets.length))
+    start += size
+    size = Math.min(4 * size, partSize(client), Math.ceil(OFFSETS_IN_PART / largest))
+    yield* groups
+  }
+}
 
 /**
  * Returns a group's offsets, and leaves out the partitions for which it has no offset. Throws ClientError if the

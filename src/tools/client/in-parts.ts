@@ -26,7 +26,7 @@ export const partSize = (client: Client): number =>
  * client that runs inside a broker's process sends only one request at a time, so that the broker can serve other
  * clients in between.
  */
-async function takeTurn(client: Client): Promise<() => void> {
+export async function takeTurn(client: Client): Promise<() => void> {
   if (!client.isBesideBroker) return () => {}
   const before = lastTurns.get(client)
   let end = () => {}

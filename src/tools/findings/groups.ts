@@ -1,9 +1,11 @@
+import { processMemory } from '../../base/system/memory.ts'
 import type { Client, Connection } from '../client/client.ts'
-import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
+import { NotOffered } from '../client/client-error.ts'
+import { type CommittedOffset, offsetsInParts } from '../client/group-offsets.ts'
 import type { GroupMember } from '../client/group-types.ts'
 import { describeGroups, listGroupsAt } from '../client/groups.ts'
-import { inParts } from '../client/in-parts.ts'
 import { partitionKey } from '../client/topic-partitions.ts'
+import { withCommas } from './words.ts'
 
 export interface Group {
   readonly groupId: string
@@ -42,15 +44,29 @@ export type GroupOffset = CommittedOffset & { readonly groupId: string }
 
 export const offsetKey = (one: GroupOffset): string => `${partitionKey(one)} ${one.offset} ${one.groupId}`
 
-/** Returns the committed offsets of the given groups, which must all have the same coordinator. */
-export async function offsetsOf(
-  client: Client,
-  coordinator: Connection,
-  groupIds: readonly string[],
-): Promise<GroupOffset[]> {
-  const found: GroupOffset[] = []
-  for await (const ids of inParts(client, groupIds))
-    for (const { groupId, offsets } of await committedOffsets(coordinator, ids))
+export interface CoordinatedGroups {
+  readonly connection: Connection
+  readonly groupIds: readonly string[]
+}
+
+/** A process checks one offset for this much of its memory, most of which a broker may have. */
+const BYTES_PER_OFFSET = 2048
+
+/** Returns the committed offsets of all groups. @throws NotOffered if this process has no memory for them */
+export async function offsetsOf(client: Client, coordinators: readonly CoordinatedGroups[]): Promise<GroupOffset[]> {
+  const most = Math.floor(processMemory().household.bytes / BYTES_PER_OFFSET)
+  let total = 0
+  const ask = async ({ connection, groupIds }: CoordinatedGroups): Promise<GroupOffset[]> => {
+    const found: GroupOffset[] = []
+    for await (const { groupId, offsets } of offsetsInParts(client, connection, 'classic', groupIds)) {
+      total += offsets.length
+      if (total > most && client.isBesideBroker)
+        throw new NotOffered(
+          `The groups have more than ${withCommas(most)} offsets, for which this node has no memory. "odradek doctor" checks them all.`,
+        )
       for (const { topic, partition, offset } of offsets) found.push({ groupId, topic, partition, offset })
-  return found
+    }
+    return found
+  }
+  return (await Promise.all(coordinators.map(ask))).flat()
 }

@@ -12,7 +12,7 @@ import type {
 } from '../../../protocol/observations.ts'
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { groupBy } from '../../base/group-by.ts'
-import type { Client, Connection, TopicMetadata } from '../client/client.ts'
+import type { Client, TopicMetadata } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
@@ -20,7 +20,7 @@ import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-
 import { TopicReader } from '../client/topic-reader.ts'
 import { Chronicle, type Reading } from './chronicle.ts'
 import { type ClusterState, clusterState, type StateOptions } from './cluster-state.ts'
-import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
+import { type CoordinatedGroups, type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 import { Unchecked } from './report.ts'
 import { count } from './words.ts'
 
@@ -90,7 +90,7 @@ export class Survey {
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
   /** Maps the id of each Odradek broker to the time that the broker's clock showed when the broker was queried. */
   readonly #clocks = new Map<number, number>()
-  readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
+  readonly #coordinators = new Map<number, CoordinatedGroups>()
   readonly #withJournal: number[] = []
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
   #offsets: Promise<GroupOffset[]> | undefined
@@ -171,10 +171,7 @@ export class Survey {
 
   /** Returns the committed offsets of all groups. */
   offsets(): Promise<GroupOffset[]> {
-    const coordinators = [...this.#coordinators.values()]
-    this.#offsets ??= Promise.all(
-      coordinators.map(({ connection, groupIds }) => offsetsOf(this.client, connection, groupIds)),
-    ).then((lists) => lists.flat())
+    this.#offsets ??= offsetsOf(this.client, [...this.#coordinators.values()])
     return this.#offsets
   }
 

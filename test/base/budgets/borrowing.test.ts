@@ -113,3 +113,12 @@ t.test("where the shares divide V8's whole heap, state from a failover lowers no
   fill('transactionalIds', 128 * MIB)
   t.equal(mibOf('producerIds'), 128)
 })
+
+t.test('stored state leaves room for features, and what it has stored without them locks no client out', async (t) => {
+  const [plain, watched] = [0, 38].map(
+    (mib) => new NodeMemory({ bytes: 128 * MIB, v8Bytes: () => 256 * MIB, featureBytes: mib * MIB }),
+  )
+  t.ok(watched!.limitOf('groups') < plain!.limitOf('groups') / 2)
+  t.ok(watched!.maxReplicas < plain!.maxReplicas / 2)
+  t.ok(plain!.limitOf('groups') - watched!.inheritableOf('groups') < 0.84 * watched!.limitOf('groups'))
+})

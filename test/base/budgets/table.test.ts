@@ -29,7 +29,7 @@ function sumOf(home: Household): number {
   return budgetsOf(home).reduce((sum, name) => sum + bytesOf(name), 0)
 }
 
-const LAYOUTS = [{}, { isTiered: true }, { nodes: 3, brokers: 3 }, { nodes: 6, brokers: 3 }]
+const LAYOUTS = [{}, { isTiered: true }, { featureBytes: 38 * MIB }, { nodes: 3, brokers: 3 }, { nodes: 6, brokers: 3 }]
 
 t.test('all budgets together fit into 128 MiB to 8 GiB, with any number of replicas that is accepted', async (t) => {
   const tooLarge: string[] = []

@@ -5,6 +5,7 @@ import type { Outcome } from '../outcome.ts'
 import { until } from '../waiting.ts'
 import { Container } from './container.ts'
 import { coordinatorOf, createUntilRefused, recordOf } from './one-node.ts'
+import { Onlooker } from './onlooker.ts'
 import { type SmallNode, upTo, withSmallNode } from './small-node.ts'
 
 const PARTITIONS = upTo(500)
@@ -14,6 +15,19 @@ async function commit(node: SmallNode, groupId: string): Promise<number> {
   const partitions = PARTITIONS.map((partitionIndex) => ({ partitionIndex, committedOffset: 1, committedMetadata: '' }))
   const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 'jobs', partitions }] }
   return (await node.peer.send(API_KEY.OFFSET_COMMIT, request, { version: 8 })).topics[0]!.partitions[0]!.errorCode
+}
+
+async function join(node: SmallNode, groupId: string): Promise<number> {
+  const protocols = [{ name: 'range', metadata: Buffer.alloc(10) }]
+  const request = {
+    groupId,
+    memberId: '',
+    sessionTimeoutMs: 10_000,
+    rebalanceTimeoutMs: 100,
+    protocolType: 'consumer',
+    protocols,
+  }
+  return (await node.peer.send(API_KEY.JOIN_GROUP, request, { version: 3 })).errorCode
 }
 
 async function initProducer(node: SmallNode, job: number): Promise<number> {
@@ -65,44 +79,59 @@ const FILLERS = {
 type Filler = keyof typeof FILLERS
 export const ALL_FILLERS = Object.keys(FILLERS) as Filler[]
 
-export const fillInOrder = (order: readonly Filler[]): Promise<Outcome> =>
-  withSmallNode(`budgets fill one after the other: ${order.join(', ')}`, new Container(128), async (node, checks) => {
-    await node.start()
-    await node.create('jobs', PARTITIONS.length)
-    await node.create('large', 20)
-    await coordinatorOf(node)
-    const commitAsService = () =>
-      until(
-        60_000,
-        'a known group could not commit',
-        () => commit(node, 'service'),
-        (code) => code === ErrorCode.NONE,
+/** `watched` says from when on the node has console, schema registry and metrics, which are then used after each step. */
+export const fillInOrder = (
+  order: readonly Filler[],
+  watched?: 'from the start' | 'after the restart',
+): Promise<Outcome> =>
+  withSmallNode(
+    `budgets fill one after the other: ${order.join(', ')}${watched ? `; watched ${watched}` : ''}`,
+    new Container(128),
+    async (node, checks) => {
+      const onlooker = await Onlooker.create()
+      if (watched === 'from the start') node.args = [...node.args, ...onlooker.flags]
+      await node.start()
+      await node.create('jobs', PARTITIONS.length)
+      await node.create('large', 20)
+      await coordinatorOf(node)
+      const commitAsService = () =>
+        until(
+          60_000,
+          'a known group could not commit',
+          () => commit(node, 'service'),
+          (code) => code === ErrorCode.NONE,
+        )
+      await commitAsService()
+      let groups = 1
+      for (const name of order) {
+        const count = await FILLERS[name](node)
+        if (name === 'groups') groups += count
+        if (watched === 'from the start') await onlooker.look()
+        node.container.check(checks, `${count} ${name}`)
+      }
+      checks.check(
+        'the log names memory as the cause',
+        !node.program.stderr.includes('correct the request') && /refused.*memory/.test(node.program.stderr),
       )
-    await commitAsService()
-    let groups = 1
-    for (const name of order) {
-      const count = await FILLERS[name](node)
-      if (name === 'groups') groups += count
-      node.container.check(checks, `${count} ${name}`)
-    }
-    checks.check(
-      'the log names memory as the cause',
-      !node.program.stderr.includes('correct the request') && /refused.*memory/.test(node.program.stderr),
-    )
-    const stored = await node.recordsIn('jobs', PARTITIONS)
-    await node.killAndStart()
-    await until(
-      120_000,
-      'the groups did not load',
-      () => node.peer.send(API_KEY.LIST_GROUPS, {}, { version: 3 }),
-      (answer) => answer.groups.length >= groups,
-    )
-    if (order.includes('transactional ids')) await initProducer(node, 0)
-    await commitAsService()
-    checks.check('no record is lost', (await node.recordsIn('jobs', PARTITIONS)) === stored)
-    await FILLERS['megabytes written and read'](node)
-    node.container.check(checks, 'a start after kill -9, and more work')
-  })
+      const stored = await node.recordsIn('jobs', PARTITIONS)
+      if (watched === 'after the restart') node.args = [...node.args, ...onlooker.flags]
+      await node.killAndStart()
+      await until(
+        120_000,
+        'the groups did not load',
+        () => node.peer.send(API_KEY.LIST_GROUPS, {}, { version: 3 }),
+        (answer) => answer.groups.length >= groups,
+      )
+      if (order.includes('transactional ids')) await initProducer(node, 0)
+      await commitAsService()
+      if (watched) await onlooker.look()
+      if (watched === 'after the restart')
+        checks.check('a known group gets a member', (await join(node, 'service')) === ErrorCode.NONE)
+      checks.check('no record is lost', (await node.recordsIn('jobs', PARTITIONS)) === stored)
+      await FILLERS['megabytes written and read'](node)
+      node.container.check(checks, 'a start after kill -9, and more work')
+    },
+  )
 
 async function countUntil(attempt: (count: number) => Promise<number>, refusal: number): Promise<number> {
   for (let count = 0; ; count++) {

@@ -16,18 +16,21 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     say('skipped: enforced memory limits need root, and the memory controller of cgroup v1 or v2')
     return { passed: 0, failed: 0 }
   }
+  async function fillAll(watched?: 'from the start'): Promise<Outcome> {
+    const outcomes: Outcome[] = []
+    while (outcomes.length < ORDERS) outcomes.push(await fillInOrder(shuffle([...ALL_FILLERS], run.random), watched))
+    return total(outcomes)
+  }
   const cases: Record<string, () => Promise<Outcome>> = {
     compaction: () => compaction(4_000_000),
     recovery: () => (isShort ? recovery(100, 200) : recovery(1000, 1500)),
     refusal,
     full: () => full(128),
     health,
-    jobs: () => fillInOrder(['groups', 'producers']),
-    async budgets() {
-      const outcomes: Outcome[] = []
-      while (outcomes.length < ORDERS) outcomes.push(await fillInOrder(shuffle([...ALL_FILLERS], run.random)))
-      return total(outcomes)
-    },
+    jobs: () => fillInOrder(['groups', 'producers'], 'from the start'),
+    budgets: () => fillAll(),
+    watched: () => fillAll('from the start'),
+    'watched-later': () => fillInOrder(['groups'], 'after the restart'),
     released,
     cluster: () => threeNodes(run, 128, false),
     'full-256': () => full(256),

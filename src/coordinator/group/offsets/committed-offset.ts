@@ -9,3 +9,25 @@ export interface CommittedOffset extends StoredOffset {
 
 /** Returns the map key of a partition. Topic names have no colon, so the keys are unambiguous. */
 export const keyOf = (topic: string, partition: number): string => `${topic}:${partition}`
+
+/**
+ * Builds an offset as the coordinator keeps it. On Node 20, a spread would give each one a hidden class of its own, which
+ * doubles its size. Loaded records each have their own strings, so equal ones are shared with the offset `before`.
+ */
+export const committedOffset = (
+  { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }: StoredOffset,
+  topic: string,
+  partition: number,
+  position: number,
+  before: CommittedOffset | undefined,
+): CommittedOffset => ({
+  offset,
+  leaderEpoch,
+  metadata,
+  commitTimestamp,
+  expireTimestamp,
+  topicId: before?.topicId === topicId ? before.topicId : topicId,
+  topic: before?.topic === topic ? before.topic : topic,
+  partition,
+  position,
+})

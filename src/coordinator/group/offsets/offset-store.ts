@@ -3,7 +3,7 @@ import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
 import type { BytesByGroup } from '../memory/bytes-by-group.ts'
 import { bytesOfOffset, bytesOfOffsetGroup } from '../memory/estimates.ts'
 import type { OffsetRecord } from '../records.ts'
-import { type CommittedOffset, keyOf } from './committed-offset.ts'
+import { type CommittedOffset, committedOffset, keyOf } from './committed-offset.ts'
 import { GroupsByTopic } from './groups-by-topic.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 
@@ -18,6 +18,7 @@ export class OffsetStore {
   readonly #offsets: TimelineMaps<string, string, CommittedOffset>
   readonly #byTopic: GroupsByTopic
   readonly #bytes: BytesByGroup
+  #last: CommittedOffset | undefined
 
   constructor(timeline: Timeline, bytes: BytesByGroup) {
     this.#byTopic = new GroupsByTopic(timeline)
@@ -57,7 +58,8 @@ export class OffsetStore {
     }
     // Add the group now, so that it is listed even while all of its offsets are still in open transactions.
     this.#offsets.create(groupId)
-    const offset: CommittedOffset = { ...value, topic, partition, position }
+    const offset = committedOffset(value, topic, partition, position, this.#last)
+    this.#last = offset
     if (producer === undefined) this.#set(groupId, offset)
     else this.pending.add(producer.producerId, groupId, offset)
   }

@@ -60,7 +60,10 @@ export class LimitedSeries {
 
   metrics(): Metric[] {
     return [
-      ...Array.from(this.#samples, ([name, samples]) => gauge(name, HELP[name as Name], samples)),
+      ...Array.from(this.#samples, ([name, samples]) => ({
+        ...gauge(name, HELP[name as Name], samples),
+        isDistinct: true,
+      })),
       gauge('odradek_metrics_omitted_series', 'Series above odradek.metrics.max.series.', this.#omitted),
     ]
   }

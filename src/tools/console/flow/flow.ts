@@ -8,7 +8,7 @@ import { OFFSET_OF } from '../../client/offsets.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Flow, Group } from '../answers.ts'
 import { byName } from '../endpoint.ts'
-import { allGroups } from '../groups.ts'
+import { allGroups, type FoundGroup } from '../groups.ts'
 import { partitionsOf, withLag } from '../lag.ts'
 import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
@@ -27,7 +27,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
   const topics = new Map((await client.topics(null)).flatMap((one) => (isInternal(one) ? [] : [[one.name, one]])))
   // Without a filter this takes longest. It precedes the commits, since each delay after them adds to the lag.
   const agesOfAll = matches('') ? await agesOf(client, [...topics.values()]) : undefined
-  const { items: found, unchecked: problems } = await allGroups(client)
+  const { items: found, unchecked: problems } = await allGroups(client, (groups) => groups.map(withoutOffsets))
   const clientIds = new Map(
     found.map(({ groupId, members }) => {
       const ids = members.length > 0 ? members.map(({ clientId }) => clientId) : [tail.lastMembers.get(groupId) ?? []]
@@ -40,7 +40,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
       .filter(({ clientId }) => clientId !== CONSOLE_CLIENT_ID)
       .flatMap(({ clientId: id, writes }) => writes.map((topic): Count => ({ role: 'writer', id, topic, total }))),
     ...found.flatMap((group) =>
-      partitionsOf(group).map(({ topic }): Count => ({ role: 'group', id: group.groupId, topic, total })),
+      group.topics.map((topic): Count => ({ role: 'group', id: group.groupId, topic, total })),
     ),
     ...counts
       .filter(({ role, id }) => role !== 'group' || clientIds.has(id))
@@ -69,7 +69,14 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
   const shown = found
     .filter(({ groupId }) => groupIds.has(groupId))
     .sort((one, other) => byName(one.groupId, other.groupId))
-  const groups = await withLag(client, shown)
+  const readsOf = async (groups: readonly FoundGroup[]) =>
+    (await withLag(client, groups)).map((group) =>
+      part.arrows.flatMap((arrow) =>
+        arrow.role === 'group' && arrow.id === group.id ? [[arrow, readOf(arrow, group)] as const] : [],
+      ),
+    )
+  const lags = groupIds.size > 0 ? await allGroups(client, readsOf, groupIds) : { items: [], unchecked: [] }
+  const reads = new Map(lags.items.flat())
   const led = part.topics.map((name) => ledPartitions([topics.get(name)!]))
   const ends = await knownOffsets(client, led.flat(), OFFSET_OF.LATEST)
   return {
@@ -91,11 +98,20 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
     ),
     reads: part.arrows.flatMap((arrow) => {
       if (arrow.role === 'writer') return []
-      return readOf(arrow, arrow.role === 'group' ? groups.find(({ id }) => id === arrow.id) : undefined)
+      return arrow.role === 'group' ? (reads.get(arrow) ?? { ...readOf(arrow), by: 'group' }) : readOf(arrow)
     }),
     matching: { topics: names.length, arrows: fitting.length },
-    unchecked: [...problems, ...ends.problems, ...clients.unchecked.map((why) => `Writers may be missing. ${why}`)],
+    unchecked: [
+      ...new Set([...problems, ...lags.unchecked]),
+      ...ends.problems,
+      ...clients.unchecked.map((why) => `Writers may be missing. ${why}`),
+    ],
   }
+}
+
+function withoutOffsets(group: FoundGroup) {
+  const { groupId, state, members, isDescribed } = group
+  return { groupId, state, members, isDescribed, topics: [...new Set(partitionsOf(group).map(({ topic }) => topic))] }
 }
 
 /** The ages matter only if there are too many topics to show. */
@@ -105,7 +121,7 @@ async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
   return (topic: string) => (times.has(topic) ? nowMs - times.get(topic)! : undefined)
 }
 
-function readOf({ id, topic, total }: Count, group: Group | undefined): Flow['reads'][number] {
+function readOf({ id, topic, total }: Count, group?: Group): Flow['reads'][number] {
   const read = { topic, id, total, counts: 'received' } as const
   if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false, leastLag: null }
   const partitions = group.partitions.filter((one) => one.topic === topic)

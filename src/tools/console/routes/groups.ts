@@ -27,6 +27,15 @@ async function oneGroup(client: Client, id: string): Promise<FoundGroup> {
   }
 }
 
+async function rowsOf(client: Client, found: readonly FoundGroup[]) {
+  return (await withLag(client, found)).map((group, at) => {
+    const { id, type, state, lag, isLagMissing, uncommittedTopics } = group
+    const topics = [...new Set(group.partitions.map(({ topic }) => topic))]
+    const members = found[at]!.isDescribed ? group.members.length : null
+    return { id, type, state, lag, isLagMissing, uncommittedTopics, topics, members }
+  })
+}
+
 function targetOf(to: string, text: string | undefined): ResetTarget {
   const kind = oneOfTexts('to', to, ['earliest', 'latest', 'offset', 'shift', 'time'])
   if (kind === 'earliest' || kind === 'latest') return { kind }
@@ -55,11 +64,7 @@ export const GROUPS = [
     readsAll: true,
     returns: Groups,
     run: async ({ client }) => {
-      const { items: found, unchecked: problems } = await allGroups(client)
-      const groups = (await withLag(client, found)).map(({ assignor: _, members, partitions, ...group }, at) => {
-        const topics = [...new Set(partitions.map(({ topic }) => topic))]
-        return { ...group, topics, members: found[at]!.isDescribed ? members.length : null }
-      })
+      const { items: groups, unchecked: problems } = await allGroups(client, (found) => rowsOf(client, found))
       return { groups: groups.sort((one, other) => byName(one.id, other.id)), problems }
     },
   }),

@@ -4,7 +4,10 @@
 import { X509Certificate } from 'node:crypto'
 import { constants, getPriority, setPriority } from 'node:os'
 import { workerData } from 'node:worker_threads'
+import { NodeMemory } from '../../../base/budgets/node-memory.ts'
 import type { TlsClient } from '../../../base/network.ts'
+import { heapLimitBytes } from '../../../base/system/heap.ts'
+import { setProcessMemory } from '../../../base/system/memory.ts'
 import { maySandboxKill } from '../../../base/system/sandbox.ts'
 import { answerCalls } from '../../../base/system/thread.ts'
 import type { Reply } from '../../../http/routes.ts'
@@ -47,7 +50,8 @@ const tlsClient: TlsClient = {
   },
 }
 
-const { listener, hasTls, hasRegistry } = workerData as ThreadData
+const { listener, hasTls, hasRegistry, memoryBytes } = workerData as ThreadData
+setProcessMemory(new NodeMemory({ bytes: memoryBytes, v8Bytes: heapLimitBytes }))
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
 const sessions = new Sessions({

@@ -8,6 +8,7 @@ export interface ThreadData {
   readonly listener: OwnListener
   readonly hasTls: boolean
   readonly hasRegistry: boolean
+  readonly memoryBytes: number
 }
 
 /**

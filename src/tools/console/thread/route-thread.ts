@@ -1,4 +1,5 @@
 import type { TlsClient } from '../../../base/network.ts'
+import { processMemory } from '../../../base/system/memory.ts'
 import { Thread } from '../../../base/system/thread.ts'
 import { HttpError, type Reply } from '../../../http/routes.ts'
 import type { SchemaLookup } from '../../../registry/records/lookup.ts'
@@ -27,7 +28,12 @@ export class RouteThread {
   constructor(options: RouteThreadOptions) {
     this.#options = options
     const { listener, tls, schemas } = options
-    const data: ThreadData = { listener, hasTls: tls !== undefined, hasRegistry: schemas !== undefined }
+    const data: ThreadData = {
+      listener,
+      hasTls: tls !== undefined,
+      hasRegistry: schemas !== undefined,
+      memoryBytes: processMemory().household.bytes,
+    }
     const answer = ({ method, args }: SchemaQuestion) => {
       const lookup = schemas!()
       return Reflect.apply(lookup[method], lookup, args)

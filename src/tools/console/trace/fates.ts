@@ -4,6 +4,7 @@ import type { PlacedRecord } from '../../../journal/story.ts'
 import { textOf } from '../../../journal/text.ts'
 import type { Client } from '../../client/client.ts'
 import { JournalReader, journalHolders } from '../../client/journal.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import { listed, sentence } from '../../findings/words.ts'
 import { allGroups } from '../groups.ts'
 
@@ -19,15 +20,19 @@ const ONLY_COMMITS =
 /** Returns for each record who has written it, and its state in each group that reads its topic. */
 export async function fatesOf(client: Client, records: readonly PlacedRecord[]): Promise<Fates> {
   if (records.length === 0) return { fates: [], unknown: [] }
-  const { items, unchecked } = await allGroups(client)
-  const groups = items.map(({ groupId, state, isDescribed, members, offsets }) => ({
-    groupId,
-    members,
-    isStable: isDescribed && state === 'Stable' && members.length > 0,
-    topics: members.flatMap(({ topics, partitions }) => [...topics, ...partitions.map(({ topic }) => topic)]),
-    offsets,
-  }))
-  const silent = items.flatMap(({ groupId, hasOffsets }) => (hasOffsets ? [] : groupId))
+  const places = new Set(records.map(partitionKey))
+  const { items: groups, unchecked } = await allGroups(client, (found) =>
+    found.map(({ groupId, state, isDescribed, members, offsets, hasOffsets }) => ({
+      groupId,
+      members,
+      hasOffsets,
+      isStable: isDescribed && state === 'Stable' && members.length > 0,
+      topics: members.flatMap(({ topics, partitions }) => [...topics, ...partitions.map(({ topic }) => topic)]),
+      // One commit shows that the group reads a topic.
+      offsets: offsets.filter((one, at) => places.has(partitionKey(one)) || one.topic !== offsets[at - 1]?.topic),
+    })),
+  )
+  const silent = groups.flatMap(({ groupId, hasOffsets }) => (hasOffsets ? [] : groupId))
   const reader = new JournalReader(client, client.system.clock)
   const names = new Set(records.map(({ topic }) => topic))
   const topics = (await client.topics(null)).filter(({ name, isInternal }) => isInternal || names.has(name))
