@@ -53,7 +53,7 @@ export class RemoteTests {
     const { known } = this.#run.sources
     if (this.#open)
       throw new RangeError(
-        `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker`,
+        `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker. If its run was killed, use odradek control end-test`,
       )
     for (const groupId of services) known.name(groupId, true)
     const groupIds = known.services
