@@ -59,7 +59,7 @@ export const listOffsets = (services: Services) =>
                   errorCode,
                   timestamp: BigInt(timestamp),
                   offset,
-                  ...(apiVersion >= LEADER_EPOCHS_SINCE ? { leaderEpoch } : {}),
+                  leaderEpoch: apiVersion >= LEADER_EPOCHS_SINCE ? leaderEpoch : -1,
                 },
           ),
         })),

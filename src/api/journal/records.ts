@@ -1,6 +1,6 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
-import { type BoundedMap, MAX_TEXT, pushBounded } from '../../base/bounded.ts'
+import { type BoundedMap, MAX_TEXT } from '../../base/bounded.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -8,8 +8,8 @@ import type { AppendListener } from '../../replica/types.ts'
 import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
 import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 import { sentOffsets } from './sent-offsets.ts'
+import { ToldEnds } from './told-ends.ts'
 
-const MAX_TOLD_ENDS = 8
 /** Of one reading. They matter only before its first commit, and a handler may ask for the end with each record. */
 const MAX_LISTINGS = 16
 const MAX_PARTITIONS = 10_000
@@ -65,7 +65,7 @@ export class RecordNotes implements Facts {
   readonly #writes = new WeakMap<Partition, OpenEntry<'wrote'>>()
   #readings = new WeakMap<Cursor, Reading>()
   /** The end offsets that clients have asked for. The log may grow before their Fetch arrives. */
-  readonly #toldEnds: BoundedMap<string, string[]>
+  readonly #toldEnds = new WeakMap<Partition, ToldEnds>()
   #endsTold = 0
   readonly #ofShareGroups: BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>
 
@@ -73,7 +73,6 @@ export class RecordNotes implements Facts {
   constructor(notebook: Notebook, onJump: (place: Place, entryId: number) => void) {
     this.#notebook = notebook
     this.#onJump = onJump
-    this.#toldEnds = notebook.table(MAX_PARTITIONS)
     this.#ofShareGroups = notebook.table(MAX_PARTITIONS)
   }
 
@@ -117,16 +116,15 @@ export class RecordNotes implements Facts {
     }
   }
 
-  listed(link: Link, { topicId, index }: Place, offset: number, isEnd: boolean, cursor?: Cursor): void {
+  listed(link: Link, replica: Partition, offset: number, isEnd: boolean, cursor?: Cursor): void {
     if (link.isTool) return
     const reading = cursor && this.#readings.get(cursor)
     if (reading !== undefined && this.#notebook.hasTraffic && reading.listings++ < MAX_LISTINGS)
       this.#notebook.note('traffic', { kind: 'listed', ...startOf(link, cursor!, offset, reading.position, isEnd) })
     if (!isEnd) return
     this.#endsTold++
-    const ends = this.#toldEnds.get(`${topicId} ${index}`) ?? []
-    pushBounded(ends, `${offset} ${link.clientId}`, MAX_TOLD_ENDS)
-    this.#toldEnds.set(`${topicId} ${index}`, ends)
+    const ends = this.#toldEnds.get(replica) ?? this.#toldEnds.set(replica, new ToldEnds()).get(replica)!
+    ends.add(offset, link.clientId)
   }
 
   /** A follower may serve a consumer or send it away, so there a reading begins only with its first records. */
@@ -173,8 +171,8 @@ export class RecordNotes implements Facts {
     if (known !== undefined && offset > known.to && !link.isTool) this.#onJump(cursor, id)
   }
 
-  #wasToldEnd({ clientId }: Link, { topicId, index, offset }: Cursor): boolean {
-    return this.#toldEnds.get(`${topicId} ${index}`)?.includes(`${offset} ${clientId}`) ?? false
+  #wasToldEnd({ clientId }: Link, { replica, offset }: Cursor): boolean {
+    return this.#toldEnds.get(replica)?.has(offset, clientId) ?? false
   }
 
   overlooked(): void {

@@ -76,7 +76,7 @@ export interface Facts {
   autoCreated?(link: Link, topic: TopicImage): void
 
   /** `cursor` is set if this connection has fetched from the partition. */
-  listed?(link: Link, place: Place, offset: number, isEnd: boolean, cursor?: Cursor): void
+  listed?(link: Link, replica: Partition, offset: number, isEnd: boolean, cursor?: Cursor): void
   /** A consumer asks for records at the cursor. A leader does not repeat this while the partition has nothing new. */
   fetching?(link: Link, cursor: Cursor, options: { readonly isCommitted: boolean; readonly hasRack: boolean }): void
   /** So many partitions are being read that another one goes unnoticed. */

@@ -1,4 +1,5 @@
 import type { FetchRequest, FetchResponse } from '../../../protocol/api/01-fetch.ts'
+import type { ListOffsetsRequest } from '../../../protocol/api/02-list-offsets.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import type { TopicImage } from '../../metadata/image.ts'
@@ -6,7 +7,7 @@ import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { fetcherOf } from '../of-cluster.ts'
 import type { Cursor, Link } from './facts.ts'
-import { placeIn, reading, type Scene } from './reading.ts'
+import { reading, type Scene } from './reading.ts'
 
 const READ_COMMITTED = 1
 const NO_SESSION = -1
@@ -16,6 +17,15 @@ const MAX_CURSORS = 100_000
 
 const piecesOf = (records: unknown): readonly (Buffer | FileRange)[] =>
   Array.isArray(records) ? records : [records as Buffer]
+
+/** Returns, by topic, the partitions of which a request wants another offset than the latest. Most requests have none. */
+function notAskedForEnd({ topics }: ListOffsetsRequest): Map<string, Set<number>> {
+  const found = new Map<string, Set<number>>()
+  for (const { name, partitions } of topics)
+    for (const { partitionIndex, timestamp } of partitions)
+      if (timestamp !== LATEST) found.set(name, (found.get(name) ?? new Set<number>()).add(partitionIndex))
+  return found
+}
 
 export type Replicas = Pick<ReplicaManager, 'partition'> & Partial<Pick<ReplicaManager, 'clearedOffsetOf'>>
 
@@ -119,17 +129,14 @@ export class Fetches {
     reading(API_KEY.FETCH, (request, response, scene) => {
       if (!fetcherOf(request).isBroker) this.#answered(response, scene)
     }),
-    reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell, topicOf }) => {
-      const ends = new Set<string>()
-      for (const { name, partitions } of request.topics)
-        for (const { partitionIndex, timestamp } of partitions)
-          if (timestamp === LATEST) ends.add(`${partitionIndex} ${name}`)
+    reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell }) => {
+      const [replicas, notForEnd] = [this.#replicas(), notAskedForEnd(request)]
       for (const { name, partitions } of topics) {
-        for (const { partitionIndex, errorCode, offset = -1, oldStyleOffsets } of partitions) {
-          const place = errorCode ? undefined : placeIn(topicOf(name, undefined), partitionIndex)
-          const isEnd = ends.has(`${partitionIndex} ${name}`)
-          const cursor = this.#fetchers.get(link)?.cursors.get(name)?.get(partitionIndex)
-          if (place) tell.listed(link, place, oldStyleOffsets?.[0] ?? offset, isEnd, cursor)
+        const [cursors, others] = [this.#fetchers.get(link)?.cursors.get(name), notForEnd.get(name)]
+        for (const { partitionIndex: index, errorCode, offset = -1, oldStyleOffsets } of partitions) {
+          const replica = errorCode ? undefined : replicas.partition(name, index)
+          if (replica)
+            tell.listed(link, replica, oldStyleOffsets?.[0] ?? offset, !others?.has(index), cursors?.get(index))
         }
       }
     }),

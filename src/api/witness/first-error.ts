@@ -1,5 +1,6 @@
 import type { ProduceResponse } from '../../../protocol/api/00-produce.ts'
 import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
+import type { ListOffsetsResponse } from '../../../protocol/api/02-list-offsets.ts'
 import type { MetadataResponse } from '../../../protocol/api/03-metadata.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -16,8 +17,8 @@ const firstOfTopics = weaklyMemoized((topics: MetadataResponse['topics']): numbe
 )
 
 /**
- * Returns the first error code in a response, or 0 if there is none. Produce, Fetch and Metadata responses are frequent
- * or large, so they are searched without allocating memory.
+ * Returns the first error code in a response, or 0 if there is none. Produce, Fetch, ListOffsets and Metadata responses
+ * are frequent or large, so they are searched without allocating memory.
  */
 export function firstError(apiKey: number, response: unknown): number {
   if (response === null) return 0
@@ -29,6 +30,9 @@ export function firstError(apiKey: number, response: unknown): number {
     case API_KEY.FETCH:
       for (const topic of (response as FetchResponse).responses) code ||= firstOf(topic.partitions)
       return (response as FetchResponse).errorCode || code
+    case API_KEY.LIST_OFFSETS:
+      for (const topic of (response as ListOffsetsResponse).topics) code ||= firstOf(topic.partitions)
+      return code
     case API_KEY.METADATA:
       return firstOfTopics((response as MetadataResponse).topics) || ((response as MetadataResponse).errorCode ?? 0)
     default:

@@ -51,21 +51,22 @@ export async function listOffsets(
   const slices = new Slices(manager)
   for (const entry of entries) {
     if (slices.isOver) await slices.giveWay(request.connection, API_KEY.LIST_OFFSETS)
-    const key = keyOf(entry)
-    const count = unanswered.get(key)
-    if (count === undefined) continue
-    unanswered.delete(key)
+    const ofTopic = unanswered.get(entry.topic)!
+    const count = ofTopic.get(entry.partition)!
+    if (count === 0) continue
+    if (count > 1) ofTopic.set(entry.partition, 0)
     const result = count > 1 ? refusal(entry, ErrorCode.INVALID_REQUEST) : listOne(manager, request, entry)
     results.push(result instanceof Promise ? await result : result)
   }
   return results
 }
 
-const keyOf = (entry: ListOffsetsEntry): string => `${entry.topic}:${entry.partition}`
-
-function countByPartition(entries: readonly ListOffsetsEntry[]): Map<string, number> {
-  const counts = new Map<string, number>()
-  for (const key of entries.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1)
+function countByPartition(entries: readonly ListOffsetsEntry[]): Map<string, Map<number, number>> {
+  const counts = new Map<string, Map<number, number>>()
+  for (const { topic, partition } of entries) {
+    const ofTopic = counts.get(topic) ?? counts.set(topic, new Map()).get(topic)!
+    ofTopic.set(partition, (ofTopic.get(partition) ?? 0) + 1)
+  }
   return counts
 }
 
