@@ -73,7 +73,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
-transactions and compare need a JDK and Maven, which downloads Apache Kafka. compare also needs kcat, and Go for kfake.
+transactions and compare need a JDK and Maven, which downloads Apache Kafka. compare also needs kcat, and Go for kfake and the rows "many".
 `
 
 export interface Settings {

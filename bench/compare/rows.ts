@@ -8,6 +8,7 @@ import { FIRST_REQUESTS_ROW, SMALL_TEST_ROWS } from './cold-starts.ts'
 import { type Contender, type Figures, memoryOf } from './contender.ts'
 import { inNewJvm, javaConsume, javaEndToEnd, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
 import { kafkajsOneBusyPartition } from './kafkajs-consumer.ts'
+import { MANY_CLIENTS } from './many/many.ts'
 import { newReplica } from './new-replica.ts'
 import { rebalanceMs } from './rebalance.ts'
 import { restartRow } from './restart.ts'
@@ -170,6 +171,7 @@ export const ROWS: readonly Row[] = [
   ...rowsOn('one node', AFTER_A_RESTART),
   ...rowsOn('kfake', BESIDE_KFAKE),
   ...rowsOn('replicated offsets', END_TO_END),
+  ...rowsOn('many clients', MANY_CLIENTS),
   ...USUAL_SIZE_ROWS,
   ...TIERED_ROWS,
   FIRST_REQUESTS_ROW,

@@ -26,6 +26,12 @@ export const CONFIG = {
 /** Its weekly round begins five minutes after a start, and would pass for the cost of whichever row runs then. */
 const WITHOUT_SCRUBBER = { 'odradek.scrub.interval.ms': '0' }
 
+const REPLICATED_STATE = {
+  'offsets.topic.replication.factor': '3',
+  'share.coordinator.state.topic.replication.factor': '3',
+  'transaction.state.log.replication.factor': '3',
+}
+
 /**
  * The setups that measurements run on, each with a function that starts it. A setup is called a pair, because it runs
  * two Kafka implementations side by side: Odradek, and Apache Kafka, kfake (the fake broker of franz-go) or Odradek.
@@ -37,6 +43,8 @@ const PAIRS = {
   'replicated offsets': (other?: string) =>
     startBoth({ count: 3, config: { ...CONFIG, 'offsets.topic.replication.factor': '3' }, other }),
   'usual size': (other?: string) => startBoth({ count: 3, config: WITHOUT_SCRUBBER, other }),
+  'many clients': (other?: string) =>
+    startBoth({ count: 3, config: { ...CONFIG, ...WITHOUT_SCRUBBER, ...REPLICATED_STATE }, other }),
   twins: () => startBoth({ count: 3, config: WITHOUT_SCRUBBER, other: PROGRAM }),
   restarts: (other?: string) => startBoth({ count: 1, other }),
   kfake: () => startBesideKfake(Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])),

@@ -50,7 +50,10 @@ function figureTable(figures: readonly Figure[], { rows }: Results, other = APAC
 
 function failureTable({ failures }: Results): string {
   const rows = Object.entries(FAILURES).map(([name, words]) => [words, ...failures[name]!.map(described)])
-  return table(['Failure', 'Odradek', APACHE_KAFKA], rows)
+  return table(
+    ['Failure', ...['Odradek', APACHE_KAFKA].map((name) => `${name}: longest wait for a write, and losses`)],
+    rows,
+  )
 }
 
 function described({ acknowledged, lost, unread, seconds, remarks }: Cost): string {

@@ -66,6 +66,15 @@ export const SUBJECTS: readonly Subject[] = [
       headline(disks('The backfill itself', 'backfill', 'MB/s')),
     ],
   },
+  {
+    title: 'Many clients on three nodes',
+    figures: [
+      compare('100 producers, each waiting for its record', 'many: 100 producers, one record each', 'CPU µs/record'),
+      compare('16 producers write transactions', 'many: 16 transactional producers', 'CPU µs/transaction'),
+      compare('16 members of a share group take single records', 'many: 16 members of a share group', 'CPU µs/record'),
+      compare('Two monitors ask for the ends of 300 partitions', 'many: 2 monitors, 300 partitions', 'CPU µs/call'),
+    ],
+  },
 ]
 
 export const FIGURES: readonly Figure[] = SUBJECTS.flatMap(({ figures }) => figures)
@@ -76,7 +85,7 @@ export const FAILURES: Readonly<Record<string, string>> = {
   'unread-damage': 'A bit flips on both followers; after a round of the scrubber, the leader loses its copy',
   'empty-txnindex': 'A transaction index is emptied',
   'power-failure': 'All nodes die, and one replica of each topic stays whole',
-  'one-stays-away': 'All nodes die, and one does not return',
+  'one-stays-away': 'All nodes die, and one does not return; both get `elect --unclean --all`',
   snapshots: 'All nodes are restored from snapshots of different times',
   'formatted-voter': "A voter's disk is replaced while the only other current voter is down",
   'cut-leader': 'The followers cannot reach their leader for up to a minute',

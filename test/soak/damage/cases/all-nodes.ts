@@ -24,9 +24,18 @@ async function oneStaysAway(cluster: DamagedCluster, resolve: () => Promise<void
   cluster.launch([nodes.node(3)])
 }
 
-async function followDoctor({ nodes, checks, isApacheKafka }: DamagedCluster): Promise<void> {
-  if (isApacheKafka) return
+/** Both brokers get the same election. Apache Kafka has no finding for it, so there it follows the loss of the leaders. */
+async function followDoctor(cluster: DamagedCluster): Promise<void> {
+  const { nodes, client, isApacheKafka } = cluster
   const bootstrap = ['-b', nodes.bootstrap[0]!]
+  const partitions = () => Promise.all(TOPICS.map((topic) => client.partition(topic)))
+  if (isApacheKafka)
+    await until(WITHIN_MS, 'broker 3 still led', partitions, (all) => all.every(({ leader }) => leader !== 3))
+  else await checkAdvice(cluster, bootstrap)
+  await run(['elect', '--unclean', '--all', ...bootstrap])
+}
+
+async function checkAdvice({ checks }: DamagedCluster, bootstrap: readonly string[]): Promise<void> {
   const errors = async () => {
     const { findings } = JSON.parse((await run(['doctor', '--json', ...bootstrap])).stdout) as { findings: Finding[] }
     return findings.filter(({ severity }) => severity === 'error')
@@ -35,7 +44,6 @@ async function followDoctor({ nodes, checks, isApacheKafka }: DamagedCluster): P
   const found = await until(WITHIN_MS, 'doctor found no wait', errors, (all) => all.some(isWaiting), 1000)
   const isOne = found.length === 1 && found[0]!.advice.endsWith(`odradek elect --unclean --all ${bootstrap.join(' ')}`)
   checks.check('doctor has one error with one command', isOne, () => JSON.stringify(found))
-  await run(['elect', '--unclean', '--all', ...bootstrap])
 }
 
 /** Copies the nodes one after the other while they run, restores all copies, and starts the newest voter last. */

@@ -84,7 +84,7 @@ async function slowDisk(cluster: DamagedCluster): Promise<void> {
       afterMs = performance.now() - startMs
     }
     const median = Number.isFinite(medianMs) ? medianMs.toFixed(1) : 'over 3000'
-    const figures = `median write ${median} ms after ${Math.round(afterMs / 1000)} s, normally ${normalMs.toFixed(1)} ms`
+    const figures = `${Math.round(afterMs / 1000)} s later, writes took ${median} ms (before: ${normalMs.toFixed(1)})`
     cluster.remarks.push(figures)
     checks.check(`writes are back within twice their time in a minute: ${figures}`, afterMs < 60_000)
     await checkFinding(cluster, 'stepped-back')
