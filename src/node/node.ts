@@ -12,6 +12,7 @@ import { freshFeatureRecords } from '../controller/features.ts'
 import { LogManager } from '../log/dirs/log-manager.ts'
 import { DiskWorker } from '../log/files/disk-work.ts'
 import type { Volumes } from '../log/shared/space/volumes.ts'
+import { isWildcard } from '../net/listener.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
@@ -139,9 +140,17 @@ export class Node {
     return this.#components?.broker?.server.listeners ?? []
   }
 
-  /** The address at which other nodes reach this controller, or undefined if this node has no controller listener. */
+  /** The address of this node's first controller listener, or undefined if it has none. */
   get controllerEndpoint(): HostPort | undefined {
     return this.#controllerServer?.listeners[0]?.advertised
+  }
+
+  /** Once the quorum is open, these have the addresses that it has chosen. */
+  get #controllerListeners(): OpenListener[] {
+    return (this.#controllerServer?.listeners ?? []).map((listener) => {
+      const { host, port } = this.#quorum?.endpoints.find(({ name }) => name === listener.name) ?? listener.advertised
+      return { ...listener, advertised: { host, port } }
+    })
   }
 
   /**
@@ -337,7 +346,7 @@ export class Node {
       quorum: this.#quorum,
       lacksVoters: () => 2 * peers.absentCount() >= Math.max(this.#quorum!.voters.length, 1),
       measurements: this.#measurements,
-      controllerListeners: this.#controllerServer?.listeners ?? [],
+      controllerListeners: this.#controllerListeners,
       onFatal: (cause) => this.#fatal(cause),
     })
     this.#components = components
@@ -529,7 +538,10 @@ export class Node {
     const loaded = this.loaded()
     const { dir, directoryId, logs } = loaded
     const config = this.#setup.config.values
-    const endpoints = (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised }))
+    const guessed = this.#listeners!.controllers.filter(({ host, advertised }) => isWildcard(host) && !advertised)
+    const endpoints = this.#controllerListeners.map(({ name, advertised }) => {
+      return { name, ...advertised, isGuessed: guessed.some((one) => one.name === name) }
+    })
     const withVoters = { ...config, ...(voters && { 'controller.quorum.voters': voters }) }
     if (voters === undefined && topologyOf(config) !== 'has-others')
       beforeQuorumOpens({ system: this.#system, config, logger: this.#logger }, [loaded])

@@ -16,6 +16,7 @@ import { restoreElection } from './damage/restore-election.ts'
 import { readBootstrap } from './format.ts'
 import { LeaderContact } from './leader-contact.ts'
 import { MetadataLog } from './metadata-log.ts'
+import { type ListenerEndpoint, ownEndpoints } from './own-endpoints.ts'
 import type { QuorumPeers } from './ports.ts'
 import { QuorumError } from './quorum-error.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
@@ -45,7 +46,7 @@ export interface QuorumOptions {
   /** Whether `config` names a controller other than this node. */
   readonly hasOtherControllers: boolean
   /** This node's controller listeners. The list is empty if no other process needs to reach the controller. */
-  readonly endpoints: readonly VoterEndpoint[]
+  readonly endpoints: readonly ListenerEndpoint[]
   /** Connections to other nodes; undefined if there are none. */
   readonly peers: QuorumPeers | undefined
   /** Returns the records to write into bootstrap.checkpoint when a directory without metadata is formatted. */
@@ -88,6 +89,8 @@ interface Append {
 export class MetadataQuorum {
   readonly loader: MetadataLoader
   readonly contact: LeaderContact
+  /** The addresses that this controller gives other nodes. */
+  readonly endpoints: readonly VoterEndpoint[]
   readonly #options: QuorumOptions
   readonly #log: MetadataLog
   readonly #committed: CommittedBatches
@@ -137,14 +140,16 @@ export class MetadataQuorum {
   }
 
   private constructor(options: QuorumOptions, addresses: Addresses, log: MetadataLog) {
-    const { environment, nodeId, directoryId, clusterId, isController, config, endpoints, peers } = options
+    const { environment, nodeId, directoryId, clusterId, isController, config, peers } = options
+    const endpoints = ownEndpoints(nodeId, options.endpoints, addresses, log.voterSet?.voters)
+    this.endpoints = endpoints
     this.#options = options
     this.contact = new LeaderContact(environment.clock)
     this.#listenerName = addresses.listenerName
     this.#staticVoters = addresses.staticVoters
     const { bootstrapServers } = addresses
     this.#log = log
-    const unsynced = formatIfEmpty(log, options, addresses)
+    const unsynced = formatIfEmpty(log, { ...options, endpoints }, addresses)
     const stateStore = new QuorumStateStore(environment.disk, this.#log.dir)
     this.#stateStore = stateStore
     const stored = restoreElection(stateStore, log, { isController, isSoleVoter: this.#isSoleVoter() })

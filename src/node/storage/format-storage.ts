@@ -12,6 +12,7 @@ import { randomUuid } from '../../base/random.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import { freshFeatureRecords } from '../../controller/features.ts'
 import { META_FILE } from '../../log/dirs/log-dir.ts'
+import { isWildcard } from '../../net/listener.ts'
 import { formatBootstrap, formatVoters, parseInitialControllers } from '../../quorum/format.ts'
 import type { VoterSet } from '../../raft/types.ts'
 import { KRAFT_VERSIONS } from '../../raft/voters.ts'
@@ -138,7 +139,7 @@ function firstVoters(
   if (first.kind === 'listed') return listedVoters(first.voters, listener, config['node.id'])
   const endpoints = controllers.map(({ name, host, port, advertised }) => ({
     name,
-    host: advertised?.host || host || hostname(),
+    host: advertised?.host || (isWildcard(host) ? hostname() : host),
     port: advertised?.port || port,
   }))
   if (endpoints.length === 0 || endpoints.some(({ port }) => port === 0))
