@@ -2,6 +2,7 @@ import { type ApiKey, type ApiOf, apiByKey } from '../../protocol/api/index.ts'
 import { EncodeError, ErrorCode, NotInVersionError, ProtocolError } from '../../protocol/errors.ts'
 import type { ConnectOptions, NodeConnector } from './connector.ts'
 import { formatHostPort } from './listener.ts'
+import { requestFor } from './older-peers.ts'
 import { type Peer, PeerError } from './peer.ts'
 import { keyOf, type NodeAddress } from './peer-check.ts'
 
@@ -47,9 +48,10 @@ export class PeerPool {
   ): Promise<ApiOf<Key>['response']['T']> {
     const peer = await this.#connect(address, timeoutMs)
     try {
-      return await peer.send(apiKey, body, { timeoutMs })
+      return await peer.send(apiKey, requestFor(peer, apiKey, body as never) as never, { timeoutMs })
     } catch (error) {
-      // Nothing was sent in these two cases, so the connection stays open for other requests.
+      // Nothing was sent in these cases, so the connection stays open for other requests.
+      if (error instanceof ProtocolError) throw error
       if (isTooOld(peer, apiKey, error))
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
       if (error instanceof EncodeError) {

@@ -1,5 +1,6 @@
+import type { UpdateFeaturesResponse } from '../../../protocol/api/57-update-features.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { DecodeError, EncodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { decodeRequestHeader } from '../../../protocol/frame.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../../protocol/header.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
@@ -35,8 +36,8 @@ export class ForwardingToController {
   }
 
   /**
-   * Forwards a request, and returns the controller's response unchanged. Returns undefined if the controller does not
-   * support this API version.
+   * Forwards a request, and returns the controller's response. Returns undefined if no version that the controller
+   * supports can express the request.
    */
   async forward(handler: Handler, incoming: IncomingRequest, context: RequestContext): Promise<Reply | undefined> {
     const { header, frame, body, connection } = incoming
@@ -78,15 +79,41 @@ export class ForwardingToController {
 
   async #send(handler: Handler, frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode> {
     const outcome = await this.#services.forward(frame, connection)
+    if (outcome === ErrorCode.UNSUPPORTED_VERSION) return this.#sendOlder(handler, frame, connection)
     if (typeof outcome === 'number') return outcome
     await this.#visible(handler, outcome.committedEnd)
     return outcome.response
+  }
+
+  /** The client has chosen its version by this broker, and the controller may run an older release. */
+  async #sendOlder(handler: Handler, frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode> {
+    const { version, correlationId, clientId, body } = decodeRequestHeader(frame)
+    if (version <= handler.versions[0]) return ErrorCode.UNSUPPORTED_VERSION
+    const header = { apiKey: handler.key, apiVersion: version - 1, correlationId, clientId }
+    try {
+      const older = encodeRequest(handler, header, handler.request.decode(body, version))
+      const outcome = await this.#send(handler, older, connection)
+      if (!Buffer.isBuffer(outcome)) return outcome
+      const response = withOverallError(handler, decodeResponse(handler, header.apiVersion, outcome))
+      return Buffer.concat(buffersOf(encodeResponse(handler, version, correlationId, response)))
+    } catch (error) {
+      if (error instanceof EncodeError || error instanceof DecodeError) return ErrorCode.UNSUPPORTED_VERSION
+      throw error
+    }
   }
 
   /** A refusal waits too: after TOPIC_ALREADY_EXISTS, a client expects to find the topic. */
   #visible({ key }: Handler, committedEnd: number): Promise<void> | undefined {
     return QUERIES.has(key) ? undefined : this.#services.changeVisible(committedEnd)
   }
+}
+
+/** UpdateFeatures v2 has no result for each feature, so the error of one must become that of the response. */
+function withOverallError({ key }: Handler, response: unknown): unknown {
+  if (key !== API_KEY.UPDATE_FEATURES) return response
+  const whole = response as UpdateFeaturesResponse
+  const { errorCode, errorMessage } = whole.results.find((one) => one.errorCode !== ErrorCode.NONE) ?? whole
+  return { ...whole, errorCode, errorMessage }
 }
 
 /** Handles a request that a broker would forward, and that a client has sent to a controller itself. */
