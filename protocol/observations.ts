@@ -392,6 +392,8 @@ export interface ScrubEvidence {
 export interface DamageEvidence {
   readonly nodeId: number
   readonly health?: HealthEvidence
+  /** Earlier releases do not send it. */
+  readonly setup?: SetupEvidence
   /** The logs in which the node has `found` damage since its start. `ranges` are not repaired yet. */
   readonly logs: readonly (OfPartition & {
     readonly found: number
@@ -499,6 +501,34 @@ export const stepBackCause = ({ reason, dir }: { readonly reason: string; readon
 export interface SilentVoter {
   readonly nodeId: number
   readonly failure: string | null
+  /** The code of the error, if the connection has failed. */
+  readonly code?: string | undefined
+}
+
+/** A way in which a node's configuration does not fit its cluster. */
+export interface Mismatch {
+  readonly kind:
+    | 'controller-not-voting'
+    | 'controller-login'
+    | 'certificate-unusable'
+    | 'too-few-replicas'
+    | 'setting-overruled'
+  /** False if it may be deliberate, or a step of a change in progress. */
+  readonly isUnsafe: boolean
+  readonly summary: string
+  readonly advice: string
+  /** The arguments of the `odradek` command that ends it. */
+  readonly command?: readonly string[]
+}
+
+export interface SetupEvidence {
+  /** Whether the node takes itself for a voter. */
+  readonly isVoter: boolean
+  readonly isStopping: boolean
+  readonly autoJoins: boolean
+  /** The ids in controller.quorum.voters, if that key applies. */
+  readonly staticVoters: readonly number[]
+  readonly mismatches: readonly Mismatch[]
 }
 
 /**

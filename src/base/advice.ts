@@ -35,6 +35,8 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
     listTransactions: () => line('transactions', 'list'),
     moveGroupToEnd: (group: string, at: Partition) => reset(group, placeOf(at), '--to-latest', '--execute'),
     moveGroupToStart: (group: string, topic: string) => reset(group, topic, '--to-earliest', '--execute'),
+    /** For a command that a node has chosen. */
+    ofWords: (words: readonly string[]) => line(...words),
     resumeCleaning: () => line('storage', 'resume-cleaning'),
     scrub: () => line('scrub'),
     setFeature: (feature: string, level: number) => line('features', 'set', `${feature}=${level}`),

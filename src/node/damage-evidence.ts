@@ -8,6 +8,7 @@ import {
 } from '../../protocol/observation-requests.ts'
 import type { DamageEvidence } from '../../protocol/observations.ts'
 import { RESOURCE } from '../metadata/image.ts'
+import { PeerError } from '../net/peer.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ControllerClient } from './controller-client.ts'
 import { type HealthParts, healthOf } from './health/evidence.ts'
@@ -73,6 +74,12 @@ export function damageOfVoters(
     return observationIn<'damage'>(configs, key)?.[0] ?? { nodeId: voter.id, failure: null }
   }
   return Promise.all(
-    voters.map((voter) => ask(voter).catch(({ message }: Error) => ({ nodeId: voter.id, failure: message }))),
+    voters.map((voter) =>
+      ask(voter).catch((error: Error) => ({
+        nodeId: voter.id,
+        failure: error.message,
+        ...(error instanceof PeerError && { code: error.code }),
+      })),
+    ),
   )
 }

@@ -18,6 +18,7 @@ import { damageOf, damageOfVoters } from './damage-evidence.ts'
 import { DiskWatch } from './health/disk-watch.ts'
 import { ImageWatch } from './image-watch.ts'
 import type { Measurements } from './metrics/measurements.ts'
+import { Mismatches } from './mismatches/mismatches.ts'
 import type { NodeResources } from './node-resources.ts'
 import { Scrubber } from './scrub/scrubber.ts'
 
@@ -95,6 +96,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
   })
   resources.memory.meter('caches', () => telemetry.heldBytes)
   const parts = {
+    mismatches: new Mismatches(resources),
     scrubber,
     disks,
     quotas,
@@ -149,6 +151,7 @@ const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResou
   })
 
 interface Parts {
+  readonly mismatches: Mismatches
   readonly scrubber: Scrubber
   readonly disks: DiskWatch
   readonly telemetry: ClientTelemetry
@@ -201,8 +204,9 @@ function servicesOf(
     controllerId: () => nodeId,
     kraftVersion: () => quorum.kraftVersion,
     supportedFeatures: [...features].map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
-    damage: () =>
-      damageOf(nodeId, {
+    damage: () => ({
+      setup: parts.mismatches.evidence,
+      ...damageOf(nodeId, {
         logs,
         quorum,
         disks,
@@ -212,6 +216,7 @@ function servicesOf(
         broker: parts.broker(),
         controller: parts.controller(),
       }),
+    }),
     startScrub: () => void scrubber.runNow(),
     damageOfVoters: (ids, question) =>
       damageOfVoters(

@@ -34,6 +34,7 @@ export interface NodeResources {
   readonly quorum: MetadataQuorum
   /** Whether so many voters are absent that the others have no majority. */
   lacksVoters(): boolean
+  isStopping(): boolean
   readonly measurements: Measurements
   /**
    * The open controller listeners. A broker-only node has none. A single-node cluster may have none either, since its

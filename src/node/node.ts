@@ -21,6 +21,7 @@ import { QuorumError } from '../quorum/quorum-error.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import { type ClientHold, ownHoldOf, releaseAfterLoad } from './client-hold.ts'
+import { otherClusterAdvice } from './config/cluster-id.ts'
 import type { TopicToCreate } from './config/config-sources.ts'
 import { withTestDefaults } from './config/defaults.ts'
 import { isBroker, isController, type NodeListeners, nodeListeners } from './config/listeners.ts'
@@ -34,6 +35,7 @@ import type { OpenAdmin } from './hooks.ts'
 import { maxSchemasBytesOf, memoryOfNode } from './memory.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { Measurements } from './metrics/measurements.ts'
+import { causeOfNoLeader } from './mismatches/voters.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { type NodeQuorumPeers, quorumPeers } from './quorum-peers.ts'
 import { markProduction, maybeWithoutRecovery } from './recovery/production-mark.ts'
@@ -44,6 +46,7 @@ import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer, warnOfKeySets } from './sasl.ts'
 import { noteVersion } from './sent-versions.ts'
 import { allDirsOf, metadataDirOf, SeparateMetadataDir, volumesOf } from './storage/data-dirs.ts'
+import { otherMetadataDir } from './storage/other-metadata-dir.ts'
 import { refuseUnusableDirs } from './storage/start-checks.ts'
 import type { NodeTls } from './tls.ts'
 
@@ -345,6 +348,7 @@ export class Node {
       logs,
       quorum: this.#quorum,
       lacksVoters: () => 2 * peers.absentCount() >= Math.max(this.#quorum!.voters.length, 1),
+      isStopping: () => this.#stopping,
       measurements: this.#measurements,
       controllerListeners: this.#controllerListeners,
       onFatal: (cause) => this.#fatal(cause),
@@ -390,12 +394,17 @@ export class Node {
       const unreachable = peers.failures().join(' | ')
       const problem =
         id < 0 ? 'no controller leads the quorum yet' : `the metadata log of controller ${id} is not copied yet`
+      const ofVoters = id < 0 ? causeOfNoLeader(values, quorum) : undefined
+      const cause = peers.hasMetOtherCluster() ? otherClusterAdvice(values, this.clusterId) : ofVoters
       this.#logger.warn(`still waiting to catch up with the cluster: ${problem}`, {
         epoch,
         voters: values['controller.quorum.voters'].join(),
         bootstrapServers: values['controller.quorum.bootstrap.servers'].join(),
         ...(unreachable ? { unreachable } : {}),
-        ...(quorum.mayHaveForgotten ? { reason: quorum.mayHaveForgotten, remedy: quorum.abstentionRemedy } : {}),
+        ...(cause ? { advice: cause } : {}),
+        ...(quorum.mayHaveForgotten && !cause
+          ? { reason: quorum.mayHaveForgotten, remedy: quorum.abstentionRemedy }
+          : {}),
       })
     })
     await quorum.caughtUp()
@@ -545,6 +554,7 @@ export class Node {
     const withVoters = { ...config, ...(voters && { 'controller.quorum.voters': voters }) }
     if (voters === undefined && topologyOf(config) !== 'has-others')
       beforeQuorumOpens({ system: this.#system, config, logger: this.#logger }, [loaded])
+    const former = otherMetadataDir(this.#system.disk, this.#setup.dataDirs, dir)
     return MetadataQuorum.open({
       environment: {
         ...logs.environment,
@@ -566,6 +576,7 @@ export class Node {
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
       standsAtOnce: this.#setup.standsAtOnce,
       hasPartitions: !logs.all().next().done,
+      whyEmpty: former && `the metadata log lay in ${former} before metadata.log.dir or the first of log.dirs changed`,
       peers,
       onFailure: (cause) => this.#fatal(cause),
     })

@@ -13,6 +13,8 @@ export interface NodeQuorumPeers extends QuorumPeers {
   failures(): string[]
   /** Returns the number of nodes whose latest request has found nothing at their address. */
   absentCount(): number
+  /** Returns whether a node of another cluster has refused the latest request to its address. */
+  hasMetOtherCluster(): boolean
 }
 
 /** Creates the client that sends this node's Raft requests to the other nodes of the metadata quorum. */
@@ -33,6 +35,7 @@ export function quorumPeers(connector: NodeConnector, nodeId: number, traffic?: 
     failures: () => [...failures.values()].map(({ error }) => error.message),
     absentCount: () =>
       new Set([...failures.values()].flatMap(({ id, error }) => (id >= 0 && showsAbsence(error) ? id : []))).size,
+    hasMetOtherCluster: () => [...failures.values()].some(({ error }) => isOfOtherCluster(error)),
     close: () => pool.close(),
   }
 }
@@ -43,10 +46,12 @@ const ABSENCE_CODES = ['ECONNREFUSED', 'EPROXYREFUSED', 'ECLOSED', 'ECONNRESET',
 const showsAbsence = (error: Error): boolean =>
   error instanceof PeerError && (ABSENCE_CODES.includes(error.code) || error.cause instanceof LookupError)
 
+const isOfOtherCluster = (error: unknown): boolean => error instanceof PeerError && error.code === 'EWRONGCLUSTER'
+
 /** Tells a silent peer from an unreachable one, whose timeout has the failed connection attempt as its cause. */
 function rethrow(error: unknown): never {
-  if (error instanceof PeerError && error.code === 'EWRONGCLUSTER')
-    throw new ProtocolError(ErrorCode.INCONSISTENT_CLUSTER_ID, error.message, { cause: error })
+  if (isOfOtherCluster(error))
+    throw new ProtocolError(ErrorCode.INCONSISTENT_CLUSTER_ID, (error as Error).message, { cause: error })
   const isSilent =
     error instanceof PeerError &&
     error.code === 'ETIMEDOUT' &&

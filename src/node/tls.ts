@@ -1,7 +1,7 @@
 // This file is loaded only by a node or a command that uses TLS.
 import type { X509Certificate } from 'node:crypto'
 import type { Server } from 'node:http'
-import type { CertificateEvidence } from '../../protocol/observations.ts'
+import type { CertificateEvidence, Mismatch } from '../../protocol/observations.ts'
 import type { Logger } from '../base/logger.ts'
 import { NetworkError, type PeerCheck, type TlsClient, type TlsContext, type TlsServer } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
@@ -9,7 +9,13 @@ import { Scheduler } from '../base/scheduling/scheduler.ts'
 import { secureContextOf, serveHttps } from '../base/system/tls.ts'
 import type { ListenerTls } from '../net/server.ts'
 import { ANONYMOUS, type Principal, userPrincipal } from '../security/principal.ts'
-import { certificateName, peerCheck, problemOfSameNames, weaknessIn } from '../security/tls/certificate-problems.ts'
+import {
+  certificateName,
+  peerCheck,
+  problemOfSameNames,
+  problemOfUsage,
+  weaknessIn,
+} from '../security/tls/certificate-problems.ts'
 import { type TlsConfig, tlsConfig } from '../security/tls/config.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { type PrincipalRules, parsePrincipalRules } from '../security/tls/principal-rules.ts'
@@ -80,6 +86,8 @@ export class NodeTls {
    * listener's key store and trust store are reloaded at that time.
    */
   readonly #validFromMs = new Map<string, number>()
+  /** For each listener that keeps its old stores, why it has refused the new ones. */
+  readonly #refusals = new Map<string, string>()
   #dynamic: Texts = new Map()
   readonly #scheduler: Scheduler
 
@@ -108,6 +116,20 @@ export class NodeTls {
       if (expiring === undefined) return []
       const [validFromMs, validToMs] = [Date.parse(expiring.validFrom), Date.parse(expiring.validTo)]
       return { listener, name: certificateName(expiring), validFromMs, validToMs, leftMs: validToMs - nowMs }
+    })
+  }
+
+  get mismatches(): Mismatch[] {
+    return this.#options.uses.flatMap((use): Mismatch | [] => {
+      const refusal = this.#refusals.get(use.name)
+      const problem = refusal ?? problemAmongNodes(use, this.#loaded.get(use.name)!)
+      if (problem === undefined) return []
+      return {
+        kind: 'certificate-unusable',
+        isUnsafe: !this.#validFromMs.has(use.name),
+        summary: `Listener ${use.name}${refusal ? ' keeps its old TLS stores' : ''}: ${problem}.`,
+        advice: `Correct the files before you restart a node${refusal ? ', because a start loads them as they are' : ''}.`,
+      }
     })
   }
 
@@ -220,6 +242,7 @@ export class NodeTls {
   #reload(use: TlsUse, isStarting: boolean): void {
     const { logger, system } = this.#options
     this.#validFromMs.delete(use.name)
+    this.#refusals.delete(use.name)
     const before = this.#loaded.get(use.name)!
     this.#stamps.set(use.name, this.#reader.stamp(before.config))
     try {
@@ -239,6 +262,7 @@ export class NodeTls {
       this.#warnOfStores(use, after)
     } catch (error) {
       if (!(error instanceof TlsConfigError)) throw error
+      this.#refusals.set(use.name, error.message)
       logger.warn(`listener ${use.name} keeps its TLS stores: ${error.message}`)
     }
   }
@@ -265,10 +289,12 @@ export class NodeTls {
   }
 
   /** Logs a warning if a key store or trust store is usable, but will keep some clients from connecting. */
-  #warnOfStores({ name, isBetweenNodes }: TlsUse, { config, stores }: Loaded): void {
+  #warnOfStores(use: TlsUse, loaded: Loaded): void {
+    const [{ name, isBetweenNodes }, { config, stores }] = [use, loaded]
     const verifiesPeers = isBetweenNodes || config['ssl.client.auth'] !== 'none'
     const problems = [
       problemOfKeyType(stores),
+      problemAmongNodes(use, loaded),
       // Some OpenSSL versions load a weak certificate without an error, but peers may still refuse that certificate.
       !config['odradek.ssl.allow.weak.certificates'] && weaknessIn(stores.identities[0]?.chain ?? []),
       verifiesPeers && problemOfSameNames(stores.trusted ?? []),
@@ -277,7 +303,10 @@ export class NodeTls {
   }
 
   #checkChange(use: TlsUse, before: Loaded, after: Loaded): void {
-    const problem = problemOfChange(before.stores, after.stores, before.config) ?? this.#problemOfUse(use, after)
+    // A renewal that is no worse than the running certificate is accepted.
+    const lostUsage = problemAmongNodes(use, before) ? undefined : problemAmongNodes(use, after)
+    const problem =
+      problemOfChange(before.stores, after.stores, before.config) ?? this.#problemOfUse(use, after) ?? lostUsage
     if (problem !== undefined) throw new TlsConfigError(problem)
   }
 
@@ -300,6 +329,15 @@ export function clientTls(disk: System['disk'], properties: Readonly<Record<stri
     const checkPeer = peerCheck(stores.trusted, 'server')
     return { context: () => context, checksHostName: checksHostName(config), checkPeer }
   })
+}
+
+/** A node presents one certificate as a server and as a client. Its peers are assumed to have its settings. */
+function problemAmongNodes({ hasPeers, listens }: TlsUse, { config, stores }: Loaded): string | undefined {
+  if (!hasPeers) return undefined
+  const chain = stores.identities[0]?.chain ?? []
+  const asClient = config['ssl.client.auth'] === 'none' ? undefined : problemOfUsage(chain, 'client')
+  const problem = asClient ?? (listens ? problemOfUsage(chain, 'server') : undefined)
+  return problem && `nodes would refuse each other, because ${problem}`
 }
 
 const prefixOf = ({ name }: TlsUse): string => `listener.name.${name.toLowerCase()}.`

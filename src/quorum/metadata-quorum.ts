@@ -56,6 +56,8 @@ export interface QuorumOptions {
    * metadata log.
    */
   readonly hasPartitions?: boolean
+  /** Why the log is empty, if that is known. */
+  readonly whyEmpty?: string | undefined
   readonly standsAtOnce?: boolean | undefined
   /** The arguments with which `odradek storage` finds the node. */
   readonly storageArguments?: string | undefined
@@ -91,6 +93,8 @@ export class MetadataQuorum {
   readonly contact: LeaderContact
   /** The addresses that this controller gives other nodes. */
   readonly endpoints: readonly VoterEndpoint[]
+  /** The ids that controller.quorum.voters had before this start. */
+  readonly formerStaticVoters: readonly number[]
   readonly #options: QuorumOptions
   readonly #log: MetadataLog
   readonly #committed: CommittedBatches
@@ -152,6 +156,7 @@ export class MetadataQuorum {
     const unsynced = formatIfEmpty(log, { ...options, endpoints }, addresses)
     const stateStore = new QuorumStateStore(environment.disk, this.#log.dir)
     this.#stateStore = stateStore
+    this.formerStaticVoters = this.#staticVoters.length > 1 ? stateStore.staticVoters() : []
     const stored = restoreElection(stateStore, log, { isController, isSoleVoter: this.#isSoleVoter() })
     this.#storedEpoch = Math.max(stored?.epoch ?? 0, this.#log.lastEpoch)
     const logged = this.#log.voterSet?.voters

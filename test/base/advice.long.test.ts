@@ -37,6 +37,7 @@ const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands
   alterTopic: [['new', 'partitions', 2], /2 partitions/],
   configureTopic: [['new', ['retention.ms=-1', 'retention.bytes=1000']], /new/],
   setFeature: [['share.version', 2], /level 2/],
+  ofWords: [[['configs', 'describe', 'group', GROUP]], /for group a group/],
   listQuotas: [[], /QUOTA/],
   listTransactions: [[], /TransactionalId/],
   findHanging: [['open'], /open\s+0\s+7/],

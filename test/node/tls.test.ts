@@ -18,7 +18,7 @@ import { Node } from '../../src/node/node.ts'
 import { clientTls, NodeTls } from '../../src/node/tls.ts'
 import type { KeyAndCertificate } from '../../src/security/tls/local-ca.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
-import { testCa } from '../security/tls/certificates.ts'
+import { testCa, unusualCertificate } from '../security/tls/certificates.ts'
 
 type Texts = Record<string, string>
 const system = createSystem()
@@ -185,6 +185,39 @@ t.test('a new certificate that is not valid yet is loaded as soon as it becomes 
   await time.run(6000)
   t.not(chain(), first)
   own.close()
+})
+
+t.test('a certificate without clientAuth is refused only where nodes would ask each other for it', async (t) => {
+  const ca = testCa(t.testdir())
+  const serverOnly = unusualCertificate('node', { issuer: { ...ca, name: 'ca' }, extensions: ['serverAuth'] })
+  const renew = () => ca.write('node.pem', serverOnly.key + serverOnly.cert)
+  const restore = () => ca.keyStore('node.pem', { hosts: [] })
+  const time = new ManualTime(Date.parse('2030-01-01T00:00:00Z'))
+  const open = (store: string, clientAuth: string, hasPeers: boolean) =>
+    new NodeTls({
+      system: { disk: system.disk, clock: time, timers: time },
+      logger: silentLogger,
+      given: new Map(
+        Object.entries({
+          'ssl.keystore.location': store,
+          'ssl.truststore.location': ca.trustStore,
+          'ssl.client.auth': clientAuth,
+        }),
+      ),
+      uses: [{ name: 'SSL', listens: true, isBetweenNodes: true, hasPeers, namesClients: true }],
+    })
+  const store = restore()
+  const nodes = [open(store, 'required', true), open(store, 'none', true), open(store, 'required', false)]
+  renew()
+  await time.run(2000)
+  nodes.push(open(store, 'required', true))
+  const isRenewed = (node: NodeTls) => node.listener('SSL')!.server.context().chain?.includes(serverOnly.cert.trim())
+  const reported = () => nodes.map(({ mismatches }) => mismatches.map(({ summary }) => summary))
+  t.same(nodes.map(isRenewed), [false, true, true, true])
+  t.match(reported(), [[/keeps its old TLS stores.*lacks clientAuth/], [], [], [/^Listener SSL: nodes would refuse/]])
+  restore()
+  await time.run(2000)
+  t.same(reported().flat(), [])
 })
 
 t.test("ssl.cipher.suites accepts Java's cipher suite names, and the admin listener can serve HTTPS", async (t) => {

@@ -6,13 +6,14 @@ import { command } from './common/command.ts'
 import type { Outage } from './common/controller-watch.ts'
 import { bootstrapServer, table } from './common/options.ts'
 import { fromController, withClient } from './common/with-client.ts'
+import { okToStopCommand } from './ok-to-stop.ts'
 import { unregisterCommand } from './unregister.ts'
 
 /** `odradek cluster` describes the cluster; `odradek cluster unregister ID` removes a broker from it. */
 export const clusterCommand = command(
   'cluster',
-  'show id, controller, features and brokers; unregister brokers',
-  (yargs) => yargs.options(bootstrapServer).command(unregisterCommand),
+  'show id, controller, features and brokers; check a stop; unregister brokers',
+  (yargs) => yargs.options(bootstrapServer).command([okToStopCommand, unregisterCommand]),
   async ({ bootstrapServer }) => {
     process.stdout.write(await withClient(bootstrapServer, describeCluster))
   },

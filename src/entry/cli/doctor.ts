@@ -50,12 +50,22 @@ async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<type
   const { examine } = await import('../../tools/findings/examine.ts')
   const report = await withClient(
     bootstrapServer,
-    (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
+    (client) =>
+      examine(client, {
+        isLikeApplications: true,
+        isThorough: true,
+        watchMs,
+        ignore,
+        timeoutMs: bootstrapServer.timeoutMs,
+      }),
     DOCTOR_CLIENT_ID,
   )
   const { unchecked, failures, refused } = report
   const [findings, undecided] = [report.findings.map(published), report.undecided?.map(paragraphOf)]
-  process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided, refused })}\n` : reportText(report))
+  const notes = report.notes?.map(paragraphOf)
+  process.stdout.write(
+    json ? `${JSON.stringify({ findings, unchecked, undecided, refused, notes })}\n` : reportText(report),
+  )
   if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
   else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
 }

@@ -4,7 +4,8 @@ import { readJsonFile } from './common/text-input.ts'
 /** Validates one field of a partition's entry in a JSON file that lists partitions, such as a reassignment plan. */
 export interface FieldRule {
   readonly expected: string
-  accepts(value: unknown): boolean
+  readonly isOptional?: boolean
+  accepts(value: unknown, entry: Readonly<Record<string, unknown>>): boolean
 }
 
 export interface FilePartition {
@@ -34,13 +35,16 @@ export function readPartitionFile<Extra>(
   const fields = Object.entries<FieldRule>({ ...COMMON_FIELDS, ...extraFields })
   const { partitions } = (readJsonFile(path) ?? {}) as { partitions?: unknown }
   if (!Array.isArray(partitions)) {
-    const entry = fields.map(([name]) => `"${name}": …`).join(', ')
+    const entry = fields.flatMap(([name, { isOptional }]) => (isOptional ? [] : `"${name}": …`)).join(', ')
     throw new CommandError(`${path} ${problem}: write {"partitions": [{${entry}}]}.`)
   }
   const seen = new Map<string, number>()
   for (const [index, entry] of partitions.entries()) {
     const where = `${path}, entry ${index + 1} ${JSON.stringify(entry).slice(0, 200)}`
-    const wrong = fields.find(([name, { accepts }]) => !accepts(entry?.[name]))
+    const wrong = fields.find(
+      ([name, { accepts, isOptional }]) =>
+        !(isOptional && (entry[name] ?? null) === null) && !accepts(entry?.[name], entry),
+    )
     if (wrong !== undefined) throw new CommandError(`${where}: "${wrong[0]}" must be ${wrong[1].expected}.`)
     const key = `${entry.topic}-${entry.partition}`
     if (seen.has(key)) throw new CommandError(`${where}: entry ${seen.get(key)} has the same partition; remove one.`)

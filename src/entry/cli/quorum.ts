@@ -6,6 +6,7 @@ import { type ClusterArguments, command, commandGroup, noOptions } from './commo
 import type { Outage } from './common/controller-watch.ts'
 import { bootstrapServer, tabbedTable } from './common/options.ts'
 import { fromController, withClient } from './common/with-client.ts'
+import { voterCommands } from './voters.ts'
 
 async function show({ bootstrapServer }: ClusterArguments, textOf: (client: Client) => Promise<string>): Promise<void> {
   process.stdout.write(await withClient(bootstrapServer, textOf))
@@ -117,12 +118,13 @@ function nodeJson({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: Quor
  */
 export const quorumCommand = commandGroup(
   'quorum',
-  'show the leader, voters and observers of the metadata quorum',
+  'show the metadata quorum, and change its voters',
   bootstrapServer,
   [
     command('status', 'show leader, epoch, lag, voters and observers', noOptions, (args) => show(args, quorumStatus)),
     command('replication', 'show log end and lag of each voter and observer', noOptions, (args) =>
       show(args, quorumReplication),
     ),
+    ...voterCommands,
   ],
 )

@@ -13,6 +13,12 @@ export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   return uuidOf([...others].sort().join(','))
 }
 
+/** Tells a node that the controllers have refused where its cluster id comes from, and how to set another. */
+export function otherClusterAdvice(config: BrokerConfig, ownId: string): string {
+  const origin = ownId === clusterIdByConfig(config) ? ", which it has derived from the controllers' addresses" : ''
+  return `this node has the cluster id ${ownId}${origin}; "odradek cluster" shows that of the cluster. If this node is new, stop it, empty its log directories, and give it that id with "odradek storage format --cluster-id" or CLUSTER_ID`
+}
+
 /**
  * Derives a UUID (version 8 of RFC 9562) from a name, and returns it in Kafka's Base64 form. As in Kafka, the result
  * never starts with `-`.

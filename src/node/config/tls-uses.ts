@@ -1,6 +1,7 @@
 import { securityProtocolOf, usesTls } from '../../net/listener.ts'
 import type { BrokerConfig } from './config.ts'
 import type { NodeListeners } from './listeners.ts'
+import { namesOtherControllers, topologyOf } from './topology.ts'
 
 /** The listener name under which the node's HTTP servers look up their TLS settings: `listener.name.https.ssl.*`. */
 export const ADMIN_LISTENER = 'HTTPS'
@@ -14,6 +15,8 @@ export interface TlsUse {
   readonly listens: boolean
   /** Whether this node connects to other nodes through this listener. */
   readonly isBetweenNodes: boolean
+  /** Whether there certainly is another node to connect to. A sole controller only accepts connections. */
+  readonly hasPeers?: boolean
   /** Whether a client's certificate determines its principal. That is so for SSL, but not for SASL_SSL and HTTPS. */
   readonly namesClients: boolean
 }
@@ -31,7 +34,10 @@ export function tlsUses(config: BrokerConfig, listeners: NodeListeners, hasOther
   const toNodes = hasOtherNodes ? [listeners.interBroker, listeners.controller ?? ''] : []
   const uses = [...new Set([...own, ...toNodes])].flatMap((name) => {
     const protocol = securityProtocolOf(config['listener.security.protocol.map'], name)
-    const use = { name, listens: own.includes(name), isBetweenNodes: toNodes.includes(name) }
+    const isBetweenNodes = toNodes.includes(name)
+    const hasOthers =
+      name === listeners.controller ? namesOtherControllers(config) : topologyOf(config) === 'has-others'
+    const use = { name, listens: own.includes(name), isBetweenNodes, hasPeers: isBetweenNodes && hasOthers }
     return usesTls(protocol) ? [{ ...use, namesClients: protocol === 'SSL' }] : []
   })
   const admin = { name: ADMIN_LISTENER, listens: true, isBetweenNodes: false, namesClients: false }

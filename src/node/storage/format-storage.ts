@@ -14,7 +14,9 @@ import { freshFeatureRecords } from '../../controller/features.ts'
 import { META_FILE } from '../../log/dirs/log-dir.ts'
 import { isWildcard } from '../../net/listener.ts'
 import { formatBootstrap, formatVoters, parseInitialControllers } from '../../quorum/format.ts'
-import type { VoterSet } from '../../raft/types.ts'
+import { ownEndpoints } from '../../quorum/own-endpoints.ts'
+import { addressesOf } from '../../quorum/setup.ts'
+import type { VoterEndpoint, VoterSet } from '../../raft/types.ts'
 import { KRAFT_VERSIONS } from '../../raft/voters.ts'
 import { parseScramArgument, ScramArgumentError } from '../../security/scram-argument.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
@@ -85,9 +87,12 @@ export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>,
   const users = (options.scramUsers ?? []).map((text) => scramUser(text, system))
   const formatted = storageInfo(system, config)
   const taken = formatted.find(({ meta }) => meta !== undefined)
-  if (taken && !ignoreFormatted) throw new ConfigError(`${taken.dir} is formatted already.`)
   const foreign = formatted.find(({ meta }) => meta !== undefined && !isSameClusterId(meta.clusterId ?? '', clusterId))
-  if (foreign) throw new ConfigError(`${foreign.dir} belongs to cluster ${foreign.meta!.clusterId}.`)
+  if (foreign)
+    throw new ConfigError(
+      `${foreign.dir} is formatted already, and belongs to cluster ${foreign.meta!.clusterId}. Only an empty directory can get another id.`,
+    )
+  if (taken && !ignoreFormatted) throw new ConfigError(`${taken.dir} is formatted already.`)
 
   const storedId = taken?.meta?.clusterId ?? clusterId
   const nowMs = clock.wallMs()
@@ -125,7 +130,7 @@ function firstVoters(
   { config, firstVoters: first }: FormatOptions,
 ): VoterSet | undefined {
   const isStatic = config['controller.quorum.voters'].length > 0
-  const { controllers, controller: listener = 'CONTROLLER' } = nodeListeners(config)
+  const { controller: listener = 'CONTROLLER' } = nodeListeners(config)
   if (isStatic && first !== undefined && first.kind !== 'none')
     throw new ConfigError(
       'controller.quorum.voters is set, which fixes the voters: leave out --standalone and --initial-controllers.',
@@ -137,15 +142,22 @@ function firstVoters(
     )
   if (first.kind === 'none') return undefined
   if (first.kind === 'listed') return listedVoters(first.voters, listener, config['node.id'])
-  const endpoints = controllers.map(({ name, host, port, advertised }) => ({
+  const endpoints = controllerEndpoints(config, '--standalone')
+  const directoryId = randomUuid(system.random)
+  return [{ id: config['node.id'], directoryId, endpoints, kRaftVersionFeature: KRAFT_VERSIONS }]
+}
+
+/** Returns the addresses that the controller of a configuration advertises. `purpose` is for the error message. */
+export function controllerEndpoints(config: BrokerConfig, purpose: string): VoterEndpoint[] {
+  const listeners = nodeListeners(config).controllers.map(({ name, host, port, advertised }) => ({
     name,
     host: advertised?.host || (isWildcard(host) ? hostname() : host),
     port: advertised?.port || port,
+    isGuessed: isWildcard(host) && !advertised,
   }))
-  if (endpoints.length === 0 || endpoints.some(({ port }) => port === 0))
-    throw new ConfigError('--standalone needs a controller listener with a fixed port: set it in listeners.')
-  const directoryId = randomUuid(system.random)
-  return [{ id: config['node.id'], directoryId, endpoints, kRaftVersionFeature: KRAFT_VERSIONS }]
+  if (listeners.length === 0 || listeners.some(({ port }) => port === 0))
+    throw new ConfigError(`${purpose} needs a controller listener with a fixed port: set it in listeners.`)
+  return ownEndpoints(config['node.id'], listeners, addressesOf(config))
 }
 
 function listedVoters(text: string, listener: string, nodeId: number): VoterSet {

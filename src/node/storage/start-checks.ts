@@ -1,4 +1,5 @@
 // These checks refuse a start before it has written anything.
+
 import { join } from 'node:path'
 import { type Disk, unlessFailed } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
@@ -17,6 +18,7 @@ import type { NodeSetup } from '../config/options.ts'
 import { PROFILE_KEY } from '../config/profiles.ts'
 import { topologyOf } from '../config/topology.ts'
 import { allDirsOf, metadataDirOf, storedVoters } from './data-dirs.ts'
+import { misplacedMetadata } from './other-metadata-dir.ts'
 
 const MOVE_DATA = 'move its records with "odradek dump" and "odradek start --load"'
 
@@ -61,6 +63,7 @@ function refuseLostMetadata(system: System, setup: NodeSetup): void {
     isController: true,
     hasOtherControllers: false,
     hasPartitions: setup.dataDirs.some(holdsPartitions),
+    whyEmpty: misplacedMetadata(disk, setup.dataDirs, dir),
     recoverCommand: recoverCommandOf(dir, setup.storageArguments),
   }
   const logDir = metadataLogDir(dir)

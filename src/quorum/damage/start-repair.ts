@@ -19,6 +19,7 @@ export interface RepairOptions {
   readonly hasOtherControllers: boolean
   /** Whether the node has partition data, which proves that it has had committed metadata. */
   readonly hasPartitions?: boolean
+  readonly whyEmpty?: string | undefined
   /** The command that rebuilds the quorum from this node. */
   readonly recoverCommand: string
 }
@@ -36,7 +37,7 @@ export const hasMetadata = ({ runs, snapshot }: Survey): boolean => runs.length 
 /** Finds out what the metadata log in `dir` has and has lost. Changes nothing. */
 export function examine(
   dir: string,
-  options: Pick<RepairOptions, 'environment' | 'isController' | 'hasPartitions'>,
+  options: Pick<RepairOptions, 'environment' | 'isController' | 'hasPartitions' | 'whyEmpty'>,
   progress: ProgressStore,
   { skipsCovered = false } = {},
 ): Examined {
@@ -47,7 +48,7 @@ export function examine(
   const diagnosis = diagnose(dir, survey, isKnown ? synced : undefined)
   if (survey.verifiedFrom > 0 && !isSampleEnough(survey, diagnosis)) return examine(dir, options, progress)
   const isBlank = isController && diagnosis.end.endOffset === 0 && !isKnown && standing.kind !== 'forgetful'
-  const emptied = { file: dir, reason: 'it is empty, although the node has partitions', start: 0 }
+  const emptied = { file: dir, reason: options.whyEmpty ?? 'it is empty, although the node has partitions', start: 0 }
   return { survey, diagnosis, isBlank, loss: diagnosis.loss ?? (isBlank && hasPartitions ? emptied : undefined) }
 }
 
@@ -131,6 +132,7 @@ export function ensureNothingLost(
     )
   const problem = loss ? damageText(loss) : abstention
   if (problem === undefined) return
+  if (loss !== undefined && loss.reason === options.whyEmpty) throw new QuorumError(`${loss.reason}.`)
   const recovery = hasMetadata(survey) ? `, or run "${recoverCommand}", which shows what can be saved` : ''
   throw new QuorumError(
     `${problem}. No other controller has a copy. Restore the directory from a backup${recovery}. ` +

@@ -121,10 +121,8 @@ function explain(chain: Certificates, trusted: Certificates, role: keyof typeof 
     const first = chain.reduce((one, other) => (Date.parse(other.validTo) < Date.parse(one.validTo) ? other : one))
     return `${certificateName(first)} expired on ${first.validTo}; renew it`
   }
-  // Despite its name, Node's property `keyUsage` holds the certificate's extended key usage.
-  const unfit = /purpose/.test(reason) && chain.find(({ keyUsage }) => keyUsage && !keyUsage.includes(USAGE[role]))
-  if (unfit)
-    return `the extended key usage in ${certificateName(unfit)} lacks ${role}Auth; issue it again with that usage`
+  const unfit = /purpose/.test(reason) && problemOfUsage(chain, role)
+  if (unfit) return unfit
   const issuer = trusted.find((anchor) => isIssuedBy(own, anchor))
   if (issuer === undefined) {
     const isKnown = trusted.length === 0 || trusted.some((anchor) => isIssuedBy(last, anchor))
@@ -136,4 +134,13 @@ function explain(chain: Certificates, trusted: Certificates, role: keyof typeof 
   if (/signature failure/.test(reason))
     return `the trust store has several CAs named ${subjectOf(issuer.raw)}; ${ADD_KEY_IDS}`
   return undefined
+}
+
+/** Returns a message if the extended key usage of a certificate in the chain rules out this role. */
+export function problemOfUsage(chain: readonly X509Certificate[], role: keyof typeof USAGE): string | undefined {
+  // Despite its name, Node's property `keyUsage` holds the certificate's extended key usage.
+  const unfit = chain.find(({ keyUsage }) => keyUsage && !keyUsage.includes(USAGE[role]))
+  return (
+    unfit && `the extended key usage in ${certificateName(unfit)} lacks ${role}Auth; issue it again with that usage`
+  )
 }

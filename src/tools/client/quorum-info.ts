@@ -1,7 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { type Client, check, type Sender } from './client.ts'
-import { ClientError } from './client-error.ts'
+import { ClientError, NotOffered } from './client-error.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 
@@ -45,4 +45,67 @@ export async function quorumInfo(sender: Sender): Promise<QuorumInfo> {
   if (partition === undefined) throw new ClientError('The broker did not describe the metadata quorum.')
   check(partition.errorCode, 'Quorum', partition.errorMessage)
   return { ...partition, nodes: response.nodes }
+}
+
+export const idsOf = (replicas: readonly QuorumReplica[]): number[] =>
+  replicas.map(({ replicaId }) => replicaId).sort((one, other) => one - other)
+
+/** The leader holds a fetch for up to 500 ms, so only a later one proves that its sender still runs. */
+const PARKED_MS = 600
+const LIVE_WITHIN_MS = 3000
+const ASK_AGAIN_MS = 200
+
+export interface LiveQuorum extends QuorumInfo {
+  /** The voters and observers that have had the whole log during the call. */
+  readonly caughtUp: readonly QuorumReplica[]
+}
+
+/** Watches the quorum until all voters and the nodes `awaited` have shown that they keep up, for at most 3 seconds. */
+export async function liveQuorum(client: Client, awaited: readonly number[] = []): Promise<LiveQuorum> {
+  const all = ({ currentVoters, observers }: QuorumInfo) => [...currentVoters, ...observers]
+  const first = await quorumInfo(client)
+  const startMs = Math.max(...all(first).map(({ lastFetchTimestamp }) => lastFetchTimestamp))
+  if (startMs < 0) throw new NotOffered('The controller does not say when its voters have fetched.')
+  const endMs = client.system.clock.monotonicMs() + LIVE_WITHIN_MS
+  for (;;) {
+    await client.pause(ASK_AGAIN_MS)
+    const quorum = await quorumInfo(client)
+    if (quorum.leaderEpoch !== first.leaderEpoch)
+      throw new ClientError('The active controller has just changed.', ErrorCode.NOT_CONTROLLER)
+    const caughtUp = all(quorum).filter(
+      (one) => one.lastFetchTimestamp > startMs + PARKED_MS && one.lastCaughtUpTimestamp >= startMs,
+    )
+    const isWhole =
+      quorum.currentVoters.every((voter) => caughtUp.includes(voter)) &&
+      awaited.every((id) => idsOf(caughtUp).includes(id))
+    if (isWhole || client.system.clock.monotonicMs() >= endMs) return { ...quorum, caughtUp }
+  }
+}
+
+interface VoterKey {
+  readonly id: number
+  readonly directoryId: string
+}
+
+/** Resolves when the change is committed. */
+export async function addVoter(
+  sender: Sender,
+  { id, directoryId, listeners }: VoterKey & Pick<QuorumInfo['nodes'][number], 'listeners'>,
+): Promise<void> {
+  const request = {
+    clusterId: null,
+    timeoutMs: sender.timeoutMs,
+    voterId: id,
+    voterDirectoryId: directoryId,
+    listeners,
+  }
+  const { errorCode, errorMessage } = await sender.send(API_KEY.ADD_RAFT_VOTER, request)
+  check(errorCode, `Controller ${id}`, errorMessage)
+}
+
+/** Resolves when the change is committed. */
+export async function removeVoter(sender: Sender, { id, directoryId }: VoterKey): Promise<void> {
+  const request = { clusterId: null, voterId: id, voterDirectoryId: directoryId }
+  const { errorCode, errorMessage } = await sender.send(API_KEY.REMOVE_RAFT_VOTER, request)
+  check(errorCode, `Controller ${id}`, errorMessage)
 }

@@ -129,22 +129,29 @@ export async function logDirsOf(client: Client, nodeId: number): Promise<LogDir[
 
 /** Returns the log end offsets of all replicas of the topics. */
 export function logEnds(client: Client, topics: readonly TopicMetadata[]): Promise<OfReplicas> {
-  return ofBrokers(client, async (nodeId) => {
-    const hosted = topics.flatMap(({ name: topic, partitions }) =>
-      partitions.filter(({ replicaNodes }) => replicaNodes.includes(nodeId)).map((one) => ({ ...one, topic })),
-    )
-    if (hosted.length === 0) return []
-    const response = await (await client.broker(nodeId)).send(API_KEY.LIST_OFFSETS, {
-      replicaId: ANY_REPLICA_ID,
-      isolationLevel: ISOLATION.READ_UNCOMMITTED,
-      topics: nestedInTopics(hosted, ({ partitionIndex }) => ({ partitionIndex, timestamp: BigInt(OFFSET_OF.LATEST) })),
-    })
-    return response.topics.flatMap(({ name: topic, partitions }) =>
-      partitions
-        .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
-        .map(({ partitionIndex: partition, offset }) => [partitionKey({ topic, partition }), offset] as const),
-    )
+  return ofBrokers(client, (nodeId) => logEndsAt(client, nodeId, topics))
+}
+
+/** Returns the log end offsets of one broker's replicas of the topics, by partition. */
+export async function logEndsAt(
+  client: Client,
+  nodeId: number,
+  topics: readonly TopicMetadata[],
+): Promise<(readonly [string, number])[]> {
+  const hosted = topics.flatMap(({ name: topic, partitions }) =>
+    partitions.filter(({ replicaNodes }) => replicaNodes.includes(nodeId)).map((one) => ({ ...one, topic })),
+  )
+  if (hosted.length === 0) return []
+  const response = await (await client.broker(nodeId)).send(API_KEY.LIST_OFFSETS, {
+    replicaId: ANY_REPLICA_ID,
+    isolationLevel: ISOLATION.READ_UNCOMMITTED,
+    topics: nestedInTopics(hosted, ({ partitionIndex }) => ({ partitionIndex, timestamp: BigInt(OFFSET_OF.LATEST) })),
   })
+  return response.topics.flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
+      .map(({ partitionIndex: partition, offset }) => [partitionKey({ topic, partition }), offset] as const),
+  )
 }
 
 export const MIN_ISR = 'min.insync.replicas'

@@ -18,6 +18,7 @@ import { singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
 import { recentRefusals } from './checks/recent-refusals.ts'
 import { refusedClients } from './checks/refusals.ts'
 import { minInSyncReplicas } from './checks/replicas.ts'
+import { idleThrottles, unreachableVoters } from './checks/setup.ts'
 import { stuckGroups } from './checks/stuck-groups.ts'
 import { missingTopics } from './checks/subscriptions.ts'
 import { throttledClients } from './checks/throttled-clients.ts'
@@ -42,6 +43,8 @@ export interface ExamineOptions extends SurveyOptions {
    * groups even on brokers that keep no history of group progress.
    */
   readonly watchMs?: number | undefined
+  /** Adds the checks that may take seconds, or that give only notes. */
+  readonly isThorough?: boolean
   /** Leaves out the findings that the nodes have logged by themselves. */
   readonly omitsLogged?: boolean
   /** The kinds of problems to leave out of the report. */
@@ -56,7 +59,7 @@ type Check = (survey: Survey) => Finding[] | Promise<Finding[]>
  */
 export async function examine(
   client: Client,
-  { isLikeApplications, watchMs, ignore = [], omitsLogged, ...options }: ExamineOptions = {},
+  { isLikeApplications, isThorough, watchMs, ignore = [], omitsLogged, ...options }: ExamineOptions = {},
 ): Promise<Report> {
   const take = () => Survey.take(client, options)
   const watch = watchMs === undefined ? undefined : await firstLook(await take(), watchMs)
@@ -79,6 +82,7 @@ export async function examine(
     'Unassigned partitions': unassignedPartitions,
     Commits: async () => [...commitsOutOfOrder(survey), ...(await offsetsBeyondEnd(survey))],
     'Damaged disks': damagedDisks,
+    ...(isThorough && { 'The addresses of the voters': unreachableVoters, 'Replication throttles': idleThrottles }),
     'Lost records': lostRecords,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,

@@ -7,9 +7,13 @@ export const FINDING_KINDS = [
   'voter-abstains',
   'broker-down',
   'controller-down',
+  'controller-not-voting',
+  'voter-unreachable',
+  'controller-login',
   'stepped-back',
   'dns-failing',
   'certificate-expiring',
+  'certificate-unusable',
   'disk-offline',
   'disk-full',
   'disk-slow',
@@ -51,6 +55,9 @@ export const FINDING_KINDS = [
   'store-ahead',
   'uploads-behind',
   'min-insync-replicas',
+  'too-few-replicas',
+  'setting-overruled',
+  'replication-throttled',
   'not-checked',
 ] as const
 
@@ -84,6 +91,8 @@ export interface Finding extends PublicFinding {
    * partition, group, client and transactional id, so a check sets it if one of these is only an example.
    */
   readonly key?: readonly (string | number | boolean | undefined)[]
+  /** True if it may be deliberate or passing. A report lists it apart from its findings. */
+  readonly isNote?: boolean
   /** The rest of the advice: sentences with a command that needs the running cluster. */
   readonly command?: string | undefined
 }
@@ -92,7 +101,7 @@ export interface Finding extends PublicFinding {
 export const identityOf = ({ kind, key, ...of }: Finding): string =>
   JSON.stringify([kind, key ?? [of.nodeId, of.topic, of.partition, of.groupId, of.clientId, of.transactionalId]])
 
-export const published = ({ key, command = '', ...finding }: Finding): PublicFinding => ({
+export const published = ({ key, isNote, command = '', ...finding }: Finding): PublicFinding => ({
   ...finding,
   advice: `${finding.advice} ${command}`.trim(),
 })

@@ -2,13 +2,13 @@ import { printable } from '../../base/words.ts'
 import { paragraphOf, published } from './finding.ts'
 import type { Report } from './report.ts'
 
-const section = (title: string, items: readonly string[] = []): string[] =>
+export const section = (title: string, items: readonly string[] = []): string[] =>
   items.length > 0 ? [title, ...items.map((item) => `  - ${item}`), ''] : []
 
-const textOf = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('')
+export const textOf = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('')
 
 /** Words a report for a terminal, without the verdict at its end. */
-export const detailsText = ({ findings, unchecked, undecided, refused }: Report): string =>
+export const detailsText = ({ findings, unchecked, undecided, refused, notes }: Report): string =>
   textOf([
     ...findings
       .map(published)
@@ -18,6 +18,7 @@ export const detailsText = ({ findings, unchecked, undecided, refused }: Report)
         ...(advice === '' ? [] : [`  ${advice}`]),
         '',
       ]),
+    ...section('Notes:', notes?.map(paragraphOf)),
     ...section('Undecided:', undecided?.map(paragraphOf)),
     ...section('Refused recently:', refused),
     ...section('Not checked:', unchecked),

@@ -26,6 +26,8 @@ export interface Report {
   readonly failures: readonly string[]
   /** Describes the groups that may be stuck or healthy, if there are any. They are neither findings nor failures. */
   readonly undecided?: readonly Finding[]
+  /** Describes what may be deliberate, or a step of a change in progress, if there is any. These are no findings. */
+  readonly notes?: readonly Finding[]
   /** Describes recent refusals that no retry cures, if there are any. They are no findings either. */
   readonly refused?: readonly string[]
 }
@@ -82,9 +84,16 @@ const rank = ({ severity, kind }: Finding): number =>
  * Builds a sorted report of the detected problems. The report includes only a limited number of problems of each kind.
  */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
-  const findings = [...groupBy(withOneWait(all), ({ kind }) => kind).values()].flatMap(firstOfKind)
+  const limited = (some: readonly Finding[]) => [...groupBy(some, ({ kind }) => kind).values()].flatMap(firstOfKind)
+  const findings = limited(withOneWait(all.filter(({ isNote }) => !isNote)))
   findings.sort((one, other) => rank(one) - rank(other))
-  return { findings, unchecked: [...sentences].sort(), failures: [...failures].sort() }
+  const notes = limited(all.filter(({ isNote }) => isNote))
+  return {
+    findings,
+    ...(notes.length > 0 && { notes }),
+    unchecked: [...sentences].sort(),
+    failures: [...failures].sort(),
+  }
 }
 
 /**

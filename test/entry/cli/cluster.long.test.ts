@@ -121,7 +121,7 @@ t.test('commands for clusters', async (t) => {
     const [moving] = (await describe('orders')).filter(({ Partition }) => Partition === target.Partition)
     t.match(moving, { 'Adding Replicas': '3', 'Removing Replicas': '2' })
     const alter = (factor: string) =>
-      runCommand(['topics', 'alter', 'orders', '--replication-factor', factor, ...server])
+      runCommand(['topics', 'alter', 'orders', '--replication-factor', factor, '--no-wait', ...server])
     t.match(await alter('2'), { code: 0, stdout: 'Topic orders will have 2 replicas of each partition.\n' })
     t.match(await alter('1'), { code: 1, stdout: '', stderr: `Partition orders-${partition} is being reassigned` })
     t.equal(await odradek('reassign', 'cancel'), '1 reassignments cancelled.\n')

@@ -24,15 +24,15 @@ Work with data:
   odradek dump          back up any Kafka, for start --load
 
 Operate a cluster:
-  odradek cluster       show the brokers and the controller
-  odradek quorum        show the voters and observers of the metadata quorum
+  odradek cluster       show the brokers, and whether a node may stop
+  odradek quorum        show the metadata quorum, and change its voters
   odradek healthcheck   succeed if a broker answers
   odradek configs       show and change dynamic configs
   odradek features      list and set feature levels
   odradek users         manage users with SCRAM passwords
   odradek acls          manage ACLs
   odradek quotas        manage quotas of clients
-  odradek reassign      move replicas between brokers
+  odradek reassign      move replicas between brokers or disks
   odradek elect         elect partition leaders
   odradek storage       format, inspect and repair log directories
   odradek scrub         read all logs now, and repair damage

@@ -1,7 +1,7 @@
-import { copied, planRebalance } from '../../../controller/balance/plan.ts'
-import type { Move, PlanView } from '../../../controller/balance/view.ts'
-import type { Client } from '../../../tools/client/client.ts'
-import { reassignments, topicInfos } from '../../../tools/client/cluster-info.ts'
+import { listed } from '../../../base/words.ts'
+import { copied } from '../../../controller/balance/plan.ts'
+import type { Move } from '../../../controller/balance/view.ts'
+import { reassignments } from '../../../tools/client/cluster-info.ts'
 import {
   type ArgumentsOf,
   type ClusterArguments,
@@ -12,10 +12,13 @@ import {
 } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer, table } from '../common/options.ts'
+import { warn } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
-import { planJson, readPlanFile } from './plan-file.ts'
-import { planView } from './plan-view.ts'
-import { checkThrottle, runMoves, startMoves, unthrottle } from './reassignment-run.ts'
+import { parseBrokerDir, runningDirMoves, startDirMoves } from './dir-moves.ts'
+import { planJson } from './plan-file.ts'
+import { movesInProgress, startMoves } from './reassignment-run.ts'
+import { among, drainDirs, followFile, planned, rebalance } from './start.ts'
+import { checkThrottle, removeOwnThrottles } from './throttles.ts'
 
 const MAX_MOVES = 5
 
@@ -46,6 +49,13 @@ const planOptions = (yargs: ClusterArgv) =>
 
 const startOptions = (yargs: ClusterArgv) =>
   drainOptions(yargs)
+    .option('drain-dir', {
+      type: 'string',
+      array: true,
+      nargs: 1,
+      default: [],
+      describe: "BROKER:PATH of a log directory to empty into that broker's others; may be repeated",
+    })
     .option('file', { type: 'string', describe: 'plan to carry out, in the JSON of kafka-reassign-partitions' })
     .option('throttle', {
       type: 'number',
@@ -59,31 +69,9 @@ const startOptions = (yargs: ClusterArgv) =>
     })
 
 async function plan({ bootstrapServer, drain, topic: topics, json }: ArgumentsOf<typeof planOptions>): Promise<void> {
-  const moves = await withClient(bootstrapServer, (client) => planned(client, { drain, topics }))
+  const { moves, shortfall } = await withClient(bootstrapServer, (client) => planned(client, { drain, topics }))
+  if (shortfall !== undefined) process.stderr.write(`${shortfall}\n`)
   process.stdout.write(json ? `${planJson(moves, 'to')}\n` : planText(moves, drain))
-}
-
-async function planned(client: Client, options: { drain: number[]; topics: string[] }): Promise<Move[]> {
-  const view = await planView(client, options)
-  const unknown = options.topics.find((name) => !view.partitions.some(({ topic }) => topic === name))
-  if (unknown !== undefined) throw new CommandError(`There is no topic ${unknown}.`)
-  const moves = planRebalance(view)
-  const stay = keptOnDrained(view, moves, options.drain)
-  if (stay > 0)
-    process.stderr.write(`${stay} partitions keep a replica on a drained broker: too few other brokers are live.\n`)
-  return moves
-}
-
-/**
- * Counts the partitions that will still have a replica on a drained broker after `moves`. That happens when too few
- * other brokers are left to take the replica. Partitions that are excluded from reassignment are not counted.
- */
-function keptOnDrained({ partitions }: PlanView, moves: readonly Move[], drain: readonly number[]): number {
-  const moved = new Map(moves.map(({ topic, index, to }) => [`${topic}-${index}`, to]))
-  return partitions.filter(({ topic, index, replicas, frozen }) => {
-    const then = moved.get(`${topic}-${index}`) ?? replicas
-    return !frozen && then.some((id) => drain.includes(id))
-  }).length
 }
 
 function planText(moves: readonly Move[], drain: readonly number[]): string {
@@ -107,31 +95,35 @@ async function start(options: ArgumentsOf<typeof startOptions>): Promise<void> {
   checkThrottle({ throttle, wait })
   if (file !== undefined && drain.length + topics.length > 0)
     throw new CommandError('--file cannot be combined with --drain or --topic: the file holds the whole plan.')
-  await withClient(bootstrapServer, async (client) => {
-    const moves = file === undefined ? await planned(client, { drain, topics }) : await movesOfFile(client, file)
-    if (moves.length === 0) process.stdout.write('Nothing to do.\n')
-    else if (wait) await runMoves(client, moves, { maxMoves, throttle })
-    else await startMoves(client, moves)
-    if (moves.length > 0)
-      process.stdout.write(`${moves.length} ${wait ? 'partitions reassigned' : 'reassignments started'}.\n`)
-  })
-}
-
-async function movesOfFile(client: Client, path: string): Promise<Move[]> {
-  const wanted = readPlanFile(path)
-  const topics = await topicInfos(client, [...new Set(wanted.map(({ topic }) => topic))])
-  return wanted.map(({ topic, partition: index, replicas: to }) => {
-    const partitions = topics.find(({ name }) => name === topic)?.partitions ?? []
-    const partition = partitions.find(({ partitionIndex }) => partitionIndex === index)
-    if (partition === undefined) throw new CommandError(`Topic ${topic} has no partition ${index}.`)
-    return { topic, index, from: partition.replicaNodes, to }
+  const dirs = options.drainDir.map(parseBrokerDir)
+  if (dirs.length > 0 && (file !== undefined || drain.length > 0))
+    throw new CommandError('--drain-dir cannot be combined with --drain or --file: run one after the other.')
+  if (dirs.length > 0 && throttle !== undefined)
+    throw new CommandError(
+      "--throttle does not limit --drain-dir: set the broker's config replica.alter.log.dirs.io.max.bytes.per.second.",
+    )
+  await withClient(bootstrapServer, (client) => {
+    if (dirs.length > 0) return drainDirs(client, { dirs, topics }, options)
+    return file === undefined ? rebalance(client, { drain, topics }, options) : followFile(client, file, options)
   })
 }
 
 async function status({ bootstrapServer }: ClusterArguments): Promise<void> {
-  const running = await withClient(bootstrapServer, reassignments)
-  if (running.length === 0) process.stdout.write(NOTHING_RUNNING)
-  else process.stdout.write(table(COLUMNS, running.map(cellsOf).sort(byTopicAndPartition)))
+  await withClient(bootstrapServer, async (client) => {
+    const ofBrokers = (await reassignments(client)).map(cellsOf).sort(byTopicAndPartition)
+    const ofDirs = (await runningDirMoves(client)).map((one) => [
+      one.topic,
+      one.partition,
+      one.nodeId,
+      one.from,
+      one.dir,
+    ])
+    const tables = [
+      ...(ofBrokers.length > 0 ? [table(COLUMNS, ofBrokers)] : []),
+      ...(ofDirs.length > 0 ? [table(['TOPIC', 'PARTITION', 'BROKER', 'FROM', 'TO'], ofDirs)] : []),
+    ]
+    process.stdout.write(tables.join('\n') || NOTHING_RUNNING)
+  })
 }
 
 const NOTHING_RUNNING = 'No reassignments in progress.\n'
@@ -158,19 +150,23 @@ function byTopicAndPartition(one: [string, number, ...string[]], other: [string,
 
 async function cancel({ bootstrapServer, topic: topics }: ArgumentsOf<typeof topicOption>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
-    const running = (await reassignments(client)).filter(({ topic }) => topics.length === 0 || topics.includes(topic))
-    if (running.length > 0) {
-      const moves = running.map(({ topic, partitionIndex: index, replicas }) => ({ topic, index, from: replicas }))
-      await startMoves(
-        client,
-        moves.map((move) => ({ ...move, to: null })),
+    const isWanted = among(topics)
+    const ofBrokers = (await movesInProgress(client)).flatMap((move) =>
+      isWanted(move.topic) ? { ...move, to: null } : [],
+    )
+    if (ofBrokers.length > 0) await startMoves(client, ofBrokers)
+    const ofDirs = (await runningDirMoves(client)).flatMap((move) =>
+      isWanted(move.topic) ? { ...move, dir: move.from } : [],
+    )
+    await startDirMoves(client, ofDirs)
+    const { removed, foreign } = await removeOwnThrottles(client, isWanted)
+    const cancelled = ofBrokers.length + ofDirs.length
+    process.stdout.write(cancelled === 0 ? NOTHING_RUNNING : `${cancelled} reassignments cancelled.\n`)
+    if (cancelled === 0 && removed.length > 0) process.stdout.write(`Removed the throttles of ${listed(removed)}.\n`)
+    if (foreign.length > 0)
+      warn(
+        `the throttles of ${listed(foreign)} stay, since this command has not set them. "odradek doctor" says how to remove them.`,
       )
-      await unthrottle(
-        client,
-        moves.map((move) => ({ ...move, to: move.from })),
-      )
-    }
-    process.stdout.write(running.length === 0 ? NOTHING_RUNNING : `${running.length} reassignments cancelled.\n`)
   })
 }
 
@@ -178,9 +174,14 @@ async function cancel({ bootstrapServer, topic: topics }: ArgumentsOf<typeof top
  * Defines `odradek reassign plan|start|status|cancel`. The command either spreads replicas, leaders and disk usage
  * evenly over the brokers, or carries out the reassignments in a plan file.
  */
-export const reassignCommand = commandGroup('reassign', 'move replicas between brokers', bootstrapServer, [
+export const reassignCommand = commandGroup('reassign', 'move replicas between brokers or disks', bootstrapServer, [
   command('plan', 'show the moves that would balance the cluster', planOptions, plan),
   command('start', 'balance the cluster, or carry out a plan file', startOptions, start),
   command('status', 'show reassignments in progress', noOptions, status),
-  command('cancel', 'cancel reassignments in progress, and remove their throttles', topicOption, cancel),
+  command(
+    'cancel',
+    'cancel reassignments in progress, and remove the throttles that start has set',
+    topicOption,
+    cancel,
+  ),
 ])

@@ -9,29 +9,32 @@ import { refuseShared } from '../../../node/storage/data-dirs.ts'
 import {
   type FirstVoters,
   formatStorage,
+  metadataDir,
   newUuid,
   storageDirs,
   storageInfo,
 } from '../../../node/storage/format-storage.ts'
+import { misplacedMetadata } from '../../../node/storage/other-metadata-dir.ts'
 import { recoverStorage } from '../../../node/storage/recover-storage.ts'
 import { type ArgumentsOf, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { warn } from '../common/progress.ts'
 import { resumeCleaningCommand } from './resume-cleaning.ts'
 import { tieredCommands } from './tiered.ts'
 
 type DirArguments = ArgumentsOf<typeof configOption>
 
-const PROCESSES = {
-  type: 'number',
-  requiresArg: true,
-  describe: 'as for start: use the directories of the first of the nodes of this machine',
+export const DIR_OPTIONS = {
+  config: { alias: 'c', type: 'string', requiresArg: true, describe: 'a server.properties file' },
+  'data-dir': { alias: 'd', type: 'string', requiresArg: true, describe: 'the data directory, as for start' },
+  processes: {
+    type: 'number',
+    requiresArg: true,
+    describe: 'as for start: use the directories of the first of the nodes of this machine',
+  },
 } as const
 
-const configOption = (yargs: Argv) =>
-  yargs
-    .option('config', { alias: 'c', type: 'string', requiresArg: true, describe: 'a server.properties file' })
-    .option('data-dir', { alias: 'd', type: 'string', requiresArg: true, describe: 'the data directory, as for start' })
-    .option('processes', PROCESSES)
+const configOption = (yargs: Argv) => yargs.options(DIR_OPTIONS)
 
 const formatOptions = (yargs: Argv) =>
   configOption(yargs)
@@ -130,8 +133,11 @@ export const metaText = ({ clusterId, directoryId, nodeId, version }: MetaProper
   `{cluster.id=${clusterId}, directory.id=${directoryId}, node.id=${nodeId}, version=${version}}`
 
 function format(options: ArgumentsOf<typeof formatOptions>): void {
-  const formatted = formatStorage(createSystem(), {
-    config: configOf(options),
+  const [system, config] = [createSystem(), configOf(options)]
+  const misplaced = misplacedMetadata(system.disk, storageDirs(config), metadataDir(config))
+  if (misplaced !== undefined) warn(misplaced)
+  const formatted = formatStorage(system, {
+    config,
     clusterId: options.clusterId,
     firstVoters: firstVoters(options),
     scramUsers: options.addScram,

@@ -8,7 +8,8 @@ import { CommandError } from '../common/command-error.ts'
 import { allowInternalOption } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { planView } from '../reassign/plan-view.ts'
-import { checkThrottle, runMoves, startMoves } from '../reassign/reassignment-run.ts'
+import { movesInProgress, runMoves, startMoves } from '../reassign/reassignment-run.ts'
+import { checkThrottle } from '../reassign/throttles.ts'
 import { someTopics } from './topic-names.ts'
 import { parseTopics } from './topic-specs.ts'
 
@@ -69,12 +70,12 @@ async function changeFactor(
   const moves = planFactor(view, topic, factor, (index, id) => inSync.get(index)?.includes(id) ?? false)
   if (moves === undefined)
     throw new CommandError(`--replication-factor ${factor}: fewer than ${factor} brokers are live.`)
-  if (wait) await runMoves(client, moves, { maxMoves: Number.POSITIVE_INFINITY, throttle })
+  const begun = (await movesInProgress(client)).filter((move) => move.topic === topic)
+  if (wait) await runMoves(client, moves, { maxMoves: Number.POSITIVE_INFINITY, throttle, begun })
   else if (moves.length > 0) await startMoves(client, moves)
-  const isComplete = reassigning.length === 0 && (wait || moves.length === 0)
   process.stdout.write(
-    isComplete && moves.length === 0
+    reassigning.length + moves.length === 0
       ? `Topic ${topic} has ${factor} replicas of each partition already.\n`
-      : `Topic ${topic} ${isComplete ? 'has' : 'will have'} ${factor} replicas of each partition.\n`,
+      : `Topic ${topic} ${wait ? 'has' : 'will have'} ${factor} replicas of each partition.\n`,
   )
 }

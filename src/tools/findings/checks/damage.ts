@@ -11,6 +11,7 @@ import { uncheckedGapLines } from '../unchecked-gaps.ts'
 import { count, duration, listed, offsetRange, sentence } from '../words.ts'
 import { expiringCertificates } from './certificates.ts'
 import { failingNames } from './names.ts'
+import { mismatches, uncountedVoters } from './setup.ts'
 import { sickNodes } from './sick-nodes.ts'
 import { stoppedCleaning } from './stopped-cleaning.ts'
 
@@ -41,6 +42,8 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
     ...sickNodes(nodes),
     ...failingNames(nodes, survey.state.down.length > 0),
     ...expiringCertificates(nodes),
+    ...mismatches(nodes, survey),
+    ...uncountedVoters(nodes, survey),
     ...(nodes[0] ? stoppedCleaning(nodes[0], commands) : []),
   ]
 }

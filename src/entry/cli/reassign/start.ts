@@ -1,0 +1,110 @@
+import { count, listed } from '../../../base/words.ts'
+import { planRebalance } from '../../../controller/balance/plan.ts'
+import type { Move } from '../../../controller/balance/view.ts'
+import type { Client } from '../../../tools/client/client.ts'
+import { topicInfos } from '../../../tools/client/cluster-info.ts'
+import { CommandError } from '../common/command-error.ts'
+import { type BrokerDir, checkDirs, ensureDirsDrained, planDirDrain, runDirMoves, startDirMoves } from './dir-moves.ts'
+import { ANY_DIR, readPlanFile } from './plan-file.ts'
+import { planView, type ViewOptions } from './plan-view.ts'
+import { lastingFaults, movesInProgress, nameOf, type RunOptions, runMoves, startMoves } from './reassignment-run.ts'
+
+export interface StartOptions extends RunOptions {
+  readonly wait: boolean
+}
+
+export const among =
+  (topics: readonly string[]) =>
+  (topic: string): boolean =>
+    topics.length === 0 || topics.includes(topic)
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
+
+const report = (moves: number, wait: boolean): void =>
+  print(moves === 0 ? 'Nothing to do.' : `${moves} ${wait ? 'partitions reassigned' : 'reassignments started'}.`)
+
+/** Plans the moves. `shortfall` says which partitions they leave on a drained broker, and why. */
+export async function planned(client: Client, options: ViewOptions): Promise<{ moves: Move[]; shortfall?: string }> {
+  const view = await planView(client, options)
+  const unknown = options.topics.find((name) => !view.partitions.some(({ topic }) => topic === name))
+  if (unknown !== undefined) throw new CommandError(`There is no topic ${unknown}.`)
+  const moves = planRebalance(view)
+  const moved = new Map(moves.map((move) => [nameOf(move), move.to]))
+  const kept = view.partitions.filter(
+    (one) =>
+      among(options.topics)(one.topic) &&
+      (moved.get(nameOf(one)) ?? one.replicas).some((id) => options.drain.includes(id)),
+  )
+  if (kept.length === 0) return { moves }
+  const moving = kept.find(({ frozen }) => frozen)
+  const cause = moving
+    ? `another reassignment is in progress. Wait for it, or run "${client.commands.cancelReassignment(moving.topic)}"`
+    : 'too few other brokers are live. Add a broker, or lower the replication factor'
+  return {
+    moves,
+    shortfall: `${kept.length} partitions keep a replica on a drained broker: ${cause}. They are ${listed(kept.map(nameOf))}.`,
+  }
+}
+
+/** Balances the cluster or drains brokers, and takes over the moves that an interrupted run has left. */
+export async function rebalance(client: Client, goal: ViewOptions, options: StartOptions): Promise<void> {
+  const isWanted = among(goal.topics)
+  const isDrained = (id: number) => goal.drain.includes(id)
+  const serves = ({ from, to }: Move) => goal.drain.length === 0 || (from.some(isDrained) && !to.some(isDrained))
+  const { moves, shortfall } = await planned(client, goal)
+  const begun = (await movesInProgress(client)).filter((move) => isWanted(move.topic) && serves(move))
+  await carryOut(client, moves, { ...options, begun })
+  if (shortfall !== undefined) throw new CommandError(shortfall)
+  if (options.wait && goal.drain.length > 0) {
+    const left = await lastingFaults(client, (replicas) =>
+      [...replicas].flatMap(([name, { topic, ids }]) => (isWanted(topic) && ids.some(isDrained) ? name : [])),
+    )
+    if (left.length > 0)
+      throw new CommandError(
+        `A drained broker has got new replicas meanwhile: ${listed(left)}. Run this command again.`,
+      )
+  }
+  report(moves.length + begun.length, options.wait)
+}
+
+async function carryOut(client: Client, moves: readonly Move[], options: StartOptions): Promise<void> {
+  if (options.wait) await runMoves(client, moves, options)
+  else if (moves.length > 0) await startMoves(client, moves)
+}
+
+export async function followFile(client: Client, path: string, options: StartOptions): Promise<void> {
+  const wanted = readPlanFile(path)
+  const topics = await topicInfos(client, [...new Set(wanted.map(({ topic }) => topic))])
+  const moves = wanted.map(({ topic, partition: index, replicas: to }) => {
+    const partitions = topics.find(({ name }) => name === topic)?.partitions ?? []
+    const partition = partitions.find(({ partitionIndex }) => partitionIndex === index)
+    if (partition === undefined) throw new CommandError(`Topic ${topic} has no partition ${index}.`)
+    return { topic, index, from: partition.replicaNodes, to }
+  })
+  const places = wanted.flatMap(({ topic, partition, replicas, log_dirs: dirs }, entry) =>
+    (dirs ?? []).flatMap((dir, i) => {
+      const nodeId = replicas[i]!
+      return dir === ANY_DIR ? [] : { topic, partition, nodeId, dir, isNew: !moves[entry]!.from.includes(nodeId) }
+    }),
+  )
+  await checkDirs(client, places)
+  // A new replica that is announced first is copied only once.
+  await startDirMoves(client, options.wait ? places.filter(({ isNew }) => isNew) : places)
+  await carryOut(client, moves, options)
+  if (options.wait) await runDirMoves(client, places, options.maxMoves)
+  report(moves.length, options.wait)
+}
+
+export async function drainDirs(
+  client: Client,
+  { dirs, topics }: { readonly dirs: readonly BrokerDir[]; readonly topics: readonly string[] },
+  { wait, maxMoves }: StartOptions,
+): Promise<void> {
+  await client.topics(topics)
+  const moves = await planDirDrain(client, dirs, among(topics))
+  if (wait) {
+    await runDirMoves(client, moves, maxMoves)
+    await ensureDirsDrained(client, dirs, among(topics))
+  } else await startDirMoves(client, moves)
+  print(moves.length === 0 ? 'Nothing to do.' : `${count(moves.length, 'replica')} ${wait ? 'moved' : 'moving'}.`)
+}

@@ -1,0 +1,115 @@
+// Finds the static settings that dynamic configs or existing internal topics overrule.
+
+import type { Mismatch } from '../../../protocol/observations.ts'
+import { GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
+import { count } from '../../base/words.ts'
+import { MIN_ISR } from '../../controller/topic-configs.ts'
+import { CONFIG_SOURCE } from '../../metadata/effective-config.ts'
+import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
+import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
+import type { ResolvedConfig } from '../config/config.ts'
+import type { LiveConfig } from '../config/live-config.ts'
+
+/** The topics that a cluster creates for itself, with the prefix of the keys that apply when it does so. */
+const OWN_TOPICS: Readonly<Record<string, string>> = {
+  [GROUP_METADATA_TOPIC]: 'offsets.topic',
+  [TRANSACTION_STATE_TOPIC]: 'transaction.state.log',
+  [SHARE_STATE_TOPIC]: 'share.coordinator.state.topic',
+  [REMOTE_METADATA_TOPIC]: 'remote.log.metadata.topic',
+  _schemas: '',
+}
+const USUAL = { replicas: 3, minIsr: 2 }
+
+export function overruledByDynamic(
+  { given, values }: ResolvedConfig,
+  live: LiveConfig,
+  image: MetadataImage,
+): Mismatch[] {
+  const id = String(values['node.id'])
+  const dynamic = [id, ''].flatMap((name) => [...image.configs.of(RESOURCE.BROKER, name)])
+  // Every cluster stores this one key, and describing all configs would slow down every start.
+  if (dynamic.every(([name, value]) => name === MIN_ISR && value === (given.get(name) ?? value))) return []
+  return live.effective
+    .describeBroker(image)
+    .flatMap(({ name, synonyms: [first, ...rest], sensitive }): Mismatch | [] => {
+      const isOwn = first?.source === CONFIG_SOURCE.DYNAMIC_BROKER
+      const ofFile = rest.find(({ source }) => source === CONFIG_SOURCE.STATIC_BROKER)
+      if (first?.name !== name || !(isOwn || first.source === CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER) || !ofFile)
+        return []
+      if (!sensitive && ofFile.name === name && ofFile.value === first.value) return []
+      const [stored, wanted] = [first, ofFile].map((one) =>
+        one.value === null ? one.name : `${one.name}=${one.value}`,
+      )
+      // With eligible leader replicas, the cluster's default of this key cannot be deleted.
+      const change = name === MIN_ISR && !isOwn ? ['--add-config', wanted!] : ['--delete-config', name]
+      return {
+        kind: 'setting-overruled',
+        isUnsafe: name === MIN_ISR && Number(first.value) < Math.min(values[MIN_ISR], image.cluster.brokers.size),
+        summary: `The configuration has ${wanted}, but the cluster stores ${stored} for ${isOwn ? `broker ${id}` : 'all brokers'}, and that applies.`,
+        advice: 'Change the configuration, or make it apply:',
+        command: ['configs', 'alter', 'broker', ...(isOwn ? [id] : []), ...change],
+      }
+    })
+}
+
+const factorOf = ({ partitions }: TopicImage): number =>
+  [...partitions.values()].reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
+
+export const overruledByTopics = (config: ResolvedConfig, image: MetadataImage): Mismatch[] =>
+  Object.entries(OWN_TOPICS).flatMap(([name, prefix]) => {
+    const topic = image.topics.byName.get(name)
+    if (topic === undefined) return []
+    const setting: Setting = (suffix) => {
+      const key = `${prefix}.${suffix}`
+      const text = config.given.get(key) ?? config.ofRemoteMetadata[key]
+      return { key, value: text === undefined ? undefined : Number(text) }
+    }
+    return [...tooFewReplicas(topic, setting, image), ...otherSettings(topic, setting, image)]
+  })
+
+type Setting = (suffix: string) => { readonly key: string; readonly value: number | undefined }
+
+function tooFewReplicas(topic: TopicImage, setting: Setting, { cluster, topics }: MetadataImage): Mismatch[] {
+  const factor = factorOf(topic)
+  const wanted = Math.min(setting('replication.factor').value ?? USUAL.replicas, cluster.brokers.size)
+  if (factor >= wanted) return []
+  // A cluster that grows raises its internal topics first.
+  const isReplicated = (other: TopicImage) => !Object.hasOwn(OWN_TOPICS, other.name) && factorOf(other) > 1
+  return [
+    {
+      kind: 'too-few-replicas',
+      isUnsafe: factor === 1 && [...topics.byId.values()].some(isReplicated),
+      summary: `The internal topic ${topic.name} has ${count(factor, 'replica')}, and would get ${wanted} today.`,
+      advice: 'Its clients can stop when one broker does. Add replicas:',
+      command: ['topics', 'alter', topic.name, '--replication-factor', String(wanted)],
+    },
+  ]
+}
+
+function* otherSettings(topic: TopicImage, setting: Setting, { configs }: MetadataImage): Generator<Mismatch> {
+  const { name, partitions } = topic
+  const base = { kind: 'setting-overruled', isUnsafe: false } as const
+  const { key, value = partitions.size } = setting('num.partitions')
+  if (value !== partitions.size)
+    yield {
+      ...base,
+      summary: `The configuration has ${key}=${value}, but ${name} was created with ${count(partitions.size, 'partition')}.`,
+      advice: `That number must not change, so set ${key}=${partitions.size}.`,
+    }
+  const stored = configs.of(RESOURCE.TOPIC, name)
+  const hasGrown = factorOf(topic) >= USUAL.replicas && stored.get(MIN_ISR) === '1'
+  const wanted = {
+    [MIN_ISR]: setting('min.isr').value ?? (hasGrown ? USUAL.minIsr : undefined),
+    'segment.bytes': setting('segment.bytes').value,
+  }
+  for (const [config, today] of Object.entries(wanted)) {
+    if (today === undefined || Number(stored.get(config) ?? today) === today) continue
+    if (config === MIN_ISR && today > factorOf(topic)) continue
+    yield {
+      ...base,
+      summary: `The internal topic ${name} has ${config}=${stored.get(config)}, and would get ${today} today.`,
+      advice: 'To change it:',
+      command: ['configs', 'alter', 'topic', name, '--add-config', `${config}=${today}`],
+    }
+  }
+}
