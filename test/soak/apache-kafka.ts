@@ -41,11 +41,14 @@ export function apacheKafkaJars(): string {
 }
 
 /** Returns the directory that holds the jars on which `folder`/pom.xml depends. Maven downloads the jars if need be. */
-export function jarsOf(folder: string): string {
+export function jarsOf(folder: string, target = 'target/jars', ...mavenOptions: string[]): string {
   const cwd = join(ROOT, folder)
-  const script = 'source "$0"; download_jars target/jars >&2'
-  execFileSync('bash', ['-ec', script, join(ROOT, 'compat/lib/jars.sh')], { cwd, stdio: 'inherit' })
-  return join(cwd, 'target/jars')
+  const script = 'source "$0"; download_jars "$@" >&2'
+  execFileSync('bash', ['-ec', script, join(ROOT, 'compat/lib/jars.sh'), target, ...mavenOptions], {
+    cwd,
+    stdio: 'inherit',
+  })
+  return join(cwd, target)
 }
 
 /**
@@ -61,7 +64,7 @@ export function programsOf(apache: readonly number[], jvmFlags?: readonly string
  * Runs Odradek on a node. The node's log directory is first formatted with the cluster id that the Apache Kafka nodes
  * use.
  */
-const formatted: NodeProgram = {
+export const formatted: NodeProgram = {
   ...ODRADEK,
   async format(file) {
     const { code, stderr } = await run(['storage', 'format', '-t', CLUSTER_ID, '-c', file])
@@ -69,7 +72,15 @@ const formatted: NodeProgram = {
   },
 }
 
-function apacheKafka(jars: string, jvmFlags: readonly string[]): NodeProgram {
+/** Runs a release such as 3.9.1, or by default that of compat/apache. */
+export function apacheKafkaRelease(release: string | undefined, formatArguments: readonly string[]): NodeProgram {
+  const jars = release
+    ? jarsOf('compat/apache/releases', `target/${release}`, `-Dkafka.version=${release}`)
+    : apacheKafkaJars()
+  return apacheKafka(jars, shortLivedJvmOf(jars), formatArguments)
+}
+
+function apacheKafka(jars: string, jvmFlags: readonly string[], formatArguments: readonly string[] = []): NodeProgram {
   const log = '-Dorg.slf4j.simpleLogger'
   const quiet = [`${log}.defaultLogLevel=warn`, `${log}.log.kafka.server.KafkaRaftServer=info`]
   const java = ['java', ...jvmFlags, ...quiet, '-cp', join(jars, '*')]
@@ -77,7 +88,7 @@ function apacheKafka(jars: string, jvmFlags: readonly string[]): NodeProgram {
     async format(file) {
       const tool = new Program({
         command: java,
-        args: ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file],
+        args: ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file, ...formatArguments],
       })
       const { code } = await tool.exited
       expect(code === 0, () => `kafka-storage format: ${tool.stderr}`)

@@ -5,8 +5,11 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Peer, PeerError } from '../../src/net/peer.ts'
+import { readPropertiesFile } from '../../src/node/config/config.ts'
+import { clientSecurity } from '../../src/node/connectors.ts'
 import { expect, Violation } from './content.ts'
-import type { Nodes } from './nodes.ts'
+import type { SoakNode } from './nodes.ts'
+import type { Access } from './secured.ts'
 import { sleep, until } from './waiting.ts'
 
 /** The client uses the newest request versions that identify topics by name instead of by id. */
@@ -23,6 +26,12 @@ export interface PartitionState {
   readonly leaderEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
+}
+
+interface Nodes {
+  readonly brokers: readonly Pick<SoakNode, 'id' | 'isRunning'>[]
+  readonly access?: Access | undefined
+  node(id: number): Pick<SoakNode, 'address'>
 }
 
 export interface Stored {
@@ -48,7 +57,9 @@ export class ClusterClient {
   async peer(id: number): Promise<Peer> {
     let peer = this.#peers.get(id)
     if (peer === undefined || (await peer.catch(() => undefined))?.closed !== false) {
+      const { access } = this.#nodes
       peer = Peer.connect({
+        ...(access && (await clientSecurity(this.#system, readPropertiesFile(access.commandConfig)))),
         system: this.#system,
         address: this.#nodes.node(id).address,
         clientId: 'soak',

@@ -44,6 +44,10 @@ export class Ledger {
       this.#acknowledged[partition]!.set(first + i, offset === undefined ? undefined : offset + i)
   }
 
+  isAcknowledged(partition: number, record: number): boolean {
+    return this.#acknowledged[partition]!.has(record)
+  }
+
   get acknowledged(): number {
     return this.#acknowledged.reduce((sum, { size }) => sum + size, 0)
   }

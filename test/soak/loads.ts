@@ -3,6 +3,7 @@ import { type Consumer, Kafka, logLevel, type Producer } from 'kafkajs'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Violation } from './content.ts'
 import type { Ledger } from './ledger.ts'
+import type { Access } from './secured.ts'
 import { sleep, within } from './waiting.ts'
 
 const FLUSH_WITHIN_MS = 120_000
@@ -25,21 +26,39 @@ export interface Load {
  */
 const PATIENT = { retries: Number.MAX_SAFE_INTEGER, maxRetryTime: 3000 }
 
+interface ClientOptions {
+  readonly patient?: boolean
+  readonly access?: Access | undefined
+}
+
 /** A kafkajs producer that writes continuously. It uses the default retries, or retries forever if `patient` is set. */
 export class KafkaJsLoad implements Load {
   readonly ledger: Ledger
   readonly errors: string[] = []
+  /** The longest time that a write has taken, with its retries. */
+  slowestMs = 0
   readonly #producer: Producer
   readonly #random: SeededRandom
   readonly #pauseMs: number
   #running: Promise<unknown> | undefined
   #ending = false
 
-  constructor(brokers: string[], ledger: Ledger, random: SeededRandom, { pauseMs = 30, patient = false } = {}) {
+  constructor(
+    brokers: string[],
+    ledger: Ledger,
+    random: SeededRandom,
+    { pauseMs = 30, patient, access }: ClientOptions & { pauseMs?: number | undefined } = {},
+  ) {
     // Configure retries on the `Kafka` object, not on the producer. In kafkajs, the producer's retry option does not
     // apply to reconnecting, so a failed reconnect would still make `send` fail.
     const retry = patient ? { retry: PATIENT } : {}
-    const kafka = new Kafka({ clientId: ledger.topic, brokers, logLevel: logLevel.NOTHING, ...retry })
+    const kafka = new Kafka({
+      clientId: ledger.topic,
+      brokers,
+      logLevel: logLevel.NOTHING,
+      ...retry,
+      ...access?.kafkajs,
+    })
     this.#producer = kafka.producer({ idempotent: ledger.exact })
     this.ledger = ledger
     this.#random = random
@@ -64,7 +83,9 @@ export class KafkaJsLoad implements Load {
       const { first, values } = this.ledger.take(partition, 1 + this.#random.below(20))
       try {
         const messages = values.map((value) => ({ value, partition }))
+        const sentMs = performance.now()
         const [answer] = await this.#producer.send({ topic, acks: -1, messages })
+        this.slowestMs = Math.max(this.slowestMs, performance.now() - sentMs)
         this.ledger.acknowledge(partition, first, values.length, Number(answer!.baseOffset))
       } catch (error) {
         this.errors.push(`${topic}-${partition}: ${(error as Error).message}`)
@@ -82,8 +103,9 @@ export class KafkaJsGroup {
   readonly #consumer: Consumer
   readonly #topics: string[]
 
-  constructor(brokers: string[], groupId: string, topics: string[]) {
-    const kafka = new Kafka({ clientId: groupId, brokers, logLevel: logLevel.NOTHING })
+  constructor(brokers: string[], groupId: string, topics: string[], { patient, access }: ClientOptions = {}) {
+    const retry = patient ? { retry: PATIENT } : {}
+    const kafka = new Kafka({ clientId: groupId, brokers, logLevel: logLevel.NOTHING, ...retry, ...access?.kafkajs })
     this.#consumer = kafka.consumer({ groupId })
     this.#topics = topics
   }

@@ -18,6 +18,7 @@ import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { busySoak } from './busy.ts'
+import { changesSoak } from './changes/changes.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
 import { crowdSoak } from './crowd/crowd.ts'
@@ -60,6 +61,7 @@ const { values, positionals } = parseArgs({
     'sync-ms': { type: 'string', default: '200' },
     keep: { type: 'boolean', default: false },
     'apache-kafka': { type: 'boolean', default: false },
+    secured: { type: 'boolean', default: false },
     short: { type: 'boolean', default: false },
   },
 })
@@ -79,6 +81,7 @@ const run = (minutes: number): SoakRun => ({
 const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   kill: () => killSoak({ count, seed, keep: values.keep }),
   busy: () => busySoak(run(10)),
+  changes: () => changesSoak(run(1), rest),
   cluster: () => clusterSoak(run(10)),
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
@@ -104,7 +107,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   'tight-disk': () => tightDiskSoak(run(1)),
   takeover: () => takeoverSoak(run(1), rest[0]),
   unclean: () => uncleanSoak(run(1)),
-  upgrade: () => upgradeSoak(run(1), rest[0]),
+  upgrade: () => upgradeSoak(run(1), rest[0], { isSecured: values.secured, isShort: values.short }),
 }
 const soak = soaks[name]
 const isLayout = values.layout === undefined || layouts.includes(values.layout)

@@ -85,10 +85,14 @@ function ip(...args: string[]): void {
 }
 
 /** Runs a soak in a child process, which has the clients' network namespace, and mounts of its own. */
-export async function inNamespaces(run: SoakRun, soak: (namespaces: Namespaces) => Promise<Outcome>): Promise<Outcome> {
+export async function inNamespaces(
+  run: SoakRun,
+  soak: (namespaces: Namespaces) => Promise<Outcome>,
+  nodes: number = COMBINED.length,
+): Promise<Outcome> {
   const prefix = process.env[PREFIX_VARIABLE]
-  if (prefix !== undefined) return soak(new Namespaces(prefix, COMBINED.length))
-  const namespaces = new Namespaces(`odradek${process.pid}`, COMBINED.length)
+  if (prefix !== undefined) return soak(new Namespaces(prefix, nodes))
+  const namespaces = new Namespaces(`odradek${process.pid}`, nodes)
   process.on('exit', () => namespaces.remove())
   try {
     namespaces.create()

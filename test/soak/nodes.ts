@@ -7,6 +7,7 @@ import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Program, ready, run } from '../node/broker-process.ts'
 import { reservePort } from '../ports.ts'
 import { expect, Violation } from './content.ts'
+import { type Access, propertiesText } from './secured.ts'
 import { within } from './waiting.ts'
 
 const START_WITHIN_MS = 180_000
@@ -62,6 +63,7 @@ export interface NodesOptions {
   readonly hasDynamicVoters?: boolean
   /** Config keys that get a free port on each node, such as `odradek.admin.listener`. */
   readonly portKeys?: readonly string[]
+  readonly access?: Access | undefined
 }
 
 export const COMBINED: readonly (readonly Role[])[] = Array.from({ length: 3 }, () => ['broker', 'controller'])
@@ -234,6 +236,10 @@ export class Nodes {
     return this.all.filter(({ isBroker }) => isBroker)
   }
 
+  get access(): Access | undefined {
+    return this.#options.access
+  }
+
   get bootstrap(): string[] {
     return this.brokers.map(({ address: { host, port } }) => `${host}:${port}`)
   }
@@ -267,9 +273,7 @@ export class Nodes {
   }
 
   describe(): string {
-    return this.all
-      .map(({ id, logs, isRunning }) => `node ${id}${isRunning ? '' : ' (down)'}:\n${logs.slice(-2).join('\n---\n')}`)
-      .join('\n')
+    return describeNodes(this.all)
   }
 
   end(): void {
@@ -310,8 +314,7 @@ export class Nodes {
     }
     mkdirSync(this.dir, { recursive: true })
     const file = join(this.dir, `server-${id}.properties`)
-    const lines = Object.entries(properties).map(([key, value]) => `${key}=${value}\n`)
-    writeFileSync(file, lines.join(''))
+    writeFileSync(file, propertiesText(properties))
     const { prefix, program } = this.#options
     const address = { host, port: client! }
     const node = new SoakNode(id, roles, address, file, prefix?.(id) ?? [], program?.(id) ?? ODRADEK)
@@ -319,6 +322,11 @@ export class Nodes {
     return node
   }
 }
+
+export const describeNodes = (nodes: readonly SoakNode[]): string =>
+  nodes
+    .map(({ id, logs, isRunning }) => `node ${id}${isRunning ? '' : ' (down)'}:\n${logs.slice(-2).join('\n---\n')}`)
+    .join('\n')
 
 /** Returns a cluster id or directory id. It does not begin with a dash, which would look like a flag. */
 const randomId = (): string => randomBytes(16).fill(1, 0, 1).toString('base64url')

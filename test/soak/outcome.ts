@@ -51,15 +51,15 @@ export class Checks {
  * Starts the nodes, runs `soak` on them, and then terminates them. If `start` or `soak` throws, the exception is
  * recorded as a failed check.
  */
-export async function withNodes(
+export async function withNodes<Cluster extends Pick<Nodes, 'all' | 'dir' | 'describe' | 'end' | 'remove'>>(
   { keep }: SoakRun,
   name: string,
-  start: () => Promise<Nodes>,
-  soak: (nodes: Nodes, checks: Checks) => Promise<void>,
+  start: () => Promise<Cluster>,
+  soak: (nodes: Cluster, checks: Checks) => Promise<void>,
 ): Promise<Outcome> {
   const checks = new Checks()
   say(`# ${name}`)
-  let nodes: Nodes | undefined
+  let nodes: Cluster | undefined
   try {
     nodes = await start()
     await soak(nodes, checks)

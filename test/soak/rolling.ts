@@ -41,14 +41,16 @@ export async function underLoad(
   nodes: Nodes,
   checks: Checks,
   restart: (client: ClusterClient) => Promise<void>,
-  toleratedConsumerError?: RegExp,
+  { toleratedConsumerError, pauseMs }: { toleratedConsumerError?: RegExp; pauseMs?: number } = {},
 ): Promise<void> {
   const client = new ClusterClient(nodes)
   const ledgers = [new Ledger('plain', PARTITIONS, false), new Ledger('idempotent', PARTITIONS, true)]
-  const loads = ledgers.map((ledger) => new KafkaJsLoad(nodes.bootstrap, ledger, run.random.fork()))
+  const loads = ledgers.map(
+    (ledger) => new KafkaJsLoad(nodes.bootstrap, ledger, run.random.fork(), { access: nodes.access, pauseMs }),
+  )
   const topics = ledgers.map(({ topic }) => topic)
   for (const topic of topics) await client.createTopic(topic, PARTITIONS, 3)
-  const group = new KafkaJsGroup(nodes.bootstrap, 'readers', topics)
+  const group = new KafkaJsGroup(nodes.bootstrap, 'readers', topics, { access: nodes.access })
   for (const load of loads) await load.start()
   await group.start()
   await until(

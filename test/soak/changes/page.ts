@@ -1,0 +1,29 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT } from '../../node/broker-process.ts'
+import { expect } from '../content.ts'
+
+type Language = 'sh' | 'diff' | 'properties'
+
+/** Hands out the code blocks below one heading of the manual, in their order. */
+export class Section {
+  readonly #heading: string
+  readonly #blocks: RegExpExecArray[]
+
+  constructor(heading: string, page = 'changes.md') {
+    const text = readFileSync(join(ROOT, 'docs', page), 'utf8').split(`# ${heading}\n`)[1] ?? ''
+    this.#heading = heading
+    this.#blocks = [...text.split(/^#+ /m)[0]!.matchAll(/^```(\w+)\n(.*?)\n```/gms)]
+  }
+
+  /** Returns the lines of the next block. */
+  next(language: Language): string[] {
+    const [, found, text = ''] = this.#blocks.shift() ?? []
+    expect(found === language, () => `"${this.#heading}" has no ${language} block at this step`)
+    return text.split('\n')
+  }
+
+  end(): void {
+    expect(this.#blocks.length === 0, () => `"${this.#heading}" has a block that was not run`)
+  }
+}
