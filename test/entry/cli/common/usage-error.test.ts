@@ -60,13 +60,13 @@ t.test('the error for a misspelt command or option suggests the correct spelling
 })
 
 t.test('the error for a missing subcommand lists all subcommands', async (t) => {
-  const message = await refusal('quorum')
+  const message = await refusal('features')
   t.strictSame(message, [
-    'Missing command: quorum status or replication.',
+    'Missing command: features list or set.',
     'Commands:',
-    '  odradek quorum status       show leader, epoch, lag, voters and observers',
-    '  odradek quorum replication  show log end and lag of each voter and observer',
-    'See odradek quorum --help.',
+    '  odradek features list         list the features with their levels',
+    '  odradek features set <level>  set the level of a feature; 0 switches it off',
+    'See odradek features --help.',
   ])
   t.match(await refusal('dump-log'), ['Missing: <files..>', 'Usage: odradek dump-log <files..>', /--help/])
 })
