@@ -3,6 +3,7 @@ package odradektest
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -27,10 +28,17 @@ func (f fields) withoutZeros() fields {
 	return f
 }
 
-// call sends a request to a route such as "GET /faults/{id}", and returns the decoded answer. A field that the route's path
-// names goes into the path. The other fields go into the body of a POST, or else into the query.
+// call is send for a test, which fails at an error.
 func call[Result any](t testing.TB, b *Broker, route string, input fields) Result {
 	t.Helper()
+	result, err := send[Result](b, route, input)
+	must(t, err)
+	return result
+}
+
+// send sends a request to a route such as "GET /faults/{id}", and returns the decoded answer. A field that the route's path
+// names goes into the path. The other fields go into the body of a POST, or else into the query.
+func send[Result any](b *Broker, route string, input fields) (result Result, err error) {
 	method, path, _ := strings.Cut(route, " ")
 	path = pathParameter.ReplaceAllStringFunc(path, func(braces string) string {
 		name := strings.Trim(braces, "{}")
@@ -45,7 +53,9 @@ func call[Result any](t testing.TB, b *Broker, route string, input fields) Resul
 	}
 	var body bytes.Buffer
 	if method == http.MethodPost {
-		must(t, json.NewEncoder(&body).Encode(given))
+		if err := json.NewEncoder(&body).Encode(given); err != nil {
+			return result, err
+		}
 	} else {
 		query := url.Values{}
 		for name, value := range given {
@@ -54,9 +64,13 @@ func call[Result any](t testing.TB, b *Broker, route string, input fields) Resul
 		path += "?" + query.Encode()
 	}
 	request, err := http.NewRequest(method, b.ControlsURL+path, &body)
-	must(t, err)
+	if err != nil {
+		return result, err
+	}
 	response, err := client.Do(request)
-	must(t, err)
+	if err != nil {
+		return result, err
+	}
 	defer response.Body.Close()
 
 	answer := json.NewDecoder(response.Body)
@@ -64,11 +78,10 @@ func call[Result any](t testing.TB, b *Broker, route string, input fields) Resul
 	if response.StatusCode != http.StatusOK {
 		refusal := struct{ Error string }{route + ": " + response.Status}
 		_ = answer.Decode(&refusal)
-		t.Fatalf("odradek: %s", refusal.Error)
+		return result, errors.New(refusal.Error)
 	}
-	var result Result
-	must(t, answer.Decode(&result))
-	return result
+	err = answer.Decode(&result)
+	return result, err
 }
 
 // waiting adds the limit of a wait to the input of a route.

@@ -44,6 +44,14 @@ type Message struct {
 	Headers    []Header
 }
 
+// JSON stores the value in target, as json.Unmarshal does, and fails the test if that is not possible.
+func (m Message) JSON(t testing.TB, target any) {
+	t.Helper()
+	if err := json.Unmarshal(m.Value, target); err != nil {
+		t.Fatalf("odradek: the value of %s-%d at offset %d is %.100q: %v", m.Topic, m.Partition, m.Offset, m.Value, err)
+	}
+}
+
 // A DecodedMessage has the key and the value as JSON, decoded by their schemas. Without a schema they are JSON strings.
 type DecodedMessage struct {
 	Topic      string

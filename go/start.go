@@ -16,12 +16,14 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
 
 const (
-	startLimit = 2 * time.Minute
+	defaultTimeout = 10 * time.Second
+	startLimit     = 2 * time.Minute
 	// The broker limits its own stop to 35 seconds.
 	stopLimit = 45 * time.Second
 	howToGet  = "Put the executable of an Odradek release for your platform on the PATH as odradek, or set ODRADEK_BIN to " +
@@ -75,9 +77,12 @@ type Broker struct {
 	// ClusterID is the id that clients get in their metadata.
 	ClusterID string
 
-	timeout time.Duration
-	ignored string
-	stop    func()
+	timeout  time.Duration
+	ignored  string
+	services []string
+	// isReported says that Use has logged a report, which Start must not repeat.
+	isReported *atomic.Bool
+	stop       func()
 }
 
 // WithTimeout returns the same broker with another limit for its waits. The default is 10 seconds.
@@ -88,7 +93,7 @@ func (b *Broker) WithTimeout(timeout time.Duration) *Broker {
 }
 
 // Start returns a broker on free ports when it serves clients. The broker logs to the test. It stops and deletes its data
-// when the test and its subtests have ended, and also when the test's process is killed.
+// when the test and its subtests have ended, and also when the test's process is killed. A failed test gets the Report.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
 	broker, err := launch(options, func(line string) { t.Log(line) })
@@ -96,6 +101,10 @@ func Start(t testing.TB, options ...Option) *Broker {
 		t.Fatalf("%v", err)
 	}
 	t.Cleanup(broker.Close)
+	t.Cleanup(func() {
+		t.Helper()
+		broker.reportFailure(t)
+	})
 	return broker
 }
 
@@ -113,7 +122,8 @@ func (b *Broker) Close() {
 }
 
 func launch(options []Option, logLine func(string)) (*Broker, error) {
-	command, err := commandFor(options)
+	flags, services := split(options)
+	command, err := commandFor(flags)
 	if err != nil {
 		return nil, err
 	}
@@ -138,6 +148,7 @@ func launch(options []Option, logLine func(string)) (*Broker, error) {
 	if broker == nil {
 		return nil, fmt.Errorf("odradek did not start (%v): %s", command.Wait(), strings.TrimSpace(log))
 	}
+	broker.services = services
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -159,7 +170,7 @@ func launch(options []Option, logLine func(string)) (*Broker, error) {
 	return broker, nil
 }
 
-func commandFor(options []Option) (*exec.Cmd, error) {
+func commandFor(flags []string) (*exec.Cmd, error) {
 	name := os.Getenv("ODRADEK_BIN")
 	if name == "" {
 		name = "odradek"
@@ -168,7 +179,8 @@ func commandFor(options []Option) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, fmt.Errorf("odradek is missing: %w. %s", err, howToGet)
 	}
-	command := exec.Command(path, arguments(options)...)
+	command := exec.Command(path, arguments(flags)...)
+	detach(command)
 	// The broker would read KAFKA_* and ODRADEK_* as its settings, but they are meant for other programs.
 	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "KAFKA_") || strings.HasPrefix(variable, "ODRADEK_")
@@ -176,17 +188,22 @@ func commandFor(options []Option) (*exec.Cmd, error) {
 	return command, nil
 }
 
-// arguments returns the flags of the options, and a default for each flag that the options do not have.
-func arguments(options []Option) []string {
-	var flags []string
+func split(options []Option) (flags, services []string) {
 	for _, option := range options {
 		for _, flag := range option {
-			// Several options start the schema registry, but the broker accepts that flag only once.
-			if flag != SchemaRegistry()[0] || !slices.Contains(flags, flag) {
+			if group, isService := strings.CutPrefix(flag, serviceOption); isService {
+				services = append(services, group)
+			} else if flag != SchemaRegistry()[0] || !slices.Contains(flags, flag) {
+				// Several options start the schema registry, but the broker accepts that flag only once.
 				flags = append(flags, flag)
 			}
 		}
 	}
+	return flags, services
+}
+
+// arguments returns the command line with these flags, and with a default for each flag that is missing.
+func arguments(flags []string) []string {
 	for name, value := range map[string]string{"--port": "0", "--controls": "0", "--log-level": "error"} {
 		if !slices.ContainsFunc(flags, func(flag string) bool { return flag == name || strings.HasPrefix(flag, name+"=") }) {
 			flags = append(flags, name+"="+value)
@@ -208,7 +225,8 @@ func readUntilReady(lines *bufio.Reader) (*Broker, string) {
 				SchemaRegistryURL: ready.SchemaRegistry,
 				ControlsURL:       ready.Controls,
 				ClusterID:         ready.ClusterID,
-				timeout:           10 * time.Second,
+				timeout:           defaultTimeout,
+				isReported:        new(atomic.Bool),
 			}, log.String()
 		}
 		log.WriteString(line)

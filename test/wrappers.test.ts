@@ -44,17 +44,15 @@ t.test(
     const broker = await startBroker({ controls: 0 })
     t.teardown(() => broker.stop())
     const { paths } = (await (await fetch(`${broker.controlsUrl}/openapi.json`)).json()) as Description
-    const operations = Object.entries(paths)
-      .filter(([path]) => !path.startsWith('/test/'))
-      .flatMap(([path, methods]) =>
-        Object.entries(methods).map(([method, { parameters = [], requestBody }]) => ({
-          route: withoutNames(`${method.toUpperCase()} ${path}`),
-          fields: [
-            ...parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name),
-            ...Object.keys(requestBody?.content['application/json']?.schema.properties ?? {}),
-          ],
-        })),
-      )
+    const operations = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.entries(methods).map(([method, { parameters = [], requestBody }]) => ({
+        route: withoutNames(`${method.toUpperCase()} ${path}`),
+        fields: [
+          ...parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name),
+          ...Object.keys(requestBody?.content['application/json']?.schema.properties ?? {}),
+        ],
+      })),
+    )
     const fields = [...new Set(operations.flatMap(({ fields }) => fields))]
     t.ok(fields.includes('timeoutMs') && fields.includes('delayMs'), 'the fields of queries and of bodies are found')
 

@@ -14,16 +14,11 @@ install_wheel() {
     python3 -m venv venv && "$venv/pip" install -q --no-compile ./*.whl -r "$here/requirements.txt"
 }
 
-ruff() { (cd "$repository" && "$venv/ruff" "$@" --config python/ruff.toml python/odradek compat/pip); }
+ruff() { (cd "$repository" && "$venv/ruff" "$@" --config python/ruff.toml python/odradek compat/pip compat/languages/python/*.py); }
 
 ends_with_python() {
   TMPDIR=$data "$venv/python" -c 'import odradek, os; broker = odradek.start_broker(); os.kill(os.getpid(), 9)'
   [ $? = 137 ] && soon_nothing_is_left
-}
-
-shows_idle_warning() {
-  printf 'def test_idle(odradek_broker):\n    odradek_broker.wait_for_idle()\n' >test_idle.py &&
-    "$venv/pytest" -q -W error test_idle.py | grep '^waitForIdle has checked no group'
 }
 
 reports_a_failure() {
@@ -50,7 +45,6 @@ check_python() {
   check 'ruff format' ruff format --diff
   cp "$here/test_wheel.py" .
   check 'pytest: controls, codecs and failed starts' tidily "$venv/pytest" -q -W error test_wheel.py
-  check 'pytest shows the warning of a test that passes' shows_idle_warning
   check 'a failed test shows its own line and what the broker saw, also in the JUnit file' reports_a_failure
   check 'the broker ends when Python is killed' ends_with_python
 

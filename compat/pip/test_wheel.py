@@ -1,5 +1,6 @@
 """Tests the installed wheel. The tests of a fixture depend on their order: each leaves a mess for the next."""
 
+import asyncio
 import itertools
 import json
 import multiprocessing
@@ -16,21 +17,24 @@ from urllib.request import ProxyHandler, build_opener
 import odradek
 import pytest
 from confluent_kafka import Consumer, Producer
+from freezegun import freeze_time
 from odradek._http import Http
 
 COMMAND = Path(sys.executable).with_name("odradek")
 called = set()
 
 
-@pytest.fixture(autouse=True)
-def _note_routes(monkeypatch):
+@pytest.fixture(autouse=True, scope="module")
+def _note_routes():
     call = Http._call
 
     def noted(self, method, target, body=None):
         called.add(f"{method} {target.partition('?')[0]}")
         return call(self, method, target, body)
 
-    monkeypatch.setattr(Http, "_call", noted)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Http, "_call", noted)
+        yield
 
 
 @pytest.fixture
@@ -233,6 +237,76 @@ def test_chaos_finds_a_send_that_is_stored_twice(odradek_cluster):
         stopping.set()
         shop.join()
     assert ("doubled", "shop") in [(one["kind"], one["client_id"]) for one in report["verdicts"]], report["text"]
+
+
+def test_a_message_gives_its_json(odradek_broker):
+    odradek_broker.produce("orders", [{"value": {"orderId": 17}}, {"value": None}])
+    assert [one.json() for one in odradek_broker.messages("orders")] == [{"orderId": 17}, None]
+    assert [one.value for one in odradek_broker.messages("orders", decode=True)] == [{"orderId": 17}, None]
+    odradek_broker.produce("orders", ["a lamp"])
+    with pytest.raises(ValueError, match="orders-0 at offset 2 is not JSON"):
+        odradek_broker.messages("orders")[2].json()
+
+
+def test_a_wait_ends_under_a_frozen_clock(odradek_broker):
+    odradek_broker.produce("orders", ["a lamp"])
+    with freeze_time(), pytest.raises(odradek.WaitTimeout, match="selects 0 of the 1"):
+        odradek_broker.wait_for_messages("orders", where=lambda _: False, timeout=0.2)
+
+
+def test_use_resets_a_broker_without_services_for_one_test_at_a_time(odradek_broker):
+    odradek_broker.produce("orders", ["a lamp"])
+    with odradek_broker.use("outer") as broker:
+        assert values(broker) == []
+        with pytest.raises(odradek.ControlError, match="outer"), broker.use():
+            pass
+
+
+def test_use_names_a_missing_service(odradek_broker):
+    with pytest.raises(odradek.WaitTimeout, match="billing"), odradek_broker.use(services="billing", timeout=0):
+        pass
+
+
+def test_the_fixture_has_forgotten_that_service(odradek_broker):
+    odradek_broker.wait_for_idle()
+
+
+def test_aio_has_every_control(odradek_cluster):
+    def missing(plain, awaitable):
+        return {name for name in dir(plain) if not name.startswith("_") and not hasattr(awaitable, name)}
+
+    aio = odradek_cluster.aio
+    assert missing(odradek_cluster, aio) == {"aio", "cluster_id", "pid"}
+    assert missing(odradek_cluster.node(1), aio.node(1)) == set()
+    for part in ("faults", "clock", "activity"):
+        assert missing(getattr(odradek_cluster, part), getattr(aio, part)) == set()
+    fault = asyncio.run(aio.faults.disconnect("Produce"))
+    assert missing(odradek_cluster.faults.list()[0], fault) == set()
+    assert asyncio.run(fault.hits()) == 0
+
+
+def test_awaited_waits_leave_the_loop_free(odradek_broker):
+    async def main(aio):
+        # The default executor of a loop has at most 32 threads.
+        waits = [aio.wait_for_messages("orders", timeout=60) for _ in range(33)]
+        *found, _ = await asyncio.gather(*waits, aio.produce("orders", ["a lamp"]))
+        assert {messages[0].value for messages in found} == {b"a lamp"}
+        with pytest.raises(odradek.WaitTimeout, match="orders"):
+            await aio.wait_for_messages("orders", 2, timeout=0)
+
+    asyncio.run(main(odradek_broker.aio))
+
+
+def test_a_cancelled_use_frees_the_broker(odradek_broker):
+    async def main(aio):
+        beginning = asyncio.ensure_future(aio.use().__aenter__())
+        asyncio.get_running_loop().call_soon(beginning.cancel)
+        with pytest.raises(asyncio.CancelledError):
+            await beginning
+        async with aio.use():
+            assert await aio.messages("orders") == []
+
+    asyncio.run(main(odradek_broker.aio))
 
 
 def test_the_tests_above_have_called_every_route(odradek_broker):

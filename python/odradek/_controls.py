@@ -2,14 +2,19 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timedelta
+from functools import cached_property
 from time import monotonic, sleep
-from typing import Any
+from typing import Any, Literal, TypeVar, overload
 
+from ._aio import AsyncControls
+from ._current_test import warn_on_event_loop
 from ._errors import WaitTimeout
 from ._http import Http
-from ._records import Message, decoded_message_of, message_of, records_json
+from ._records import DecodedMessage, Message, decoded_message_of, message_of, records_json
+from ._use import Use
 
 Fields = dict[str, Any]
+Self = TypeVar("Self", bound="Controls")
 DEFAULT_TIMEOUT = 10
 POLL_SECONDS = 0.05
 # pytest then shows the line of the test in place of these functions.
@@ -46,6 +51,7 @@ class Fault:
 
     def hit(self, times: int = 1, *, timeout: float | None = None) -> None:
         """Waits until the fault has hit this number of requests."""
+        warn_on_event_loop("hit")
         self._http.get("faults", self.id, hits=times, timeout_ms=_ms(timeout))
 
     def remove(self) -> None:
@@ -137,10 +143,42 @@ class Controls:
 
     def __init__(self, url: str, token: str | None = None) -> None:
         self._http = Http(url, token)
+        self._was_used = False
         self.controls_url = url
         self.faults = Faults(self._http)
         self.clock = Clock(self._http)
         self.activity = Activity(self._http)
+
+    @cached_property
+    def aio(self) -> AsyncControls:
+        """The same controls as awaitables, which do not block the event loop."""
+        return AsyncControls(self)
+
+    def use(
+        self: Self,
+        title: str | None = None,
+        *,
+        services: str | Iterable[str] = (),
+        quiet: float | None = None,
+        timeout: float | None = None,
+    ) -> Use[Self]:
+        """Returns a context manager for one test, which begins with its services ready and its topics empty.
+
+        The end waits for the services, and raises ServiceError if one has crashed. The services are the groups in
+        `services`, and those that `wait_for_group` has declared. Without any, the test begins with a reset.
+
+        `title` names the test in messages; pytest supplies it. `timeout` limits the wait at the beginning, and `quiet`
+        is the time without writes at the end.
+        """
+        self._was_used = True
+        return Use(
+            self,
+            self._http,
+            title=title,
+            services=_names(services) or None,
+            quiet_ms=_ms(quiet),
+            timeout_ms=_ms(timeout),
+        )
 
     def produce(self, topic: str, records: Iterable[str | bytes | Mapping[str, Any]]) -> list[Fields]:
         """Writes records, and returns their partitions and offsets.
@@ -152,10 +190,25 @@ class Controls:
             raise TypeError("records must be a list: put a single record in brackets")
         return self._http.post("topics", topic, "messages", records=records_json(records))
 
-    def messages(self, topic: str, *, decode: bool = False) -> list[Message]:
-        """Returns the committed records of a topic. With `decode`, the schema registry decodes keys and values."""
+    @overload
+    def messages(self, topic: str, *, decode: Literal[True]) -> list[DecodedMessage]: ...
+    @overload
+    def messages(self, topic: str, *, decode: bool = False) -> list[Message]: ...
+    def messages(self, topic: str, *, decode: bool = False) -> list[Any]:
+        """Returns the committed records of a topic. `decode` uses the schema registry, or else parses JSON."""
         return self._messages(topic, decode)
 
+    @overload
+    def wait_for_messages(
+        self,
+        topic: str,
+        count: int = 1,
+        *,
+        where: Callable[[DecodedMessage], object] | None = None,
+        decode: Literal[True],
+        timeout: float | None = None,
+    ) -> list[DecodedMessage]: ...
+    @overload
     def wait_for_messages(
         self,
         topic: str,
@@ -164,21 +217,34 @@ class Controls:
         where: Callable[[Message], object] | None = None,
         decode: bool = False,
         timeout: float | None = None,
-    ) -> list[Message]:
+    ) -> list[Message]: ...
+    def wait_for_messages(
+        self,
+        topic: str,
+        count: int = 1,
+        *,
+        where: Callable[[Any], object] | None = None,
+        decode: bool = False,
+        timeout: float | None = None,
+    ) -> list[Any]:
         """Returns all committed records when there are at least `count`. `where` selects the records that count."""
+        warn_on_event_loop("wait_for_messages")
         if where is None:
             return self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
-        deadline = monotonic() + (DEFAULT_TIMEOUT if timeout is None else timeout)
+        remaining = DEFAULT_TIMEOUT if timeout is None else timeout
+        deadline = monotonic() + remaining
         # If too few records come, the broker can say why.
         messages = self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
         while True:
             selected = [message for message in messages if where(message)]
             if len(selected) >= count:
                 return selected
-            if monotonic() >= deadline:
+            # The pauses are counted too, since freezegun stops the clock.
+            if remaining <= 0 or monotonic() >= deadline:
                 found = f"{len(selected)} of the {len(messages)} records of {topic}"
                 raise WaitTimeout(f"`where` selects {found}, and the wait needs {count}")
             sleep(POLL_SECONDS)
+            remaining -= POLL_SECONDS
             messages = self._messages(topic, decode)
 
     def wait_for_group(
@@ -188,6 +254,7 @@ class Controls:
 
         With `service`, `wait_for_idle` and `wait_for_no_lag` fail from now on while the group is gone.
         """
+        warn_on_event_loop("wait_for_group")
         declared = "true" if service else None
         return self._http.get("groups", group_id, members=members, service=declared, timeout_ms=_ms(timeout))
 
@@ -199,6 +266,7 @@ class Controls:
         self, group_id: str, *, topics: str | Iterable[str] = (), timeout: float | None = None
     ) -> list[Fields]:
         """Returns the offsets of a group when it has committed all records of its topics, or of `topics`."""
+        warn_on_event_loop("wait_for_no_lag")
         return self._http.get("groups", group_id, "lag", topics=_names(topics) or None, timeout_ms=_ms(timeout))
 
     def wait_for_idle(
@@ -214,6 +282,7 @@ class Controls:
         Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do
         not count. A group that `wait_for_group` has declared as a service must be running.
         """
+        warn_on_event_loop("wait_for_idle")
         names = {"groups": _names(groups), "ignore_topics": _names(ignore_topics) or None}
         self._http.get("idle", **names, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
 
@@ -227,6 +296,7 @@ class Controls:
         timeout: float | None = None,
     ) -> Fields:
         """Returns a partition when it has this leader (-1 for none) and exactly this ISR, or else any leader."""
+        warn_on_event_loop("wait_for_partition")
         ids = None if isr is None else ",".join(map(str, isr))
         return self._http.get("topics", topic, "partitions", partition, leader=leader, isr=ids, timeout_ms=_ms(timeout))
 
@@ -279,6 +349,7 @@ class Controls:
 
     def verdict(self) -> Fields:
         """Waits until the failures are over and the application has caught up, and returns the report of the run."""
+        warn_on_event_loop("verdict")
         return self._http.get("verdict")
 
     def processed(self, records: Iterable[Mapping[str, Any]]) -> None:

@@ -12,3 +12,7 @@ class ControlError(OdradekError):
 
 class WaitTimeout(ControlError, TimeoutError):
     """A wait has reached its time limit."""
+
+
+class ServiceError(OdradekError):
+    """A declared service has crashed during a test."""

@@ -14,9 +14,14 @@ __tracebackhide__ = True
 class Http:
     """Calls the routes of /openapi.json, with names in snake case. Unlike urllib it ignores HTTP_PROXY."""
 
-    def __init__(self, url: str, token: str | None) -> None:
+    def __init__(self, url: str, token: str | None, timeout: float | None = None) -> None:
         self._url = url
+        self._token = token
+        self._timeout = timeout
         self._headers = {} if token is None else {"Authorization": f"Bearer {token}"}
+
+    def with_timeout(self, seconds: float) -> "Http":
+        return Http(self._url, self._token, seconds)
 
     def get(self, *path: object, **query: object) -> Any:
         return _snake_case(self.get_unchanged(*path, **query))
@@ -33,7 +38,7 @@ class Http:
 
     def _call(self, method: str, target: str, body: bytes | None = None) -> Any:
         try:
-            with closing(HTTPConnection(urlsplit(self._url).netloc)) as connection:
+            with closing(HTTPConnection(urlsplit(self._url).netloc, timeout=self._timeout)) as connection:
                 connection.request(method, target, body, self._headers)
                 response = connection.getresponse()
                 text = response.read()

@@ -3,7 +3,6 @@ import os
 import subprocess
 import sys
 import threading
-from collections import deque
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
@@ -14,9 +13,6 @@ from ._program import environment, program
 START_SECONDS = 120
 # The broker limits its own stop to 35 seconds.
 STOP_SECONDS = 45
-
-# The last warnings of wait_for_idle, of all brokers of this process.
-idle_warnings: deque[str] = deque(maxlen=100)
 
 
 class OwnedProcess:
@@ -84,8 +80,6 @@ class OwnedProcess:
         for line in self._process.stderr:
             if (start_log := self._start_log) is not None:
                 start_log.append(line)
-            if (start := line.find(" waitForIdle ")) >= 0:
-                idle_warnings.append(line[start:].strip())
             # pytest replaces and closes sys.stderr at any time. The broker would block if this thread ended.
             with suppress(ValueError, OSError, AttributeError):
                 sys.stderr.write(line)

@@ -25,13 +25,25 @@ class Message:
     value: bytes | None
     headers: list[tuple[str, bytes | None]]
 
+    def json(self) -> Any:
+        """Returns the value parsed as JSON, or None for a tombstone."""
+        try:
+            return None if self.value is None else json.loads(self.value)
+        except ValueError as error:
+            place = f"{self.topic}-{self.partition} at offset {self.offset}"
+            raise ValueError(f"the value of {place} is not JSON ({error}): {self.value!r:.100}") from None
+
 
 @dataclass(frozen=True)
 class DecodedMessage(Message):
-    """A record whose key and value were decoded by their schemas. A key or value that names no schema is text."""
+    """A record whose key and value were decoded by their schemas, or whose value was parsed as JSON."""
 
     key: Any
     value: Any
+
+    def json(self) -> Any:
+        """Returns the value, which is decoded already."""
+        return self.value
 
 
 def decoded_message_of(message: Message, decoded: dict[str, Any]) -> DecodedMessage:

@@ -1,14 +1,37 @@
 """Starts a broker or a cluster that this process owns."""
 
 from collections.abc import Iterable, Mapping
+from functools import cached_property
 from os import PathLike, fspath
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, TypedDict, TypeVar
 
+from . import _current_test as current
+from ._aio import AsyncBroker, AsyncCluster
 from ._controls import Controls
 from ._http import Http
 from ._process import OwnedProcess
 
+if TYPE_CHECKING:
+    # Python 3.10 lacks Unpack. Type checkers know this module also where it is not installed.
+    from typing_extensions import Unpack
+
 Self = TypeVar("Self")
+
+
+class BrokerOptions(TypedDict, total=False):
+    """The options of `start_broker`."""
+
+    topics: str | Iterable[str] | Mapping[str, int]
+    seeds: Mapping[str, str | PathLike[str]] | None
+    load: str | PathLike[str] | None
+    schema_registry: bool
+    schemas: Mapping[str, str | PathLike[str]] | None
+    config: Mapping[str, object] | None
+    port: int
+    data_dir: str | PathLike[str] | None
+    as_version: str | None
+    log_level: str
+    flags: Iterable[str]
 
 
 class Broker(Controls):
@@ -21,6 +44,7 @@ class Broker(Controls):
         self.schema_registry_url: str | None = process.ready["schemaRegistry"]
         self.cluster_id: str = process.ready["clusterId"]
         self.pid: int = process.ready["pid"]
+        current.started.append(self._http)
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} at {self.bootstrap_servers}>"
@@ -31,12 +55,19 @@ class Broker(Controls):
     def __exit__(self, *_: object) -> None:
         self.stop()
 
+    @cached_property
+    def aio(self) -> AsyncBroker:
+        return AsyncBroker(self)
+
     @property
     def is_running(self) -> bool:
         return self._process.is_running
 
     def stop(self) -> None:
         """Returns when the process has ended and its temporary data is deleted."""
+        if self._http in current.started:
+            current.started.remove(self._http)
+            current.release(self._http)
         self._process.stop()
 
 
@@ -93,6 +124,10 @@ class Cluster(Broker):
             Node(self._http, node["id"], node["bootstrap"], node["schemaRegistry"]) for node in process.ready["nodes"]
         ]
 
+    @cached_property
+    def aio(self) -> AsyncCluster:
+        return AsyncCluster(self)
+
     def node(self, node_id: int) -> Node:
         """Returns a node. The ids of brokers begin at 1, and those of separate controllers at 3000."""
         for node in self.nodes:
@@ -103,16 +138,12 @@ class Cluster(Broker):
         raise ValueError(f"there is no node {node_id}; ids are {ids}")
 
 
-def start_broker(**options: Any) -> Broker:
-    """Returns a broker when it serves clients. Raises StartError with the message of the broker.
-
-    The options are topics, seeds, load, schema_registry, schemas, config, port, data_dir, as_version, log_level and
-    flags.
-    """
+def start_broker(**options: "Unpack[BrokerOptions]") -> Broker:
+    """Returns a broker when it serves clients. Raises StartError with the message of the broker."""
     return Broker(*_start(1, 0, **options))
 
 
-def start_cluster(*, brokers: int = 3, controllers: int = 0, **options: Any) -> Cluster:
+def start_cluster(*, brokers: int = 3, controllers: int = 0, **options: "Unpack[BrokerOptions]") -> Cluster:
     """Returns a cluster when all its brokers serve clients. The other options are those of `start_broker`.
 
     `controllers` adds nodes that are only controllers, so that all brokers but one can die.

@@ -8,36 +8,15 @@ from typing import Any
 
 import pytest
 
-from ._controls import Controls
-from ._errors import ControlError
-from ._process import idle_warnings
+from . import _current_test as current
+from ._pytest_reports import Reports
 from ._running import Broker, Cluster, start_broker, start_cluster
 
 Options = dict[str, Any]
 
 
-def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Repeats the warnings of `wait_for_idle`, since pytest hides the output of a test that passes."""
-    if idle_warnings:
-        terminalreporter.section("odradek warnings", yellow=True)
-    for warning in dict.fromkeys(idle_warnings.copy()):
-        terminalreporter.line(warning)
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: Any) -> Iterator[None]:
-    """Adds to the failure of a test the report of each broker that a fixture has given it."""
-    result = (yield).get_result()
-    if result.when != "call" or not result.failed:
-        return
-    given = getattr(item, "funcargs", {}).values()
-    for broker in {id(one): one for one in given if isinstance(one, Controls)}.values():
-        with suppress(ControlError):
-            # Unlike a section of the result, one of the traceback also goes into the JUnit file.
-            if hasattr(result.longrepr, "addsection"):
-                result.longrepr.addsection("odradek", broker.report())
-            else:
-                result.sections.append(("odradek", broker.report()))
+def pytest_configure(config: Any) -> None:
+    config.pluginmanager.register(Reports())
 
 
 def pytest_unconfigure() -> None:
@@ -58,7 +37,7 @@ class _Shared:
         self._options: Options | None = None
         self._running: Broker | None = None
 
-    def for_test(self, options: Options) -> Broker:
+    def for_test(self, options: Options) -> Iterator[Any]:
         if self._running is not None and self._running.is_running and options == self._options:
             try:
                 self._running.reset(nodes=True)
@@ -70,7 +49,12 @@ class _Shared:
             self.stop()
             self._running = self._start(**options)
             self._options = deepcopy(options)
-        return self._running
+        yield self._running
+        # The services that `use()` has found or declared would outlast a reset.
+        if self._running._was_used:
+            self.stop()
+        elif self._running.is_running:
+            current.release(self._running._http)
 
     def stop(self) -> None:
         if self._running is not None:
@@ -98,12 +82,12 @@ def odradek_cluster_options() -> Options:
 
 
 @pytest.fixture
-def odradek_broker(_odradek_shared: tuple[_Shared, _Shared], odradek_broker_options: Options) -> Broker:
+def odradek_broker(_odradek_shared: tuple[_Shared, _Shared], odradek_broker_options: Options) -> Iterator[Broker]:
     """A broker that has only the topics of its options."""
-    return _odradek_shared[0].for_test(odradek_broker_options)
+    yield from _odradek_shared[0].for_test(odradek_broker_options)
 
 
 @pytest.fixture
-def odradek_cluster(_odradek_shared: tuple[_Shared, _Shared], odradek_cluster_options: Options) -> Cluster:
+def odradek_cluster(_odradek_shared: tuple[_Shared, _Shared], odradek_cluster_options: Options) -> Iterator[Cluster]:
     """A cluster that has only the topics of its options, and whose nodes all run."""
-    return _odradek_shared[1].for_test(odradek_cluster_options)
+    yield from _odradek_shared[1].for_test(odradek_cluster_options)

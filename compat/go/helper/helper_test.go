@@ -214,6 +214,22 @@ func TestSubtestsShareABroker(t *testing.T) {
 	}
 }
 
+func TestUseResetsTheBrokerForOneTestAtATime(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 1))
+	for id := range 2 {
+		t.Run(fmt.Sprint(id), func(t *testing.T) {
+			broker.UseWithQuiet(t, time.Millisecond)
+			failsWith(t, t.Name(), broker.Use)
+			broker.Produce(t, "orders", odradektest.Record{Value: fmt.Appendf(nil, `{"id":%d}`, id)})
+			var order struct{ ID int }
+			first := broker.Messages(t, "orders")[0]
+			first.JSON(t, &order)
+			equal(t, order.ID, id)
+			failsWith(t, "orders-0 at offset 0", func(t testing.TB) { first.JSON(t, new(string)) })
+		})
+	}
+}
+
 func TestFailuresHaveTheBrokersMessage(t *testing.T) {
 	broker := start(t, odradektest.Topic("orders", 1))
 	failsWith(t, "num.partitions", func(t testing.TB) { odradektest.Start(t, odradektest.Config("num.partitions", "many")) })
@@ -222,12 +238,13 @@ func TestFailuresHaveTheBrokersMessage(t *testing.T) {
 	failsWith(t, "orders", func(t testing.TB) { broker.WithTimeout(time.Millisecond).WaitForMessages(t, "orders", 1) })
 }
 
-// TestKilled ends its own process, after which run.sh checks that nothing is left.
+// TestKilled ends its own process group, after which run.sh checks that nothing is left.
 func TestKilled(t *testing.T) {
 	if os.Getenv("KILL_THE_TEST") == "" {
 		t.Skip("run.sh starts this test alone")
 	}
+	equal(t, syscall.Setpgid(0, 0), nil)
 	odradektest.Start(t, odradektest.Brokers(3))
-	equal(t, syscall.Kill(os.Getpid(), syscall.SIGKILL), nil)
+	equal(t, syscall.Kill(-os.Getpid(), syscall.SIGKILL), nil)
 	select {}
 }

@@ -1,18 +1,12 @@
 #!/bin/bash
-# Tests the package in go/ with the single executable and franz-go, and runs the example of docs/go.md.
+# Tests the package in go/ with the single executable and franz-go.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../../.." && pwd)
 source "$repository/compat/lib/checks.sh"
 source "$repository/compat/lib/wrappers.sh"
 
-is_tidy() { (cd "$repository/go" && go vet ./... && ! gofmt -l . "$here" | grep . && cd "$here/.." && go vet ./...); }
-
-# The examples are a module of their own, with this suite's version of franz-go.
-compile_example() (
-  mkdir example && cd example && cp "$here"/../go.{mod,sum} . && recipe go.md orders_test.go && recipe go.md retry_test.go &&
-    go mod edit -module shop -replace "odradektest=$repository/go" && go test -c -o ../example.test
-)
+is_tidy() { (cd "$repository/go" && go vet ./... && ! gofmt -l . "$here" "$here/../../languages/go" | grep . && cd "$here/.." && go vet ./...); }
 
 ends_with_the_test() {
   TMPDIR=$data KILL_THE_TEST=1 ./helper.test -test.run TestKilled
@@ -24,10 +18,9 @@ check 'go vet and gofmt' is_tidy
 check 'the executable is built' build_executable || exit 1
 mkdir bin && cp "$(build_executable)" bin/odradek
 check 'the tests compile with -race' go -C "$here" test -race -c -o "$project/helper.test" || exit 1
-check 'the example compiles' compile_example
 export ODRADEK_BIN=$project/bin/odradek XDG_CACHE_HOME=$project/cache DUMP=$repository/test/fixtures/dump-format-1
 check 'parallel tests with -race, without Node' tidily env PATH= ./helper.test -test.parallel 4
-check 'the example, with the executable on the PATH' tidily env ODRADEK_BIN= PATH="$project/bin" ./example.test
-check 'a missing executable is explained' fails_with 'npm run executable' env ODRADEK_BIN= PATH= ./example.test
+check 'the executable is found on the PATH' tidily env ODRADEK_BIN= PATH="$project/bin" ./helper.test -test.run TestLoad
+check 'a missing executable is explained' fails_with 'npm run executable' env ODRADEK_BIN= PATH= ./helper.test -test.run TestLoad
 check 'a killed test leaves no process and no directory' ends_with_the_test
 totals

@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
@@ -15,19 +14,12 @@ import java.util.function.Predicate;
  * message. Results of type Map have the fields that the broker's /openapi.json describes.
  */
 public final class Broker implements AutoCloseable {
+    static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(50);
 
-    /**
-     * Lets one test at a time use this broker, because the preparation of a test would remove the faults and records of a
-     * parallel test. Spring tests of different classes can share a broker.
-     */
-    final Semaphore runningTest = new Semaphore(1);
-
-    volatile boolean isClosed;
-
-    private final OwnedProcess process;
-    private final Http http;
-    private final Duration timeout;
+    final OwnedProcess process;
+    final Http http;
+    final Duration timeout;
     private final String ignoredTopics;
 
     private Broker(OwnedProcess process, Duration timeout, String ignoredTopics) {
@@ -39,14 +31,17 @@ public final class Broker implements AutoCloseable {
 
     /** Starts a broker on a free port without {@link Odradek}. The flags are those of {@code odradek start}. */
     public static Broker start(String... flags) {
-        return new Broker(new OwnedProcess(List.of(flags)), Duration.ofSeconds(10), null);
+        return new Broker(new OwnedProcess(List.of(flags)), DEFAULT_TIMEOUT, null);
     }
 
     /** Returns when the process has ended and its temporary data is deleted. */
     @Override
     public void close() {
-        isClosed = true;
         process.stop();
+    }
+
+    boolean isClosed() {
+        return process.isStopped;
     }
 
     /** Returns the same broker with another limit for its waits. The default is 10 seconds. */

@@ -67,6 +67,16 @@ public @interface Odradek {
     String[] flags() default {};
 
     /**
+     * The group ids of an application that keeps running between tests. Each test then begins with these services ready and
+     * its topics empty, whatever {@link #reset} and {@link #clear} say. It ends when they have finished its records, and
+     * fails if one of them has crashed. In that case the next Spring test gets a new context.
+     */
+    String[] services() default {};
+
+    /** With {@link #services}, the milliseconds without writes after which a test ends. With -1 the broker chooses them. */
+    long quietMs() default -1;
+
+    /**
      * Whether each test begins with {@link Broker#reset()}. Spring tests never do, because their listeners keep running
      * between tests, and neither do classes that declare an {@code EmbeddedKafkaBroker}. The reset also deletes what
      * {@code @BeforeAll} methods and the constructor have written. In any case each test begins without faults, and
@@ -75,8 +85,8 @@ public @interface Odradek {
     boolean reset() default true;
 
     /**
-     * Whether each test begins with {@link Broker#clear}, in place of a reset. It suits Spring tests, since running
-     * listeners do not notice it. It also removes the records of {@link #seeds}.
+     * Whether each test begins with {@link Broker#clear}, in place of a reset. Unlike {@link #services}, it does not
+     * wait for busy listeners. It also removes the records of {@link #seeds}.
      */
     boolean clear() default false;
 

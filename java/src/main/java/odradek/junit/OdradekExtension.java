@@ -3,21 +3,25 @@ package odradek.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 import static org.junit.platform.commons.support.AnnotationSupport.findRepeatableAnnotations;
 
+import java.time.Duration;
 import java.util.Arrays;
-import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
-import org.opentest4j.TestAbortedException;
 
 /** Starts the broker of a class, prepares it for each test, and passes it as a parameter. */
-final class OdradekExtension
-        implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
+final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback,
+        AfterAllCallback, LifecycleMethodExecutionExceptionHandler, ParameterResolver {
+    /** Spring's listeners run on the thread of the test, and cannot reach JUnit's store. */
+    static final ThreadLocal<RunningTest> SPRING_TEST = new ThreadLocal<>();
+
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(Odradek.class);
 
     @Override
@@ -27,13 +31,30 @@ final class OdradekExtension
 
     @Override
     public void beforeEach(ExtensionContext context) throws InterruptedException {
-        var fixture = fixtureOf(context);
+        begin(fixtureOf(context), context);
+    }
+
+    /** Moves a test that has begun to its new broker, if {@code @DirtiesContext} has replaced the context since then. */
+    static void followNewContext() throws InterruptedException {
+        var test = SPRING_TEST.get();
+        if (test == null || test.hasEnded || !test.broker.isClosed()) return;
+        test.end();
+        begin(SpringSupport.fixtureOf(test.context), test.context);
+    }
+
+    private static void begin(Fixture fixture, ExtensionContext context) throws InterruptedException {
         var broker = fixture.broker;
-        broker.runningTest.acquire();
-        context.getStore(NAMESPACE).put(Semaphore.class, broker.runningTest);
+        var test = new RunningTest(broker, context);
+        context.getStore(NAMESPACE).put(RunningTest.class, test);
+        if (usesSpring(context)) SPRING_TEST.set(test);
         // After EmbeddedKafkaBroker.destroy() the remaining tests run without a broker.
-        if (broker.isClosed) return;
+        if (broker.isClosed()) return;
         fixture.publishAddress();
+        if (!fixture.services.isEmpty()) {
+            var quietMs = fixture.options.annotation().quietMs();
+            test.begin(fixture.services, quietMs < 0 ? null : Duration.ofMillis(quietMs));
+            return;
+        }
         var clears = fixture.options.annotation().clear();
         if (!clears && fixture.options.resets() && !usesSpring(context)) broker.resetWithNodes();
         else broker.recover();
@@ -41,27 +62,24 @@ final class OdradekExtension
     }
 
     @Override
-    public void afterEach(ExtensionContext context) {
-        var runningTest = context.getStore(NAMESPACE).remove(Semaphore.class, Semaphore.class);
-        if (runningTest == null) return;
-        try {
-            context.getExecutionException().ifPresent(failure -> attachReport(failure, fixtureOf(context).broker));
-        } finally {
-            runningTest.release();
-        }
+    public void afterTestExecution(ExtensionContext context) {
+        context.getStore(NAMESPACE).get(RunningTest.class, RunningTest.class).report();
     }
 
-    /** A suppressed exception is part of the stack trace in every report, and leaves the failure's type and message alone. */
-    private static void attachReport(Throwable failure, Broker broker) {
-        if (broker.isClosed || failure instanceof TestAbortedException) return;
-        OdradekException report;
+    @Override
+    public void afterEach(ExtensionContext context) {
+        var test = context.getStore(NAMESPACE).remove(RunningTest.class, RunningTest.class);
+        if (test != null) test.end();
+    }
+
+    @Override
+    public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         try {
-            report = new OdradekException(broker.report());
-        } catch (OdradekException unreachable) {
-            report = unreachable;
+            RunningTest.reportSetUp(failure, fixtureOf(context).broker);
+        } catch (IllegalStateException withoutContext) {
+            // Spring could not load the context, so there is no broker to report on.
         }
-        report.setStackTrace(new StackTraceElement[0]);
-        failure.addSuppressed(report);
+        throw failure;
     }
 
     @Override

@@ -2,11 +2,13 @@ package odradek.junit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -15,10 +17,19 @@ final class OwnedProcess {
     private static final int START_SECONDS = 120;
     /** The broker limits its own stop to 35 seconds. */
     private static final int STOP_SECONDS = 45;
+    private static final File SETSID = new File("/usr/bin/setsid");
+    private static final String IF_IT_CANNOT_RUN =
+            ". If ODRADEK_BIN is set, check it. On a Linux without glibc, such as Alpine, " + Executable.USE_NODE + ".";
 
     private final Process process;
     /** The line of JSON in which the broker has printed its addresses. */
     final Json ready;
+    /**
+     * Lets one test at a time use this broker, because the preparation of a test would remove the faults and records of a
+     * parallel test. Spring tests of different classes can share a broker.
+     */
+    final Semaphore runningTest = new Semaphore(1);
+    volatile boolean isStopped;
 
     OwnedProcess(List<String> flags) {
         var command = new ArrayList<>(List.of(Executable.path(), "start", "--owned"));
@@ -26,14 +37,15 @@ final class OwnedProcess {
         if (flags.stream().noneMatch(flag -> flag.startsWith("--log-level"))) command.add("--log-level=error");
         if (flags.stream().noneMatch(flag -> flag.matches("--port.*|(--set=)?listeners=.*"))) command.add("--port=0");
         command.addAll(flags);
+        // In its own session the broker outlives a SIGKILL to the process group, and can delete its data.
+        if (SETSID.canExecute()) command.add(0, SETSID.getPath());
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         // The broker would read KAFKA_* and ODRADEK_* as its settings, but they are meant for other programs.
         builder.environment().keySet().removeIf(name -> name.startsWith("KAFKA_") || name.startsWith("ODRADEK_"));
         try {
             process = builder.start();
         } catch (IOException error) {
-            throw new OdradekException(error.getMessage() + ". If ODRADEK_BIN is set, check it. On a Linux without glibc, "
-                    + "such as Alpine, " + Executable.USE_NODE + ".", error);
+            throw new OdradekException(error.getMessage() + IF_IT_CANNOT_RUN, error);
         }
         var line = new CompletableFuture<String>();
         var reader = new Thread(() -> readOutput(line), "odradek log");
@@ -64,10 +76,12 @@ final class OwnedProcess {
             log.append(error);
         }
         if (log.isEmpty()) log.append("the broker has ended with code ").append(process.onExit().join().exitValue());
-        ready.completeExceptionally(new OdradekException(log.toString().strip()));
+        var message = log.toString().strip();
+        ready.completeExceptionally(new OdradekException(message.startsWith("setsid:") ? message + IF_IT_CANNOT_RUN : message));
     }
 
     void stop() {
+        isStopped = true;
         try {
             process.getOutputStream().close();
             if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) process.destroyForcibly().waitFor();

@@ -1,0 +1,73 @@
+package odradektest
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// serviceOption begins the one option that this package reads itself, and that is no flag of the broker.
+const serviceOption = "--service="
+
+// Service declares the group of an application that keeps running between tests. Use waits for it.
+func Service(group string) Option { return Option{serviceOption + group} }
+
+// Use gives a shared broker to one test, which begins with its services ready and its topics empty. When the test ends,
+// Use waits until the services have finished its records, and fails it if one of them has crashed. Without a Service, the
+// test begins with ResetWithNodes. Tests that use one broker must not run in parallel.
+func (b *Broker) Use(t testing.TB) {
+	t.Helper()
+	b.use(t, fields{})
+}
+
+// UseWithQuiet is Use for a service that writes late: the test ends when nothing has been written for this time.
+func (b *Broker) UseWithQuiet(t testing.TB, quiet time.Duration) {
+	t.Helper()
+	b.use(t, fields{"quietMs": quiet.Milliseconds()})
+}
+
+func (b *Broker) use(t testing.TB, end fields) {
+	t.Helper()
+	begin := fields{"title": t.Name(), "services": strings.Join(b.services, ",")}
+	// Without a limit, the broker gives a service more time for its first join.
+	if b.timeout != defaultTimeout {
+		begin = b.waiting(begin)
+	}
+	call[any](t, b, "POST /test/begin", begin)
+	t.Cleanup(func() {
+		t.Helper()
+		end["failed"] = t.Failed()
+		result := call[testResult](t, b, "POST /test/end", end)
+		if result.Failure != "" {
+			t.Errorf("odradek: %s", result.Failure)
+		}
+		for _, warning := range result.Warnings {
+			// A passed test shows its log only with -v, which also shows the warnings in the broker's own log.
+			if t.Failed() && !strings.Contains(result.Report, warning) {
+				t.Log("odradek: " + warning)
+			}
+		}
+		if result.Report != "" {
+			t.Log(result.Report)
+			if b.isReported != nil {
+				b.isReported.Store(true)
+			}
+		}
+	})
+}
+
+type testResult struct {
+	Failure, Report string
+	Warnings        []string
+}
+
+// reportFailure logs the report if the test has failed, and the broker still runs and has seen activity.
+func (b *Broker) reportFailure(t testing.TB) {
+	t.Helper()
+	if !t.Failed() || b.isReported.Load() {
+		return
+	}
+	if result, err := send[testResult](b, "POST /test/summary", fields{"failed": true}); err == nil && result.Report != "" {
+		t.Log(result.Report)
+	}
+}

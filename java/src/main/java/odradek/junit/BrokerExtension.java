@@ -1,0 +1,69 @@
+package odradek.junit;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
+
+/**
+ * Does for a broker of {@link Broker#start} what {@link Odradek#services} does. It does not close the broker, which
+ * several classes can therefore share.
+ *
+ * <pre>
+ * &#64;RegisterExtension
+ * static final BrokerExtension eachTest = BrokerExtension.of(broker, "billing");
+ * </pre>
+ */
+public final class BrokerExtension
+        implements BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback, LifecycleMethodExecutionExceptionHandler {
+    private final Broker broker;
+    private final List<String> services;
+    private final Duration quiet;
+
+    private BrokerExtension(Broker broker, List<String> services, Duration quiet) {
+        this.broker = broker;
+        this.services = services;
+        this.quiet = quiet;
+    }
+
+    /** The services are group ids. Without any, each test begins with a reset. */
+    public static BrokerExtension of(Broker broker, String... services) {
+        return new BrokerExtension(broker, List.of(services), null);
+    }
+
+    /** Returns an extension that ends a test when nothing has been written for this time. */
+    public BrokerExtension withQuiet(Duration quiet) {
+        return new BrokerExtension(broker, services, quiet);
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) throws InterruptedException {
+        var test = new RunningTest(broker, context);
+        storeOf(context).put(RunningTest.class, test);
+        test.begin(services, quiet);
+    }
+
+    @Override
+    public void afterTestExecution(ExtensionContext context) {
+        storeOf(context).get(RunningTest.class, RunningTest.class).report();
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        var test = storeOf(context).remove(RunningTest.class, RunningTest.class);
+        if (test != null) test.end();
+    }
+
+    @Override
+    public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
+        RunningTest.reportSetUp(failure, broker);
+        throw failure;
+    }
+
+    private ExtensionContext.Store storeOf(ExtensionContext context) {
+        return context.getStore(ExtensionContext.Namespace.create(this));
+    }
+}
