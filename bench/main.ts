@@ -10,6 +10,7 @@ import { dump } from './dump.ts'
 import { figures } from './figures/figures.ts'
 import { fixture } from './fixture.ts'
 import { garbage } from './garbage/garbage.ts'
+import { goSubtests } from './go-subtests.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
 import { idle } from './idle.ts'
@@ -25,7 +26,7 @@ import { trace } from './trace.ts'
 import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|registry|transactions|tls-crowd|console|trace|chaos|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|go-subtests|registry|transactions|tls-crowd|console|trace|chaos|all [options]
        npm run bench -- figures [--resume]
                     measures the figures of docs/performance.md and README.md, and writes both; bench/README.md says what it needs
        npm run bench -- start --against COMMIT [options]
@@ -106,6 +107,7 @@ const VERBS = {
   figures,
   fixture,
   garbage,
+  'go-subtests': goSubtests,
   scrub,
   idle,
   dump,
