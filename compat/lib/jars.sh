@@ -20,6 +20,16 @@ download_jars() {
   has_jars "$1" || with_maven copy_jars "$@"
 }
 
+# copy_junit_jar FILE: builds the jar of java/ unless it is newer than its sources, and copies it.
+copy_junit_jar() { with_maven renew_junit_jar "$java_package" "$1"; }
+java_package=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../java" && pwd)
+
+renew_junit_jar() {
+  local jar
+  jar=$1/target/odradek-junit-$(node -p 'require(process.argv[1]).version' "$1/../package.json").jar
+  [ -e "$jar" ] && [ -z "$(find "$1/src" "$1/pom.xml" -newer "$jar")" ] || mvn -q -B -f "$1" package && cp "$jar" "$2"
+}
+
 has_jars() { [ -e "$1/.complete" ] && [ ! pom.xml -nt "$1/.complete" ]; }
 
 # Another suite may have copied them while this one waited for Maven.

@@ -9,6 +9,6 @@ source ../lib/jars.sh
 ../waits/install.sh
 (cd ../chaos/services/nestjs && source ../../../lib/install.sh)
 (cd pytest && source ../../lib/venv.sh)
-(cd spring && download_jars target/jars &&
-  javac -proc:none -cp 'target/jars/*' -d target/classes ../../../java/src/main/java/odradek/junit/*.java ./*.java)
+(cd spring && download_jars target/jars && copy_junit_jar target/odradek-junit.jar &&
+  javac -proc:none -cp 'target/odradek-junit.jar:target/jars/*' -d target/classes ./*.java)
 node scenarios.js "$@"

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const ODRADEK = path('../../bin/odradek.js')
-const CLASSES = ['spring/target/classes', 'spring/target/jars/*', '../../java/src/main/resources'].map(path)
+const CLASSES = ['spring/target/odradek-junit.jar', 'spring/target/classes', 'spring/target/jars/*'].map(path)
 
 const underNodeTest = (library) => (brokers) => ({
   command: [process.execPath, '--test-reporter=tap', path('node/shop.test.js')],

@@ -2,6 +2,7 @@
 # Tiered storage and dumps on real S3 servers, and one directory store that Odradek shares with Apache Kafka 4.4.0.
 #   compat/tiered/run.sh              minio and mixed
 #   compat/tiered/run.sh PART...      any of minio, seaweedfs and mixed; or all
+#   compat/tiered/run.sh objects      only the requests to MinIO, without a cluster and without Java
 # Needs a JDK of 17 or newer, Maven and openssl. The servers come from conda-forge, and are skipped without micromamba.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -9,16 +10,19 @@ source ../lib/checks.sh
 source ../lib/jars.sh
 [ $# -gt 0 ] || set -- minio mixed
 [ "$1" != all ] || set -- minio seaweedfs mixed
+[ "$1" != objects ] || set -- 'minio: objects'
 for part; do
   case $part in
-    minio) ! has_conda || conda minio-server minio-server ;;
+    minio*) ! has_conda || conda minio-server minio-server ;;
     seaweedfs) ! has_conda || conda seaweedfs seaweedfs ;;
     mixed) ;;
-    *) echo "usage: compat/tiered/run.sh [all|minio|seaweedfs|mixed]..." >&2; exit 2 ;;
+    *) echo "usage: compat/tiered/run.sh [all|objects|minio|seaweedfs|mixed]..." >&2; exit 2 ;;
   esac
 done
-../apache/install.sh
-javac -cp '../apache/target/jars/*' -d ../apache/target/classes Ledger.java
+if [ "$1" != 'minio: objects' ]; then
+  ../apache/install.sh
+  javac -cp '../apache/target/jars/*' -d ../apache/target/classes Ledger.java
+fi
 # MinIO serves TLS with this certificate.
 certs=$(mktemp -d)
 trap 'rm -rf "$certs"' EXIT
