@@ -168,10 +168,22 @@ export class Application {
     return response.json()
   }
 
+  /** Repeats a command, as an operator does whose broker has just been killed. */
+  #administer(...args) {
+    const attempt = () =>
+      this.odradek(...args).then(
+        () => true,
+        (error) => pass(500).then(() => Promise.reject(error)),
+      )
+    return eventually(args.slice(0, 2).join(' '), attempt, WITHIN_MS)
+  }
+
+  removeUser = (user) => this.#administer('users', 'remove', user)
+
   async addUser(user) {
-    await this.odradek('users', 'set', user, '--password', PASSWORD)
+    await this.#administer('users', 'set', user, '--password', PASSWORD)
     const resources = ['--topic', '*', '--group', '*', '--transactional-id', '*']
-    await this.odradek('acls', 'add', '--allow-principal', `User:${user}`, ...resources)
+    await this.#administer('acls', 'add', '--allow-principal', `User:${user}`, ...resources)
   }
 
   async tryStranger(user) {

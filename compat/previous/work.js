@@ -146,7 +146,7 @@ export const WORK = {
       const user = ['alice', 'carol'][half]
       await app.addUser(user)
       if (half === 1) {
-        await app.odradek('users', 'remove', 'alice')
+        await app.removeUser('alice')
         await app.tryStranger('alice')
       }
       await app.attempt(`the login of ${user}`, () => app.connect((kafka) => kafka.producer(), { user }))

@@ -5,7 +5,7 @@ const MIB = 1024 * 1024
 /** Node and the code of a broker, without the pages of the executable, which the kernel can drop and read again. */
 export const PROGRAM_BYTES: number = 42 * MIB
 /** What each of these adds to the program while it is turned on: its code, its thread and its work. */
-export const FEATURE_BYTES = { console: 24 * MIB, registry: 8 * MIB, metrics: 6 * MIB } as const
+export const FEATURE_BYTES = { console: 30 * MIB, registry: 10 * MIB, metrics: 8 * MIB } as const
 /** A replica that has records, with its metadata. `npm run soak -- small full` measures it. */
 export const REPLICA_BYTES: number = 17 * 1024
 /** The part of that on the heap. */
