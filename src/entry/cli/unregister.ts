@@ -1,4 +1,6 @@
 import { clusterInfo, topicInfos, unregisterBroker, unregisterController } from '../../tools/client/cluster-info.ts'
+import { idsOf, liveQuorum } from '../../tools/client/quorum-info.ts'
+import { retrying } from '../../tools/client/retry.ts'
 import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { withClient } from './common/with-client.ts'
@@ -22,7 +24,14 @@ export const unregisterCommand = command(
 )
 
 async function removeController({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
-  await withClient(bootstrapServer, (client) => unregisterController(client, id))
+  await withClient(bootstrapServer, async (client) => {
+    const { caughtUp, currentVoters } = await retrying(client, () => liveQuorum(client, [id]))
+    // A broker that does not vote may have given up its controller role.
+    const isBroker = (await clusterInfo(client)).brokers.some((one) => one.id === id)
+    if (idsOf(caughtUp).includes(id) && (!isBroker || idsOf(currentVoters).includes(id)))
+      throw new CommandError(`Controller ${id} is alive, and would register again: stop it, then unregister it.`)
+    await unregisterController(client, id)
+  })
   process.stdout.write(`Controller ${id} is unregistered.\n`)
 }
 

@@ -87,16 +87,19 @@ function scramAmongVoters({ setup: { config }, listeners, quorum }: NodeResource
   ]
 }
 
-function unusedMetadataLog({ system, setup }: NodeResources): Mismatch[] {
+function unusedMetadataLog({ system, setup, quorum }: NodeResources): Mismatch[] {
   const dir = metadataDirOf(setup)
   const other = otherMetadataDir(system.disk, setup.dataDirs, dir)
   if (other === undefined) return []
+  const isSoleVoter = quorum.voters.length === 1 && isController(setup.config.values)
   return [
     {
       kind: 'setting-overruled',
       isUnsafe: false,
       summary: `The metadata log is in ${dir} now, and the one in ${other} is not used.`,
-      advice: `Set metadata.log.dir=${dir}, so that the order of log.dirs no longer decides. Once the node has caught up, delete __cluster_metadata-0 in ${other}, and restart it.`,
+      advice: isSoleVoter
+        ? `No other voter has a copy of it. If configs, users or ACLs are missing, stop the node, and set metadata.log.dir=${other}.`
+        : `Set metadata.log.dir=${dir}, so that the order of log.dirs no longer decides. Once the node has caught up, delete __cluster_metadata-0 in ${other}, and restart it.`,
     },
   ]
 }

@@ -163,6 +163,8 @@ t.test('commands for clusters', async (t) => {
       /Broker 3 is alive: move its 4 replicas with "odradek reassign start --drain 3 -b \S+", stop it, then/,
     )
     await refused('9', /Broker 9 is not registered\./)
+    const alive = await runCommand(['cluster', 'unregister', '--controller', '3', ...server])
+    t.match(alive, { code: 1, stderr: /Controller 3 is alive/ })
     await cluster.node(3).stop()
     for (let shown = ''; !/\n3 .*fenced/.test(shown); shown = await odradek('cluster'));
     await refused(
