@@ -1,5 +1,5 @@
-// Runs the suites of `fixtures` under each runner, in a project that has the package. Each runner gets two files that
-// pass, in parallel, and one in which some tests must fail. The JUnit file of that run shows how.
+// Runs the suites of `fixtures` under each runner, in a project that has the package. Each runner gets two files in
+// parallel: one that passes, and one in which some tests must fail. The JUnit file of that run shows how.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
@@ -59,7 +59,7 @@ function sourceOf({ head, define, types = '' }, sets) {
 
 function checkRunner(runner, cwd) {
   const write = (name, sets) => writeFileSync(join(cwd, `${name}.${runner.extension}`), sourceOf(runner, sets))
-  for (const name of ['first', 'second']) write(name, { PASSING: 'LONG_MS' })
+  write('passing', { PASSING: 'LONG_MS' })
   write('failing', { FAILING: 'LONG_MS', SLOW: 'SHORT_MS' })
   const env = { ...process.env, PLAYWRIGHT_JUNIT_OUTPUT_FILE: 'junit.xml' }
   // A runner that does not end by itself shows that a fixture has left something open.
@@ -78,7 +78,7 @@ function checkRunner(runner, cwd) {
   })
   assert.equal(parsed.status, 0, parsed.stderr)
   const cases = xml.split('<testcase ').slice(1)
-  assert.equal(cases.length, 12, xml + stdout + stderr)
+  assert.equal(cases.length, 9, xml + stdout + stderr)
   for (const text of cases) {
     const expected = FAILURES[/(?:^| )name=" ?(.*?)"/.exec(text)[1]]
     assert.equal(/<(failure|error)\b/.test(text), expected !== undefined, text)

@@ -4,8 +4,11 @@
 # Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
 # ROUNDS=20 runs each recipe 20 times.
 # RELEASE=717165b takes the recipes, the example and the checks of that commit, and runs them on this build.
+# Without arguments and RELEASE it also runs one recipe of the last release, and the fixtures under Vitest 5 on Node 24.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
+source "$here/../lib/checks.sh"
+last_release=e0ac524 newest_vitest=5.1.2
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
 export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
@@ -27,11 +30,32 @@ ln -s "$here/../../node_modules/tap" node_modules/tap
 export PATH=$here/../python/target/bin:$PATH
 # The example is copied out of the package and installed as its README says.
 example=node_modules/odradek/examples/orders
+unpack() { mkdir release && git -C "$here/../.." archive "$1" compat/runners docs/testing.md examples/orders | tar -xC release; }
 if [ -n "${RELEASE:-}" ]; then
-  mkdir release && git -C "$here/../.." archive "$RELEASE" compat/runners docs/testing.md examples/orders | tar -xC release
+  unpack "$RELEASE"
   here=$project/release/compat/runners example=release/examples/orders
 fi
 cp -r "$example" example
 (cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)
 # Node starts sooner without these certificates, and the checks download nothing.
-env -u NODE_EXTRA_CA_CERTS node "$here/checks.mjs" "$@"
+run_checks() { rm -rf check-* fixtures-* && env -u NODE_EXTRA_CA_CERTS node "$1/checks.mjs" "${@:2}" || status=1; }
+status=0
+run_checks "$here" "$@"
+[ $# = 0 ] && [ -z "${RELEASE:-}" ] || exit $status
+
+unset EXCEPT
+echo "# the release $last_release"
+unpack $last_release
+run_checks release/compat/runners 'Vitest: a running application'
+if has_conda; then
+  echo "# Vitest $newest_vitest"
+  conda node-24 nodejs=24
+  PATH=$tools/node-24/bin:$PATH
+  # npm would follow this link into the packages of the repository.
+  rm node_modules/tap
+  npm install "vitest@$newest_vitest" @types/node@24.0.0
+  run_checks "$here" 'fixtures, Vitest'
+else
+  skip "the fixtures under Vitest $newest_vitest" "$without_conda"
+fi
+exit $status
