@@ -19,9 +19,6 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 /** Starts the broker of a class, prepares it for each test, and passes it as a parameter. */
 final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback,
         AfterAllCallback, LifecycleMethodExecutionExceptionHandler, ParameterResolver {
-    /** Spring's listeners run on the thread of the test, and cannot reach JUnit's store. */
-    static final ThreadLocal<RunningTest> SPRING_TEST = new ThreadLocal<>();
-
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(Odradek.class);
 
     @Override
@@ -35,9 +32,8 @@ final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, A
     }
 
     /** Moves a test that has begun to its new broker, if {@code @DirtiesContext} has replaced the context since then. */
-    static void followNewContext() throws InterruptedException {
-        var test = SPRING_TEST.get();
-        if (test == null || test.hasEnded || !test.broker.isClosed()) return;
+    static void followNewContext(RunningTest test) throws InterruptedException {
+        if (test.hasEnded || !test.broker.isClosed()) return;
         test.end();
         begin(SpringSupport.fixtureOf(test.context), test.context);
     }
@@ -46,7 +42,7 @@ final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, A
         var broker = fixture.broker;
         var test = new RunningTest(broker, context);
         context.getStore(NAMESPACE).put(RunningTest.class, test);
-        if (usesSpring(context)) SPRING_TEST.set(test);
+        if (usesSpring(context)) SpringListeners.TEST.set(test);
         // After EmbeddedKafkaBroker.destroy() the remaining tests run without a broker.
         if (broker.isClosed()) return;
         fixture.publishAddress();

@@ -11,18 +11,22 @@ import org.springframework.test.context.support.DirtiesContextTestExecutionListe
  * Spring finds them in META-INF/spring.factories, and calls them in reverse order after a test.
  */
 final class SpringListeners {
+    /** The test of this thread, if it has the annotation. Spring also calls the listeners in projects that lack JUnit 5. */
+    static final ThreadLocal<RunningTest> TEST = new ThreadLocal<>();
+
     private SpringListeners() {}
 
     /** Ends a test before Spring resets the mocks that a busy service uses, or closes the context. */
     static final class Innermost extends AbstractTestExecutionListener {
         @Override
         public void beforeTestMethod(TestContext context) throws InterruptedException {
-            OdradekExtension.followNewContext();
+            var test = TEST.get();
+            if (test != null) OdradekExtension.followNewContext(test);
         }
 
         @Override
         public void afterTestMethod(TestContext context) {
-            var test = OdradekExtension.SPRING_TEST.get();
+            var test = TEST.get();
             if (test != null) test.end();
         }
     }
@@ -36,8 +40,8 @@ final class SpringListeners {
 
         @Override
         public void afterTestMethod(TestContext context) {
-            var test = OdradekExtension.SPRING_TEST.get();
-            OdradekExtension.SPRING_TEST.remove();
+            var test = TEST.get();
+            TEST.remove();
             if (test == null || !test.needsNewServices || test.context.getRequiredTestInstance() != context.getTestInstance()) return;
             context.markApplicationContextDirty(HierarchyMode.EXHAUSTIVE);
             context.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
