@@ -8,7 +8,7 @@ export interface Access {
   /** The path of a super user's client properties. */
   readonly commandConfig: string
   /** The settings of an application, which needs ACLs. */
-  readonly kafkajs: Pick<KafkaConfig, 'ssl' | 'sasl'>
+  readonly kafkajs: Pick<KafkaConfig, 'ssl' | 'sasl' | 'connectionTimeout'>
 }
 
 export const PASSWORD = 'secret'
@@ -39,7 +39,8 @@ export function writeAccess(dir: string, trusted: string): Access {
   }
   writeFileSync(commandConfig, propertiesText(properties))
   const sasl = { mechanism: 'scram-sha-256', username: 'shop', password: PASSWORD } as const
-  return { commandConfig, kafkajs: { ssl: { ca: trusted }, sasl } }
+  // kafkajs gives a handshake one second, which a busy machine exceeds.
+  return { commandConfig, kafkajs: { ssl: { ca: trusted }, sasl, connectionTimeout: 10_000 } }
 }
 
 /** Returns "TLS with passwords" of docs/security.md, with ACLs, for nodes on 127.0.0.1. Its files go into `dir`. */

@@ -18,7 +18,7 @@ export class Machine {
     this.id = id
     this.dir = join(home, `machine-${id}`)
     const named = ['unshare', '--uts', 'sh', '-ec', `hostname machine-${id}; exec "$@"`, 'sh']
-    this.prefix = ['ip', 'netns', 'exec', namespaces.of(id), ...named]
+    this.prefix = ['ip', 'netns', 'exec', namespaces.of(id), ...named, 'env', 'KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=3']
     const file = join(this.dir, 'server.properties')
     this.node = new SoakNode(id, [], { host: hostOf(id), port: 0 }, file, this.prefix, ODRADEK)
     mkdirSync(this.local('/etc/odradek'), { recursive: true })

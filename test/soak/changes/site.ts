@@ -29,7 +29,7 @@ export class Site {
 
   constructor(namespaces: Namespaces) {
     this.#machines = Array.from({ length: MACHINES }, (_, i) => new Machine(i + 1, this.dir, namespaces))
-    const script = `[ "$1" = doctor ] && set -- "$@" ${IGNORED}
+    const script = `[ "$1" = doctor ] && set -- "$@" --timeout 30s ${IGNORED}
 [ -n "$LOGIN" ] && [ "$1" != storage ] && set -- "$@" --command-config "$LOGIN"
 exec "${process.execPath}" "${PROGRAM}" "$@"`
     writeFileSync(join(this.dir, 'odradek'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
