@@ -1,4 +1,4 @@
-import type { Disk } from '../../base/disk.ts'
+import { type Disk, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, SIDE_FILES } from '../file-names.ts'
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
@@ -11,6 +11,12 @@ const isFileOfLog = (name: string): boolean =>
 
 /** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
 export const isLogFolder = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
+
+export function removeIfEmpty(disk: Disk, dir: string): void {
+  unlessFailed(undefined, () => {
+    if (disk.exists(dir) && disk.list(dir).length === 0) disk.removeTree(dir)
+  })
+}
 
 /** Returns whether a log directory has a log of any kind, or else one that `counts` accepts. */
 export function holdsLogs(

@@ -20,6 +20,7 @@ import { Checkpoints } from './checkpoints.ts'
 import { closeLogs } from './close-logs.ts'
 import { DirLimit } from './dir-limit.ts'
 import { FoundLogs } from './found-logs.ts'
+import { removeIfEmpty } from './holds-logs.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import { LogCreator } from './log-creator.ts'
 import type { LogDir } from './log-dir.ts'
@@ -306,6 +307,9 @@ export class LogManager {
       return known
     }
     const dir = this.#dirs.forNew(preferredDirId, this.moves.requestedDir(name), this.#table.countsByDir)
+    // A crash can leave the empty folder of a new log, and Apache Kafka refuses a partition in two directories.
+    for (const { path: other } of this.#dirs.online)
+      if (other !== dir.path) removeIfEmpty(this.environment.disk, fileIn(other, name))
     const log = this.#creator.create(fileIn(dir.path, name), { topic, partition, topicId, config })
     const end = this.found.formerEnd(name, topicId)
     if (end) this.#guardDir(log.dir, () => log.damage.losses.expect({ start: 0, end }))
@@ -510,6 +514,9 @@ export class LogManager {
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')
     await this.checkpoints.write('highWatermark')
+    // Without our checksum, that file would keep the lists of gaps in doubt, which are up to date now.
+    if (this.#dirs.online.some((dir) => dir.wasFromOthers('compaction')))
+      await this.checkpoints.writeIfRoom('compaction')
     await this.topicIds.save()
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.writeCleanShutdownMarker(brokerEpoch))
     this.#dirs.release()

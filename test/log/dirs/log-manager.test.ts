@@ -1030,3 +1030,16 @@ t.test('a future log that cannot be renamed at a start takes its directory offli
   await manager.moves.promoteFutures(() => true)
   t.same([manager.get('t', 0), manager.dirs[0]!.isOnline], [undefined, false])
 })
+
+t.test(
+  'a new log removes the empty folder that a crash has left of it in another directory, and no other',
+  async (t) => {
+    const w = new World()
+    for (const dir of ['/a/t-0', '/b/t-0', '/a/t-1', '/b/t-1', '/a/backup-2025']) w.disk.makeDir(dir)
+    w.disk.replaceFile('/a/t-1/notes.txt', 'mine')
+    const logs = await w.open({ dirs: ['/a', '/b'] })
+    for (const partition of [0, 1]) logs.getOrCreate('t', partition, TOPIC_ID, configWith({}))
+    const countOf = (name: string) => ['/a', '/b'].filter((dir) => w.disk.exists(`${dir}/${name}`)).length
+    t.same(['t-0', 't-1/notes.txt', 'backup-2025'].map(countOf), [1, 1, 1])
+  },
+)

@@ -1,4 +1,4 @@
-import { rmSync, truncateSync } from 'node:fs'
+import { rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
@@ -12,11 +12,12 @@ const run = (broker: { bootstrapServers: string }, command: string) =>
   runProgram([command, '-b', broker.bootstrapServers])
 
 /** Returns a directory with four segments of one record each, whose second was emptied after a clean stop. */
-async function withEmptiedSegment() {
+async function withEmptiedSegment(before?: (dir: string) => Promise<void>) {
   const dir = temporaryDir()
   const broker = await start(dir)
   for (const key of 'abcd') await broker.produce('prices', [{ key, value: Buffer.alloc(600_000) }])
   await broker.stop()
+  await before?.(dir)
   for (const file of filesIn(dir).filter((name) => /^prices-0.0+1\.(log|\w*index)$/.test(name)))
     truncateSync(join(dir, file))
   return dir
@@ -26,6 +27,15 @@ t.test('scrub and doctor report an emptied segment of a compacted topic', async 
   await using broker = await start(await withEmptiedSegment())
   t.match(await run(broker, 'scrub'), { code: 2, stdout: /prices-0 on broker 1: offset 1 is damaged/ })
   t.match(await run(broker, 'doctor'), { code: 2, stdout: /log-damaged/ })
+})
+
+t.test('a compaction by Apache Kafka before our last clean stop puts no loss in doubt', async (t) => {
+  const dir = await withEmptiedSegment(async (dir) => {
+    writeFileSync(join(dir, 'cleaner-offset-checkpoint'), '0\n1\nprices 0 3\n')
+    await (await start(dir)).stop()
+  })
+  await using broker = await start(dir)
+  t.match(await broker.findings(), [{ kind: 'log-damaged' }])
 })
 
 t.test('a single replica serves a gap in doubt, and the commands name it until its file is removed', async (t) => {
