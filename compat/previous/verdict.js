@@ -34,7 +34,7 @@ for (const { note } of ACCEPTED) assert(note && upgradeNotes.includes(note), `th
 export const noteFor = (caseName, { release, kind }) =>
   ACCEPTED.find((one) => release.includes(one.release) && one.kind === kind && one.cases.test(caseName))?.note
 
-const errorKinds = ({ harms }) => new Set(harms.errors.map((text) => text.replace(/\d+/g, 'N')))
+const errorKinds = ({ harms }) => harms.errors.map((text) => text.replace(/\d+/g, 'N'))
 
 /** Lists in what a release was better off. */
 function lossesOf(ours, theirs, release) {
@@ -50,18 +50,17 @@ function lossesOf(ours, theirs, release) {
       kind: `CPU time of ${phase}`,
       text: `${ours.cpuSeconds[phase].toFixed(1)} s against ${seconds.toFixed(1)} s`,
     }))
-  const known = errorKinds(theirs)
-  const errors = [...errorKinds(ours)]
-    .filter((kind) => !known.has(kind))
-    .map((kind) => ({ release, kind: `the error "${kind}"`, text: 'the release has not had it' }))
   const isSlower = theirs.outageMs > 0 && ours.outageMs >= theirs.outageMs + Math.max(theirs.outageMs, LEAST_OUTAGE_MS)
   const outages = isSlower ? [{ release, kind: OUTAGE, text: `${ours.outageMs} ms against ${theirs.outageMs} ms` }] : []
-  return [...harms, ...errors, ...times, ...outages]
+  return [...harms, ...times, ...outages]
 }
 
 function lossesOfRun(ours, theirs, releases) {
   if (releases.length === 0) return lossesOf(ours, WITHOUT_HARM, 'an outcome without harm')
   const losses = releases.flatMap((name, at) => lossesOf(ours, theirs[at], name))
+  const known = new Set(theirs.flatMap(errorKinds))
+  const text = errorKinds(ours).find((kind) => !known.has(kind))
+  if (text) losses.push(...releases.map((release) => ({ release, kind: 'a new kind of error', text })))
   // A case that no build finishes would otherwise pass without a comparison.
   if ([ours, ...theirs].every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
     losses.push({ release: releases[0], kind: 'no comparison', text: 'no build has finished' })

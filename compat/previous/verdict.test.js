@@ -23,12 +23,18 @@ test('a lost record fails a case at once, also in a repeat, and if the release h
 
 test('an error counts only if it shows in each of three runs', async () => {
   assert.deepEqual(await kindsOf([{ errors: ['x'] }, { errors: ['x'] }]), [])
-  assert.deepEqual(await kindsOf(thrice({ errors: ['x'] })), ['errors', 'the error "x"'])
+  assert.deepEqual(await kindsOf(thrice({ errors: ['x'] })), ['errors', 'a new kind of error'])
 })
 
 test('a new kind of error does not hide behind the errors of a release, and numbers make no new kind', async () => {
   const theirs = () => thrice({ errors: ['port 1 refuses', 'port 2 refuses'] })
-  assert.deepEqual(await kindsOf(thrice({ errors: ['killed'] }), theirs()), ['the error "killed"'])
+  assert.deepEqual(
+    await kindsOf(
+      ['x', 'y', 'z'].map((text) => ({ errors: [text] })),
+      theirs(),
+    ),
+    ['a new kind of error'],
+  )
   assert.deepEqual(await kindsOf(thrice({ errors: ['port 30 refuses'] }), theirs()), [])
 })
 
