@@ -73,7 +73,7 @@ export class ReplicaRoom {
       ErrorCode.POLICY_VIOLATION,
       `broker ${id} has memory for ${max} replicas; it holds ${held}, and would get ${count} more. Use fewer ` +
         `partitions, delete topics or unused groups, add a broker, or give this one more memory (its container's limit, and ` +
-        `${MEMORY_KEY} or --max-old-space-size if they are set).`,
+        `${MEMORY_KEY} or --max-old-space-size if they are set). A console, a schema registry and metrics take memory too.`,
     )
   }
 }

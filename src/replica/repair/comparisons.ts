@@ -1,5 +1,5 @@
 import type { System } from '../../base/ports.ts'
-import { RoundCancelled, ScrubPace } from '../../log/operations/scrub/pace.ts'
+import { ScrubPace } from '../../log/operations/scrub/pace.ts'
 import type { Partition } from '../partition.ts'
 import { compareReplicas } from './compare.ts'
 import type { PeerReader } from './peer-reader.ts'
@@ -18,6 +18,7 @@ export class Comparisons {
   /** The partition epoch at which each incomplete comparison began. */
   readonly #incomplete = new Map<Partition, number>()
   #isWatching = false
+  #isClosed = false
 
   constructor(peers: PeerReader, system: Pick<System, 'clock' | 'timers'>) {
     this.#peers = peers
@@ -33,6 +34,7 @@ export class Comparisons {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#pace.cancel()
   }
 
@@ -44,7 +46,7 @@ export class Comparisons {
         for (const partition of [...this.#incomplete.keys()]) await this.#maybeRepeat(partition)
       }
     } catch (error) {
-      if (!(error instanceof RoundCancelled)) throw error
+      if (!this.#isClosed) throw error
     }
     this.#isWatching = false
   }
@@ -53,7 +55,12 @@ export class Comparisons {
     if (partition.log.isClosed) this.#incomplete.delete(partition)
     const epoch = this.#incomplete.get(partition)
     if (epoch === undefined || epoch === partition.partitionEpoch || !partition.isInSync) return
+    const { damage } = partition.log
+    const { differences = [] } = damage.comparison ?? {}
     await this.run(partition, this.#pace)
+    // The replica that differs may be the one that is absent now.
+    if (this.#incomplete.has(partition) && damage.comparison?.differences.length === 0 && damage.ranges.length === 0)
+      damage.comparison = { ...damage.comparison, differences }
     await this.#pace.pause(Math.ceil(partition.log.sizeBytes / BYTES_PER_MS))
   }
 }

@@ -28,11 +28,16 @@ export async function withLeaders(client: Client, partitions: readonly Committed
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 
-export async function withLag(client: Client, groups: readonly FoundGroup[]): Promise<Group[]> {
+/** @param silent collects the leaders that have failed, so that further calls do not wait for them again */
+export async function withLag(
+  client: Client,
+  groups: readonly FoundGroup[],
+  silent = new Map<number, Error>(),
+): Promise<Group[]> {
   const ofGroups = groups.map(partitionsOf)
   const led = await withLeaders(client, ofGroups.flat())
   const existing = new Set(led.map(partitionKey))
-  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST)
+  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST, silent)
   const uncommitted = new Set(
     ofGroups
       .flat()
@@ -43,6 +48,7 @@ export async function withLag(client: Client, groups: readonly FoundGroup[]): Pr
     client,
     led.filter((one) => uncommitted.has(partitionKey(one))),
     OFFSET_OF.EARLIEST,
+    silent,
   )
   // Without a commit, any number of a partition's records may be waiting, unless it has none.
   const isUnknown = (one: Group['partitions'][number]) =>

@@ -13,11 +13,21 @@ import type { Call } from './endpoint.ts'
  * Looks up the offset for a timestamp in each partition. Returns the offsets that were found, and error messages for
  * the partitions in which the lookup failed.
  */
-export async function knownOffsets(client: Client, partitions: readonly LedPartition[], timestamp: number) {
+export async function knownOffsets(
+  client: Client,
+  partitions: readonly LedPartition[],
+  timestamp: number,
+  silent = new Map<number, Error>(),
+) {
   const offsets = new Map<string, number>()
   const problems: string[] = []
   const ask = async (led: readonly LedPartition[]) => {
-    const { found, failed } = await tryOffsetsAt(client, led, timestamp)
+    const { leaderId } = led[0]!
+    if (silent.has(leaderId)) throw silent.get(leaderId)
+    const { found, failed } = await tryOffsetsAt(client, led, timestamp).catch((error: Error) => {
+      silent.set(leaderId, error)
+      throw error
+    })
     for (const [key, { offset }] of found) offsets.set(key, offset)
     for (const problem of failed) problems.push(problem)
   }

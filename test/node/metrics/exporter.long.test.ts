@@ -80,10 +80,10 @@ t.test(
   'at the limit of series the sums stay, a group is whole or absent, and a huge id counts many times',
   async (t) => {
     const { scrape } = await withCommits({ ['x'.repeat(30_000)]: [0], a: [1, 2, 3], b: [0, 0, 0] })
-    const series = await scrape(17)
+    const series = await scrape(17 + 2 * 7)
     t.same(series('kafka_consumergroup_lag_sum'), ['4: a orders = 54', '4: b orders = 60'])
     t.same(series('kafka_consumergroup_lag'), ['4: a orders 0 = 9', '4: a orders 1 = 18', '4: a orders 2 = 27'])
-    t.ok(series('odradek_metrics_omitted_series').includes(`4: = ${5 + 6 + 2 * 7}`), 'two groups and two partitions')
+    t.ok(series('odradek_metrics_omitted_series').includes(`4: = ${5 + 6}`), 'two groups, and no topic')
     t.same((await scrape(0))('odradek_metrics_omitted_series'), [])
   },
 )

@@ -45,9 +45,9 @@ export async function exporterMetrics(
       { labels: { id: String(nodeId), address: formatHostPort(advertised) }, values: { kafka_broker_info: 1 } },
     ])
   await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends)))
-  await each(groups.positions(), (group) => series.add(groupPartitionRows(group, ends)))
   const isFirstBroker = [...image.cluster.brokers.values()].every(({ id, fenced }) => fenced || id >= nodeId)
   await each(image.topics.byId.values(), (topic) => series.add(topicRows(topic, broker, isFirstBroker)))
+  await each(groups.positions(), (group) => series.add(groupPartitionRows(group, ends)))
   await each(groups.positions(), (group) => series.add(uncommittedRows(group, image)))
   return [
     ...series.metrics(),

@@ -69,8 +69,9 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
   const shown = found
     .filter(({ groupId }) => groupIds.has(groupId))
     .sort((one, other) => byName(one.groupId, other.groupId))
+  const silent = new Map<number, Error>()
   const readsOf = async (groups: readonly FoundGroup[]) =>
-    (await withLag(client, groups)).map((group) =>
+    (await withLag(client, groups, silent)).map((group) =>
       part.arrows.flatMap((arrow) =>
         arrow.role === 'group' && arrow.id === group.id ? [[arrow, readOf(arrow, group)] as const] : [],
       ),
@@ -78,7 +79,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
   const lags = groupIds.size > 0 ? await allGroups(client, readsOf, groupIds) : { items: [], unchecked: [] }
   const reads = new Map(lags.items.flat())
   const led = part.topics.map((name) => ledPartitions([topics.get(name)!]))
-  const ends = await knownOffsets(client, led.flat(), OFFSET_OF.LATEST)
+  const ends = await knownOffsets(client, led.flat(), OFFSET_OF.LATEST, silent)
   return {
     atMs: tail.hasTraffic ? countedMs : client.system.clock.wallMs(),
     epoch: tail.epoch,

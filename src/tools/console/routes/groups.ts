@@ -27,8 +27,8 @@ async function oneGroup(client: Client, id: string): Promise<FoundGroup> {
   }
 }
 
-async function rowsOf(client: Client, found: readonly FoundGroup[]) {
-  return (await withLag(client, found)).map((group, at) => {
+async function rowsOf(client: Client, found: readonly FoundGroup[], silent: Map<number, Error>) {
+  return (await withLag(client, found, silent)).map((group, at) => {
     const { id, type, state, lag, isLagMissing, uncommittedTopics } = group
     const topics = [...new Set(group.partitions.map(({ topic }) => topic))]
     const members = found[at]!.isDescribed ? group.members.length : null
@@ -64,7 +64,8 @@ export const GROUPS = [
     readsAll: true,
     returns: Groups,
     run: async ({ client }) => {
-      const { items: groups, unchecked: problems } = await allGroups(client, (found) => rowsOf(client, found))
+      const silent = new Map<number, Error>()
+      const { items: groups, unchecked: problems } = await allGroups(client, (found) => rowsOf(client, found, silent))
       return { groups: groups.sort((one, other) => byName(one.id, other.id)), problems }
     },
   }),
