@@ -22,7 +22,10 @@ class CurrentTest:
     def collect(self, http: Http, *, with_report: bool, ends_faults: bool = False) -> None:
         """Keeps the new warnings of a broker, and its report if it has seen activity."""
         # The test may have killed the broker, or a plugin may forbid sockets. Neither may change the test's result.
-        with suppress(Exception):
+        # pytest.fail and pytest.skip raise no Exception. Only the plugin creates this class, so pytest is installed.
+        import pytest
+
+        with suppress(Exception, pytest.fail.Exception, pytest.skip.Exception):
             quick_http = http.with_timeout(SUMMARY_SECONDS)
             if ends_faults:
                 summary: dict[str, Any] = quick_http.post("test", "end", failed=with_report)
