@@ -58,7 +58,7 @@ export class Service implements WatchedService {
         return latest()
       },
       stop: async () => {
-        if (!this.#latest?.stop) throw new TypeError(`services.${name} cannot be stopped, since it has no option stop`)
+        if (!this.canStop) throw new TypeError(`services.${name} cannot be stopped, since it has no option stop`)
         this.#expectStop()
         await this.stop()
       },
@@ -79,6 +79,10 @@ export class Service implements WatchedService {
 
   get isRunning(): boolean {
     return this.#instance !== undefined
+  }
+
+  get canStop(): boolean {
+    return this.#latest?.stop !== undefined
   }
 
   /** Whether the next test cannot use this instance. */

@@ -12,6 +12,8 @@ import type { Environment, FixtureOptions, ServiceControls } from './fixture-typ
 import { removeAfterDeath } from './last-cleanup.ts'
 import { Service } from './service.ts'
 
+/** Less than the limit of a stop, since a server may close only when a client that is listed above it has left. */
+const STOP_IN_ORDER_MS = 12_000
 const WORDING = { consequence: 'is replaced', withReset: "with between: 'reset'" }
 
 export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env' | 'quietMs'>> {
@@ -135,7 +137,8 @@ export class Session {
       // The report of a failure shows the moment of the failure.
       const report = hasFailed ? await run.report() : undefined
       await endCalls?.()
-      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs }
+      const stopsAll = between === 'reset' && services.every(({ canStop }) => canStop)
+      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs, stopsAll }
       if (run.sources.view.hasBroker)
         for (const service of services) if (!service.isRunning || service.hasExited) await service.groups.removeDead()
       const mends = services.length > 0 && between !== 'nothing'
@@ -235,7 +238,7 @@ export class Session {
   /** One service that fails to stop must not fail all later tests. */
   async #stop(services: readonly Service[]): Promise<void> {
     for (const service of services) service.replace('spent')
-    await stopAll(services).catch((error) => this.run.warn(String(error)))
+    await stopAll(services, this.run).catch((error) => this.run.warn(String(error)))
   }
 
   async #stopForGood(): Promise<void> {
@@ -245,7 +248,7 @@ export class Session {
     // A hook may have taken a node down, or a test with between: 'nothing'.
     if (view.faultyNodes?.hasQuorum() && view.hasBroker && this.#settler.nodeLoss.hasHappened)
       await this.#settler.awaitReconnection(services)
-    await stopAll(services)
+    await stopAll(services, this.run)
   }
 }
 
@@ -262,10 +265,25 @@ function markSpent(services: readonly Service[], { troubles }: Outcome<Service>)
 const crashText = ({ name }: Service): string =>
   `service ${name} has crashed during this test. To stop it on purpose, use stop() of the test's argument services`
 
+async function stopAfter(service: Service, others: readonly unknown[], { system, warn }: TestRun): Promise<void> {
+  if (service.canStop)
+    await new Promise<void>((resolve) => {
+      const timer = system.timers.after(STOP_IN_ORDER_MS, () => {
+        warn(`service ${service.name} stops although those below it still run. If it uses one of them, list that first`)
+        resolve()
+      })
+      void Promise.allSettled(others).then(() => {
+        timer.cancel()
+        resolve()
+      })
+    })
+  await service.stop()
+}
+
 /** A service without groups may be a database, so it stops after those that are listed below it. */
-async function stopAll(services: readonly Service[]): Promise<void> {
+async function stopAll(services: readonly Service[], run: TestRun): Promise<void> {
   const stops = services.map((service) => (service.groups.entries.length > 0 ? service.stop() : undefined))
   for (const [at, service] of [...services.entries()].reverse())
-    stops[at] ??= Promise.allSettled(stops.slice(at + 1)).then(() => service.stop())
+    stops[at] ??= stopAfter(service, stops.slice(at + 1), run)
   for (const outcome of await Promise.allSettled(stops)) if (outcome.status === 'rejected') throw outcome.reason
 }

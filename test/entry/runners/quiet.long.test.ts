@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as work } from 'node:timers/promises'
 import t from 'tap'
 import { Fixture } from '../../../src/entry/runners/fixture.ts'
+import { testRuns } from '../../../src/tools/controls/test-run.ts'
 import { clientOf, QUICK, start } from '../../tools/controls/setup.ts'
 import { type Body, BROKER, billingWith, openFixture } from './setup.ts'
 
@@ -65,6 +66,16 @@ t.test("with between: 'reset', retries without end do not reach the next test", 
   const retries: Body = (broker) => broker.produce('orders', ['bad']).then(() => broker.waitForMessages('invoices', 2))
   t.same([await run(retries), await run(findsNothing)], [undefined, undefined])
   t.notMatch(stderr(), /no longer waits|has not finished/)
+})
+
+t.test("with between: 'reset', a first write is awaited only from a service that cannot stop", async (t) => {
+  for (const service of [shop, { ...shop, stop: () => {} }]) {
+    const { run, fixture } = await openFixture(t, { services: { service }, between: 'reset' })
+    const { coming } = testRuns.get(fixture.running.faults)!.sources
+    const looks = t.capture(coming, 'startingClient', coming.startingClient)
+    t.equal(await run(() => {}), undefined)
+    t.equal(looks().length > 0, service === shop)
+  }
 })
 
 t.test('a wrong quietMs is refused', async (t) => {

@@ -193,6 +193,17 @@ t.test('a service without groups stops after those below it, and those with grou
   t.same(log, ['a begins', 'b begins', 'ends', 'ends', 'database begins', 'ends'])
 })
 
+t.test('a server that waits for a client listed above it still stops, with a warning', async (t) => {
+  let leave = () => {}
+  const hasLeft = new Promise<void>((resolve) => {
+    leave = resolve
+  })
+  const services = { client: { start: () => {}, stop: leave }, server: { start: () => {}, stop: () => hasLeft } }
+  const { fixture, stderr } = await openFixture(t, { services })
+  await t.resolves(fixture.close())
+  t.match(stderr(), /service client stops although those below it still run/)
+})
+
 t.test('a wrong service is refused, with its name and the option', async (t) => {
   const start = () => {}
   for (const [app, message] of [

@@ -69,7 +69,7 @@ export async function healthOf(
   sources: HealthSources,
   time: Time,
   groups: readonly WatchedGroup[],
-  { hasFailed, quietMs }: { readonly hasFailed: boolean; readonly quietMs: number },
+  { hasFailed, quietMs, stopsAll }: Readonly<{ hasFailed: boolean; quietMs: number; stopsAll?: boolean }>,
 ): Promise<GroupHealth[]> {
   const { clock, timers } = time
   const watches = groups.map((group) => new GroupWatch(sources, group, hasFailed))
@@ -84,7 +84,9 @@ export async function healthOf(
       await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
     else if (roundsLeft === 0) return found
     else {
-      roundsLeft = (await staysQuiet(sources, time, quietMs)) ? 0 : roundsLeft - 1
+      // Before a stop, the time serves only to notice a late crash.
+      if (stopsAll) await pause(timers, quietMs)
+      roundsLeft = stopsAll || (await staysQuiet(sources, time, quietMs)) ? 0 : roundsLeft - 1
       // The quiet time does not count against the limits of the groups.
       startMs = clock.monotonicMs() - atMs
     }

@@ -27,6 +27,8 @@ export interface EndedTest {
   readonly awaitsCommits: boolean
   /** The time without writes that must follow the commits. */
   readonly quietMs: number
+  /** Whether all services stop before the next test, so that none of their writes can reach it. */
+  readonly stopsAll?: boolean
 }
 
 /**
