@@ -159,7 +159,9 @@ export class Service implements WatchedService {
   }
 
   /** Gives its groups some time to join, so that they get what the next service writes at its start. */
-  async giveHeadStart(): Promise<void> {
+  async giveHeadStart(next: Service): Promise<void> {
+    // Commands take seconds to load, so those with groups do that side by side.
+    if (this.#instance?.process && next.groups.entries.length > 0) return
     await this.#awaitGroups(HEAD_START_MS).catch((error) => {
       if (!(error instanceof WaitTimeout)) throw error
     })

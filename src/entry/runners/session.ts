@@ -196,7 +196,7 @@ export class Session {
         const isAlone = services[at + 1]?.groups.entries.every(
           (entry) => typeof entry !== 'string' || !service.groups.entries.includes(entry),
         )
-        if (isAlone) await service.giveHeadStart()
+        if (isAlone) await service.giveHeadStart(services[at + 1]!)
       }
       await Promise.all(services.map((service) => service.declare()))
     } catch (error) {

@@ -55,6 +55,9 @@ export class RemoteTests {
       throw new RangeError(
         `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker. If its run was killed, use odradek control end-test`,
       )
+    // expectStop() between two tests withdraws a service.
+    for (const groupId of known.services)
+      if (known.isExcused(groupId) && !this.#absences.has(groupId)) known.retire(groupId)
     for (const groupId of services) known.name(groupId, true)
     const groupIds = known.services
     this.#open = { title, groupIds }

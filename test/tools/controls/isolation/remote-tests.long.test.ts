@@ -65,6 +65,16 @@ t.test('a service that a test has stopped on purpose is awaited once', async (t)
   await t.rejects(remote.beginTest(), /was stopped during the test "stops", and has not been started again/)
 })
 
+t.test('a service that is stopped on purpose between two tests is no longer awaited', async (t) => {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing').then(stop)
+  await remote.beginTest({ timeoutMs: 50 })
+  t.same(await remote.endTest(), PASSED)
+})
+
 t.test('without services a test begins with a reset, also after one that has declared its own', async (t) => {
   const { remote, startBilling } = await open(t)
   for (const title of ['first', 'second']) {
