@@ -141,3 +141,23 @@ t.test('reassign moves replicas between the directories of a broker', async (t) 
   t.match(await slow, { code: 1, stderr: /Not arrived: t-0/ })
   await broker.stop()
 })
+
+t.test('a drain fails if ACLs hide a topic of the broker from the user', async (t) => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': true,
+    'odradek.rebalance.enable': false,
+  }
+  const topics = { hidden: { partitions: 2, replicationFactor: 1 } }
+  const cluster = await startCluster({ brokers: 2, controllers: 1, topics, config })
+  t.teardown(() => cluster.stop())
+  const odradek = (line: string) => runCommand([...line.split(' '), '-b', cluster.node(1).bootstrapServers])
+  const allow = (user: string) => odradek(`acls add --allow-principal User:${user} --operation Describe --topic hidden`)
+  await allow('other')
+  t.match(await odradek('reassign start --drain 2'), {
+    code: 1,
+    stderr: /1 replica of topics that this user cannot see/,
+  })
+  await allow('ANONYMOUS')
+  t.match(await odradek('reassign start --drain 2'), { code: 0 })
+})

@@ -94,7 +94,10 @@ export async function movesInProgress(client: Client): Promise<Move[]> {
 type Replicas = ReadonlyMap<string, { readonly topic: string; readonly ids: readonly number[] }>
 
 /** Reads the replicas of all partitions until `faultsIn` finds nothing, and returns what it still finds in the end. */
-export async function lastingFaults(client: Client, faultsIn: (replicas: Replicas) => string[]): Promise<string[]> {
+export async function lastingFaults(
+  client: Client,
+  faultsIn: (replicas: Replicas) => string[] | Promise<string[]>,
+): Promise<string[]> {
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     const topics = await retrying(client, () => client.topics(null))
     const entries = topics.flatMap(({ name: topic, partitions }) =>
@@ -102,7 +105,7 @@ export async function lastingFaults(client: Client, faultsIn: (replicas: Replica
         ({ partitionIndex: index, replicaNodes: ids }) => [nameOf({ topic, index }), { topic, ids }] as const,
       ),
     )
-    const faults = faultsIn(new Map(entries))
+    const faults = await faultsIn(new Map(entries))
     if (faults.length === 0 || waitedMs >= Math.min(LAG_MS, client.timeoutMs)) return faults
     await client.pause(POLL_MS)
   }

@@ -3,6 +3,7 @@ import { planRebalance } from '../../../controller/balance/plan.ts'
 import type { Move } from '../../../controller/balance/view.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { topicInfos } from '../../../tools/client/cluster-info.ts'
+import { replicaDirsOf } from '../../../tools/client/replica-dirs.ts'
 import { CommandError } from '../common/command-error.ts'
 import { type BrokerDir, checkDirs, ensureDirsDrained, planDirDrain, runDirMoves, startDirMoves } from './dir-moves.ts'
 import { ANY_DIR, readPlanFile } from './plan-file.ts'
@@ -63,8 +64,25 @@ export async function rebalance(client: Client, goal: ViewOptions, options: Star
       throw new CommandError(
         `A drained broker has got new replicas meanwhile: ${listed(left)}. Run this command again.`,
       )
+    if (goal.topics.length === 0) await ensureNoneHidden(client, goal.drain)
   }
   report(moves.length + begun.length, options.wait)
+}
+
+/** Metadata leaves out the topics that a user may not describe. A drained broker lists them, if it still answers. */
+async function ensureNoneHidden(client: Client, drained: readonly number[]): Promise<void> {
+  const hidden = await lastingFaults(client, async (visible) => {
+    const live = drained.filter((id) => client.brokers.has(id))
+    const stored = await Promise.all(live.map((id) => replicaDirsOf(client, id).catch(() => [])))
+    return stored
+      .flat()
+      .map(({ topic, partition: index }) => nameOf({ topic, index }))
+      .filter((name) => !visible.has(name))
+  })
+  if (hidden.length > 0)
+    throw new CommandError(
+      `Not drained: ${count(hidden.length, 'replica')} of topics that this user cannot see. Run this command as a user with Describe on all topics.`,
+    )
 }
 
 async function carryOut(client: Client, moves: readonly Move[], options: StartOptions): Promise<void> {
