@@ -15,6 +15,7 @@ import { section, textOf } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
+import { parseNodeId } from './common/node-id.ts'
 import type { Bootstrap } from './common/options.ts'
 import { progress } from './common/progress.ts'
 import { parseDuration } from './common/times.ts'
@@ -27,7 +28,7 @@ const MAX_LINES = 20
 
 const stopOptions = (yargs: ClusterArgv) =>
   yargs
-    .positional('ids', { type: 'number', array: true, demandOption: true, describe: 'node.id of each node to stop' })
+    .positional('ids', { type: 'string', array: true, demandOption: true, describe: 'node.id of each node to stop' })
     .option('wait', { type: 'string', describe: `wait for a yes, for ${DEFAULT_WAIT} or for a duration such as 1h` })
     .option('accept-unavoidable', {
       type: 'boolean',
@@ -45,7 +46,7 @@ export const okToStopCommand = command(
 
 async function okToStop(args: ArgumentsOf<typeof stopOptions>): Promise<void> {
   const { bootstrapServer, wait, acceptUnavoidable, json } = args
-  const nodes = [...new Set(args.ids)]
+  const nodes = [...new Set(args.ids.map(parseNodeId))]
   const endMs = performance.now() + (wait === undefined ? 0 : parseDuration('wait', wait || DEFAULT_WAIT))
   const ask = async () => judgeStop(await look(bootstrapServer, nodes), nodes, acceptUnavoidable)
   const isHopeless = (one: StopAnswer) => hasTooFewVoters(one) || (one.unavoidable.length > 0 && !acceptUnavoidable)

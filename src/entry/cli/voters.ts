@@ -22,6 +22,7 @@ import { known } from '../../tools/findings/nodes.ts'
 import { majorityOf } from '../../tools/findings/ok-to-stop/judge.ts'
 import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { parseNodeId } from './common/node-id.ts'
 import { withClient } from './common/with-client.ts'
 import { configOf, DIR_OPTIONS } from './storage/storage.ts'
 
@@ -31,7 +32,7 @@ const addOptions = (yargs: ClusterArgv) => yargs.options(DIR_OPTIONS).options(DR
 
 const removeOptions = (yargs: ClusterArgv) =>
   yargs
-    .positional('id', { type: 'number', demandOption: true, describe: 'node.id of the voter' })
+    .positional('id', { type: 'string', demandOption: true, describe: 'node.id of the voter' })
     .option('controller-directory-id', {
       type: 'string',
       nargs: 1,
@@ -85,10 +86,11 @@ async function add({ bootstrapServer, dryRun, ...files }: ArgumentsOf<typeof add
 
 async function remove({
   bootstrapServer,
-  id,
+  id: given,
   controllerDirectoryId,
   dryRun,
 }: ArgumentsOf<typeof removeOptions>): Promise<void> {
+  const id = parseNodeId(given)
   await withClient(bootstrapServer, async (client) => {
     const voters = await dynamicVoters(client)
     const directoryId = voters.find(({ replicaId }) => replicaId === id)?.replicaDirectoryId

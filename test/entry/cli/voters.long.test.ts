@@ -38,6 +38,11 @@ t.test(
     t.match(await remove('1'), { code: 1, stderr: /First run: odradek features set kraft.version=1/ })
     await odradek('features', 'set', 'kraft.version=1')
     t.match(await remove('1'), { code: 1, stderr: /the only voter/ })
+    for (const words of [
+      ['quorum', 'remove-controller'],
+      ['cluster', 'ok-to-stop'],
+    ])
+      t.match(await odradek(...words, ''), { code: 1, stderr: /"" is not a node id/ })
     await start(2)
     t.match(await add('--data-dir', join(home, 'none')), { code: 1, stderr: /not formatted for node 2/ })
     t.match(await add('--dry-run'), { code: 0, stdout: /^Would add controller 2 .*CONTROLLER:\/\/127/ })
