@@ -116,7 +116,14 @@ export const WORK = {
         for (const round of range(6)) {
           const messages = app.newKeys(10).map((key) => ({ key, value: 'paid' }))
           const transaction = await producer.transaction()
-          await transaction.send({ topic: 'payments', messages })
+          // After a failover, kafkajs resolves a send to several brokers without the partitions that have moved.
+          for (const half of [0, 1])
+            await transaction.send({
+              topic: 'payments',
+              messages: messages
+                .slice(5 * half, 5 * half + 5)
+                .map((one) => ({ ...one, partition: (index + round + half) % 6 })),
+            })
           await (round % 3 === 1 ? transaction.abort() : transaction.commit())
           for (const { key } of messages) app.expect('payments', `${key} 4`, round % 3 === 1 ? 0 : 1)
         }
