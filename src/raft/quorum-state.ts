@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { isLoopback } from '../base/loopback.ts'
 import { attemptSpreadMs } from './arithmetic.ts'
 import { Candidate } from './candidate.ts'
 import { Channel } from './channel.ts'
@@ -171,7 +172,10 @@ export class QuorumState {
 
   /** Returns a leader's endpoints from a received message, or from the voter set if the message has no endpoints. */
   endpointsOf(id: number, received: readonly VoterEndpoint[]): readonly VoterEndpoint[] {
-    return received.length > 0 ? received : (voterOf(this.voters, id)?.endpoints ?? [])
+    const listed = voterOf(this.voters, id)?.endpoints ?? []
+    // Voters on one machine may call each other localhost, while this node knows their real address.
+    const isOnlyLocal = received.every(({ host }) => isLoopback(host)) && listed.some(({ host }) => !isLoopback(host))
+    return received.length === 0 || isOnlyLocal ? listed : received
   }
 
   /** Returns the leader's endpoint that has the given listener name. */
