@@ -33,6 +33,8 @@ export interface Observations {
   readonly damage: readonly (DamageEvidence | SilentVoter)[]
   /** Starts a round of the scrubber, and then answers as `damage` does. */
   readonly scrub: Observations['damage']
+  /** Takes brokers such as `2,3`, and returns those that this broker cannot reach. */
+  readonly reach: readonly { readonly nodeId: number; readonly failure: string }[]
   /** Takes a topic, or nothing for all topics. */
   readonly trends: Trends
   readonly tiering: readonly LedTieredPartition[]

@@ -104,6 +104,8 @@ export interface Services {
   readonly referral?: Referral | undefined
   /** Returns what this node knows about damage on its disks. */
   damage(): DamageEvidence
+  /** Ids of nodes that are no brokers are ignored. A controller returns undefined. */
+  unreachableBrokers?(ids: ReadonlySet<number>): Promise<Observations['reach']> | undefined
   /** Asks voters for their damage. Ids of other nodes are ignored. */
   damageOfVoters(ids: ReadonlySet<number>, question: DamageQuestion): Promise<Observations['damage']>
   /** Begins a round of this node's scrubber at full speed. */

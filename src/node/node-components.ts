@@ -10,6 +10,7 @@ import { ClientQuotas } from '../quota/client-quotas.ts'
 import { ConnectionRates } from '../quota/connection-rates.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { BrokerPart } from './broker/broker-part.ts'
+import { unreachableBrokers } from './broker/reach.ts'
 import { ClusterEvents } from './cluster-events.ts'
 import { isBroker, isController } from './config/listeners.ts'
 import { ControllerPart } from './controller/controller-part.ts'
@@ -218,6 +219,11 @@ function servicesOf(
       }),
     }),
     startScrub: () => void scrubber.runNow(),
+    unreachableBrokers(ids) {
+      const broker = parts.broker()
+      const known = [...quorum.loader.image.cluster.brokers.keys()].filter((id) => ids.has(id))
+      return broker && unreachableBrokers(broker.offsetsClient, known)
+    },
     damageOfVoters: (ids, question) =>
       damageOfVoters(
         client,

@@ -49,6 +49,12 @@ export const EXTENSIONS: { readonly [Question in keyof Observations]: Extension<
   }),
   damage: extension({ right: 'DESCRIBE_CONFIGS', onlyAlone: true, decode: parseVoters, answer: askDamage }),
   scrub: extension({ right: 'ALTER', onlyAlone: true, decode: parseVoters, answer: scrub }),
+  reach: extension({
+    right: 'DESCRIBE_CONFIGS',
+    onlyAlone: true,
+    decode: parseVoters,
+    answer: (ids, { services }) => services.unreachableBrokers?.(ids),
+  }),
   tiering: extension({
     right: 'DESCRIBE_CONFIGS',
     decode: (text) => (text === '' ? text : undefined),

@@ -63,7 +63,7 @@ export class Unchecked {
 const isDenied = (errorCode: number): boolean => errorName(errorCode).endsWith('_AUTHORIZATION_FAILED')
 
 /** Returns whether an error says that the broker lacks a feature, or that the user lacks a permission. */
-function isNotOffered(error: Error): boolean {
+export function isNotOffered(error: Error): boolean {
   if (lacksApi(error)) return true
   if (!(error instanceof ClientError) || error.errorCode === undefined) return error instanceof NotOffered
   return error.errorCode === ErrorCode.UNSUPPORTED_VERSION || isDenied(error.errorCode)

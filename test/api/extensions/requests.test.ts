@@ -29,6 +29,7 @@ const CASES: Record<Question, { key: string; right: Operation; malformed?: strin
   node: { key: 'node:', right: 'DESCRIBE_CONFIGS' },
   trends: { key: 'trends:orders', right: 'DESCRIBE_CONFIGS' },
   damage: { key: 'damage:', right: 'DESCRIBE_CONFIGS', malformed: VOTERS },
+  reach: { key: 'reach:', right: 'DESCRIBE_CONFIGS', malformed: VOTERS },
   scrub: { key: 'scrub:', right: 'ALTER', malformed: VOTERS },
   tiering: { key: 'tiering:', right: 'DESCRIBE_CONFIGS', malformed: [ODD_TEXT] },
   store: { key: 'tiering:store', right: 'DESCRIBE_CONFIGS', malformed: [ODD_TEXT] },

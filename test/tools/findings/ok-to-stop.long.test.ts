@@ -58,6 +58,13 @@ t.test('a follower that has stopped copying does not count, although it is in th
   t.same(c.partition().isr, [1, 2, 3])
 })
 
+t.test('a leader may not stop while its followers cannot reach each other', async (t) => {
+  const c = await scenario(t, { controllers: 1 })
+  c.cut(2, [3])
+  t.match(await okToStop(c, 1), { ok: false, unchecked: [/roker \d/, /roker \d/] })
+  t.match(await okToStop(c, 2), { ok: true })
+})
+
 t.test('partitions that no waiting can help are listed apart, and can be accepted', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: { one: { replicas: [[1]] }, two: { replicas: [[1, 2]] } } })
   const facts = await factsOf(c, [1])

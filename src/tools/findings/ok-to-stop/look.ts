@@ -8,7 +8,7 @@ import { replicaDirsOf } from '../../client/replica-dirs.ts'
 import { logEndsAt, MIN_ISR, minIsrsOf } from '../../client/replicas.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import { known } from '../nodes.ts'
-import { Unchecked } from '../report.ts'
+import { isNotOffered, Unchecked } from '../report.ts'
 import { TimeLimit } from '../time-limit.ts'
 import { count, listed } from '../words.ts'
 import type { PartitionState, StopFacts } from './judge.ts'
@@ -59,7 +59,9 @@ export async function lookBeforeStop(client: Client, nodes: readonly number[], w
   const stored = [...dirs].flatMap(([id, one]) => unchecked.note(`The disks of broker ${id}`, one) ?? [])
   noteHidden(unchecked, topics, minIsrs, stored)
   const partitions = statesOf(topics, minIsrs, first, views)
-  const able = quorum ? await ableVoters(client, quorum, nodes, [...views.keys()], limit()) : []
+  const able = quorum ? await ableVoters(client, quorum, nodes, [...views.keys()], limit(), unchecked) : []
+  const remaining = [...views.keys()].filter((id) => known(views.get(id)) && !nodes.includes(id))
+  await noteUnreachable(client, remaining, limit(), unchecked)
   return {
     voters: idsOf(quorum?.currentVoters ?? []),
     caughtUp: able.filter((id) => !mayBeStopping(id, partitions)),
@@ -131,6 +133,26 @@ const statesOf = (
     }),
   )
 
+/** Apache Kafka lacks our probes, and a user may lack the right to them. Any other failure is a no. */
+const ifOffered = <Answer>(unchecked: Unchecked, what: string, answer: Answer | Error): Answer | undefined =>
+  answer instanceof Error && isNotOffered(answer) ? undefined : unchecked.note(what, answer)
+
+/** A follower stays in sync with a wrong address, or without a link to another follower, until one of them leads. */
+async function noteUnreachable(
+  client: Client,
+  brokers: readonly number[],
+  limit: TimeLimit,
+  unchecked: Unchecked,
+): Promise<void> {
+  const probe = async (id: number) => {
+    const others = brokers.filter((other) => other !== id).join()
+    const answer = await limit.attempt(() => observationsOf(client, id, 'reach', others))
+    for (const { nodeId, failure } of ifOffered(unchecked, `The links of broker ${id}`, answer) ?? [])
+      unchecked.add(`Replication from broker ${nodeId}`, new ClientError(`Broker ${id} cannot reach it: ${failure}`))
+  }
+  await Promise.all(brokers.map(probe))
+}
+
 /**
  * A voter may copy the log and still be of no use in an election: it is stopping, it does not know that it votes, or
  * its address is wrong. Only a broker of Odradek can tell.
@@ -141,12 +163,14 @@ async function ableVoters(
   nodes: readonly number[],
   brokers: readonly number[],
   limit: TimeLimit,
+  unchecked: Unchecked,
 ): Promise<number[]> {
   const candidates = idsOf(currentVoters.filter((voter) => caughtUp.includes(voter)))
   const isAble = async (id: number) => {
     const via = [leaderId, ...brokers].find((other) => other !== id && brokers.includes(other))
     if (via === undefined || nodes.includes(id)) return true
-    const [report] = known(await limit.attempt(() => observationsOf(client, via, 'damage', String(id)))) ?? []
+    const answer = await limit.attempt(() => observationsOf(client, via, 'damage', String(id)))
+    const [report] = ifOffered(unchecked, `Voter ${id}`, answer) ?? []
     if (report === undefined) return true
     if ('failure' in report) return report.code === undefined
     return report.abstention === undefined && report.setup?.isVoter !== false && !report.setup?.isStopping
