@@ -82,7 +82,7 @@ t.test('the requests inside DescribeConfigs', async (t) => {
   t.test('beside another resource, only the requests that read the memory of the broker are answered', async (t) => {
     await node.allowAllBut()
     for (const { question, key } of ROWS) {
-      const isAnswered = !['damage', 'scrub', 'store', 'storeTask'].includes(question)
+      const isAnswered = !['damage', 'reach', 'scrub', 'store', 'storeTask'].includes(question)
       t.same(await ask(key, key), { errorCode: ErrorCode.NONE, isAnswered }, question)
     }
     t.equal(scrubs(), 0)
