@@ -73,7 +73,7 @@ t.test('a vote does not outlast its leader epoch, and is not repeated outside th
     if (all.partition.isInSync) all.w.change('t', 0, { leader: 3, isr: [2, 3] })
     return read(...args)
   }
-  t.strictSame(await compare(all), { outvoted: [], open: [], omissions: [UNSETTLED] })
+  t.strictSame(await compare(all), { outvoted: [], open: [], omissions: [UNSETTLED, 'replicas outside the ISR'] })
 })
 
 t.test('a replica compares only the offsets that it has not compacted', async (t) => {
