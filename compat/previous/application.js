@@ -56,11 +56,16 @@ export class Application {
 
   /** Opens the console's list of groups, and scrapes the metrics. */
   async look() {
-    for (const url of [`${this.cluster.console}/api/groups`, `${this.cluster.metrics}/metrics`]) {
-      const response = await fetch(url)
-      const text = await response.text()
-      if (!response.ok) throw new Error(`${url}: ${text}`)
+    const urls = {
+      'the list of groups': `${this.cluster.console}/api/groups`,
+      'a scrape': `${this.cluster.metrics}/metrics`,
     }
+    for (const [what, url] of Object.entries(urls))
+      await this.attempt(what, async () => {
+        const response = await fetch(url)
+        const text = await response.text()
+        if (!response.ok) throw new Error(text)
+      })
   }
 
   async prepare({ topics: partitionsByTopic = {}, topicConfig = {} }) {

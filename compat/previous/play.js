@@ -28,7 +28,7 @@ export async function play(drawn, binary) {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
-    if (drawn.memory.isWatched) await app.attempt('a look', () => app.look())
+    if (drawn.memory.isWatched) await app.look()
     if (cluster.hasLogins) await app.tryStranger('mallory')
   }
 
