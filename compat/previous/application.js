@@ -54,13 +54,13 @@ export class Application {
     ])
   }
 
-  /** Opens the console's list of groups, and scrapes the metrics. */
+  /** Opens the console's pages that read all groups, and scrapes the metrics. */
   async look() {
-    const urls = {
-      'the list of groups': `${this.cluster.console}/api/groups`,
-      'a scrape': `${this.cluster.metrics}/metrics`,
-    }
-    for (const [what, url] of Object.entries(urls))
+    const pages = ['groups', 'flow', 'findings', 'groups'].map((page) => [
+      'the console',
+      `${this.cluster.console}/api/${page}`,
+    ])
+    for (const [what, url] of [...pages, ['a scrape', `${this.cluster.metrics}/metrics`]])
       await this.attempt(what, async () => {
         const response = await fetch(url)
         const text = await response.text()
