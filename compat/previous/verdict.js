@@ -13,7 +13,7 @@ const WITHOUT_HARM = { harms: { errors: [] }, cpuSeconds: {} }
 
 /**
  * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "When you
- * upgrade" in CHANGELOG.md that tells users of it.
+ * upgrade" in CHANGELOG.md or docs/upgrading.md that tells users of it.
  */
 const ACCEPTED = [
   {
@@ -24,8 +24,8 @@ const ACCEPTED = [
   },
 ]
 
-const upgradeNotes = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8')
-  .split(/^#+ /m)
+const upgradeNotes = ['CHANGELOG.md', 'docs/upgrading.md']
+  .flatMap((page) => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8').split(/^#+ /m))
   .filter((section) => section.startsWith('When you upgrade'))
   .join('')
 for (const { note } of ACCEPTED) assert(note && upgradeNotes.includes(note), `the upgrade notes lack "${note}"`)
