@@ -9,8 +9,8 @@ import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 import type { SegmentGaps } from '../side-files/segment-gaps.ts'
+import type { UncheckedGaps } from '../side-files/unchecked-gaps.ts'
 import { LostEnds } from './lost-ends.ts'
-import { UncheckedGaps } from './unchecked-gaps.ts'
 
 /** The offsets [start, end), which this replica cannot read. */
 export interface DamagedRange {
@@ -70,7 +70,7 @@ export class LogDamage {
     this.#file = new SideFile(home, SIDE_FILES.damage)
     this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
     this.losses = new LostEnds(home, logger)
-    this.unchecked = new UncheckedGaps(home)
+    this.unchecked = gaps.unchecked
   }
 
   /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */

@@ -177,9 +177,10 @@ export class Survey {
     if (doubted === 'later segments') gaps.doubtedFrom = gaps.lastNamedBase
     if (doubted !== 'nothing') gaps.doubtedTo = doubted === 'compacted part' ? compactedTo : NONE
     if (gaps.doubtedTo > 0) gaps.noteCompaction(compactedTo)
-    // An emptied first segment would otherwise pass for the retention of another program.
+    // A loss in or behind an empty first segment would otherwise pass for the retention of another program.
     const [first, second] = segments.all
-    if (doubted === 'nothing' && second && first !== this.madeUp && gaps.hasShrunk(first!))
+    if (doubted !== 'nothing' || second === undefined || first === this.madeUp) return
+    if (gaps.hasShrunk(first!) || gaps.namesBetween(first!, second))
       this.damage.prove({ from: first!.baseOffset, to: second.baseOffset })
   }
 

@@ -3,6 +3,7 @@ import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
+import { UncheckedGaps } from './unchecked-gaps.ts'
 
 /**
  * Lists the gaps that compaction, on this broker or on the leader, has left between segments (ADR 14). A log with more
@@ -23,6 +24,7 @@ export class SegmentGaps {
   wasCompacted = false
   /** False for the metadata log, which has no legal gaps. */
   needsFile = true
+  readonly unchecked: UncheckedGaps
   readonly #file: SideFile<GapList>
   readonly #segments: Segments
   /** The sizes of the segments that the file has named at the start, by base offset. */
@@ -36,6 +38,7 @@ export class SegmentGaps {
   constructor(home: LogHome, segments: Segments) {
     this.#segments = segments
     this.#file = new SideFile(home, SIDE_FILES.gaps)
+    this.unchecked = new UncheckedGaps(home)
   }
 
   /** Returns whether the file is there, and has the right checksum. */
@@ -66,6 +69,11 @@ export class SegmentGaps {
 
   hasShrunk({ baseOffset, sizeBytes }: Segment): boolean {
     return sizeBytes < (this.#named?.get(baseOffset) ?? 0)
+  }
+
+  /** Returns whether the file names a segment between these two neighbours. */
+  namesBetween(one: Segment, next: Segment): boolean {
+    return [...(this.#named?.keys() ?? [])].some((base) => one.baseOffset < base && base < next.baseOffset)
   }
 
   /** The base offset of the segment that was active when the file was written. */
@@ -159,7 +167,7 @@ export class SegmentGaps {
   }
 
   saveNow(): void {
-    this.#file.saveNow(this.#list)
+    this.#file.saveNow(this.#listToSave())
   }
 
   get isUnsaved(): boolean {
@@ -179,7 +187,12 @@ export class SegmentGaps {
       from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
     const last = this.#legal.findLast(({ to }) => to <= endOffset)
     this.#legal = this.#legal.filter((gap) => isNeeded(gap) || gap === last)
-    return this.#file.save(this.#list)
+    return this.#file.save(this.#listToSave())
+  }
+
+  /** A list would end the doubt about gaps that a full disk has kept out of their own file, so it is removed instead. */
+  #listToSave(): GapList | undefined {
+    return this.unchecked.save() ? this.#list : undefined
   }
 
   get #list(): GapList {

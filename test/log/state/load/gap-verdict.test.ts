@@ -70,7 +70,14 @@ t.test('after a clean stop, a single replica reports each record that a closed s
         return done[0] === 'remove' || (verdict === 'compaction' && `${offsetsOf(w)}` === `${offsets}`)
       },
     ),
-    { numRuns: 150 },
+    {
+      numRuns: 150,
+      // Compaction has emptied the first segment.
+      examples: [
+        [Array(7).fill('a'), [], 0, 1, ['keep', 'keep', 'keep', 'keep']],
+        [Array(7).fill('a'), [], 0, 1, ['remove', 'remove', 'remove', 'keep']],
+      ],
+    },
   )
   t.ok(losses > 50)
 })
@@ -129,4 +136,23 @@ t.test('a gap that another replica has too is no longer in doubt', async (t) => 
   const { repair, damage } = w.open({ clean: true, compactedTo: 9 })
   repair.acceptCompactedGaps({ isConfirmed: true })
   t.same([damage.ranges, damage.unchecked.after(0)], [[], []])
+})
+
+t.test('a doubt that arises on a full disk outlasts a restart, and a confirmed gap stays legal', async (t) => {
+  for (const isConfirmed of [false, true]) {
+    const w = newLog()
+    await write(w, 'abxcdxefxg')
+    await compact(w)
+    await w.log.close()
+    w.disk.lose(LIST)
+    const { repair } = w.open({ clean: true, compactedTo: 9 })
+    w.disk.capacityBytes = w.disk.usedBytes
+    repair.acceptCompactedGaps({ isConfirmed })
+    t.notOk(w.disk.exists(w.log.damage.unchecked.path))
+    w.disk.capacityBytes = undefined
+    await write(w, 'hijk')
+    await w.log.close()
+    t.ok(w.disk.exists(LIST))
+    t.equal(verdictOf(w, { compactedTo: 9 }), isConfirmed ? 'compaction' : 'in doubt')
+  }
 })

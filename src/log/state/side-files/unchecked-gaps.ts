@@ -12,6 +12,7 @@ export class UncheckedGaps {
   readonly #home: LogHome
   readonly #file: SideFile<GapList>
   #gaps: readonly SegmentGap[] = []
+  #isSaved = true
 
   constructor(home: LogHome) {
     this.#home = home
@@ -44,8 +45,16 @@ export class UncheckedGaps {
     this.#set(merged)
   }
 
+  /** Repeats a write for which the disk had no room. Returns whether the file has all gaps. */
+  save(): boolean {
+    if (!this.#isSaved) this.#set(this.after(0))
+    return this.#isSaved
+  }
+
   #set(gaps: readonly SegmentGap[]): void {
     this.#gaps = gaps
-    this.#file.saveNow(gaps.length > 0 ? { gaps, isVerified: true } : undefined)
+    const list = gaps.length > 0 ? { gaps, isVerified: true } : undefined
+    this.#file.saveNow(list)
+    this.#isSaved = this.#file.has(list)
   }
 }
