@@ -1,16 +1,16 @@
 import { clusterInfo, topicInfos, unregisterBroker, unregisterController } from '../../tools/client/cluster-info.ts'
 import { idsOf, liveQuorum } from '../../tools/client/quorum-info.ts'
 import { retrying } from '../../tools/client/retry.ts'
-import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
+import { type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { parseNodeId } from './common/node-id.ts'
+import type { Bootstrap } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
 const unregisterOptions = (yargs: ClusterArgv) =>
   yargs
-    .positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker or controller' })
+    .positional('id', { type: 'string', demandOption: true, describe: 'node.id of the broker or controller' })
     .option('controller', { type: 'boolean', default: false, describe: 'unregister a controller instead of a broker' })
-
-type UnregisterArguments = ArgumentsOf<typeof unregisterOptions>
 
 /**
  * Implements `odradek cluster unregister ID`, which removes a stopped node from the cluster. The node is either a
@@ -20,10 +20,11 @@ export const unregisterCommand = command(
   'unregister <id>',
   'remove a stopped broker or controller from the cluster for good',
   unregisterOptions,
-  (args) => (args.controller ? removeController(args) : removeBroker(args)),
+  ({ bootstrapServer, controller, id }) =>
+    (controller ? removeController : removeBroker)(bootstrapServer, parseNodeId(id)),
 )
 
-async function removeController({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
+async function removeController(bootstrapServer: Bootstrap, id: number): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const { caughtUp, currentVoters } = await retrying(client, () => liveQuorum(client, [id]))
     // A broker that does not vote may have given up its controller role.
@@ -35,7 +36,7 @@ async function removeController({ bootstrapServer, id }: UnregisterArguments): P
   process.stdout.write(`Controller ${id} is unregistered.\n`)
 }
 
-async function removeBroker({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
+async function removeBroker(bootstrapServer: Bootstrap, id: number): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const broker = (await clusterInfo(client)).brokers.find((one) => one.id === id)
     if (broker === undefined) throw new CommandError(`Broker ${id} is not registered.`)

@@ -158,6 +158,7 @@ t.test('commands for clusters', async (t) => {
   t.test('cluster unregister refuses a broker that is live or has replicas', async (t) => {
     const refused = async (id: string, stderr: RegExp) =>
       t.match(await runCommand(['cluster', 'unregister', id, ...server]), { code: 1, stdout: '', stderr })
+    await refused('', /"" is not a node id/)
     await refused(
       '3',
       /Broker 3 is alive: move its 4 replicas with "odradek reassign start --drain 3 -b \S+", stop it, then/,

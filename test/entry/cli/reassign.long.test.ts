@@ -120,7 +120,7 @@ t.test('reassign moves replicas between the directories of a broker', async (t) 
   const drain = (dir: string, ...more: string[]) =>
     odradek('reassign', 'start', '--topic', 't', '--drain-dir', `1:${dir}`, ...more)
   await odradek('produce', 't')
-  t.match(await follow(second), { code: 0 })
+  t.match(await follow(`${second}/`), { code: 0 })
   t.same(held(second), ['t-0', 't-1'])
   t.match(await follow('any', 'any'), { code: 0 })
   t.match(await follow(first, 'any'), { code: 1, stderr: /"log_dirs" must be a list with a path or "any" for each/ })
@@ -158,6 +158,9 @@ t.test('a drain fails if ACLs hide a topic of the broker from the user', async (
     code: 1,
     stderr: /1 replica of topics that this user cannot see/,
   })
+  const fault = cluster.faults.error('DescribeLogDirs', 'UNKNOWN_SERVER_ERROR')
+  t.match(await odradek('reassign start --drain 2'), { code: 1, stderr: /Log directories/ }, 'or if it cannot tell')
+  fault.remove()
   await allow('ANONYMOUS')
   t.match(await odradek('reassign start --drain 2'), { code: 0 })
 })

@@ -21,10 +21,13 @@ export type BrokerDir = Pick<ReplicaInDir, 'nodeId' | 'dir'>
 export type DirMove = ReplicaInDir & { readonly from: string }
 type IsWanted = (topic: string) => boolean
 
+/** Brokers name their log directories without the slash that a shell's completion adds. */
+export const withoutLastSlash = (dir: string): string => dir.replace(/(?<=[^\\/:])[\\/]+$/, '')
+
 export function parseBrokerDir(text: string): BrokerDir {
-  const [, id, dir] = /^(\d+):(.+?)[\\/]*$/.exec(text) ?? []
+  const [, id, dir] = /^(\d+):(.+)$/.exec(text) ?? []
   if (dir === undefined) throw new CommandError(`--drain-dir ${text}: write it as BROKER:PATH, such as 1:/mnt/disk2.`)
-  return { nodeId: Number(id), dir }
+  return { nodeId: Number(id), dir: withoutLastSlash(dir) }
 }
 
 const keyOf = (replica: ReplicaInDir): string =>

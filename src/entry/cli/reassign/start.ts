@@ -4,8 +4,17 @@ import type { Move } from '../../../controller/balance/view.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { topicInfos } from '../../../tools/client/cluster-info.ts'
 import { replicaDirsOf } from '../../../tools/client/replica-dirs.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
-import { type BrokerDir, checkDirs, ensureDirsDrained, planDirDrain, runDirMoves, startDirMoves } from './dir-moves.ts'
+import {
+  type BrokerDir,
+  checkDirs,
+  ensureDirsDrained,
+  planDirDrain,
+  runDirMoves,
+  startDirMoves,
+  withoutLastSlash,
+} from './dir-moves.ts'
 import { ANY_DIR, readPlanFile } from './plan-file.ts'
 import { planView, type ViewOptions } from './plan-view.ts'
 import { lastingFaults, movesInProgress, nameOf, type RunOptions, runMoves, startMoves } from './reassignment-run.ts'
@@ -69,12 +78,14 @@ export async function rebalance(client: Client, goal: ViewOptions, options: Star
   report(moves.length + begun.length, options.wait)
 }
 
-/** Metadata leaves out the topics that a user may not describe. A drained broker lists them, if it still answers. */
+/** Metadata leaves out the topics that a user may not describe. A drained broker lists them, if it is live. */
 async function ensureNoneHidden(client: Client, drained: readonly number[]): Promise<void> {
+  const stored = async () => {
+    await client.topics([])
+    return Promise.all(drained.filter((id) => client.brokers.has(id)).map((id) => replicaDirsOf(client, id)))
+  }
   const hidden = await lastingFaults(client, async (visible) => {
-    const live = drained.filter((id) => client.brokers.has(id))
-    const stored = await Promise.all(live.map((id) => replicaDirsOf(client, id).catch(() => [])))
-    return stored
+    return (await retrying(client, stored))
       .flat()
       .map(({ topic, partition: index }) => nameOf({ topic, index }))
       .filter((name) => !visible.has(name))
@@ -100,7 +111,7 @@ export async function followFile(client: Client, path: string, options: StartOpt
     return { topic, index, from: partition.replicaNodes, to }
   })
   const places = wanted.flatMap(({ topic, partition, replicas, log_dirs: dirs }, entry) =>
-    (dirs ?? []).flatMap((dir, i) => {
+    (dirs ?? []).map(withoutLastSlash).flatMap((dir, i) => {
       const nodeId = replicas[i]!
       return dir === ANY_DIR ? [] : { topic, partition, nodeId, dir, isNew: !moves[entry]!.from.includes(nodeId) }
     }),
