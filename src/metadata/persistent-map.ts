@@ -6,6 +6,8 @@
 export class PersistentMap<V> implements ReadonlyMap<string, V> {
   readonly size: number
   readonly #root: Node<V> | undefined
+  /** A request looks up its topic for each partition, and hashing is most of a look-up. */
+  #lastFound: Leaf<V> | undefined
 
   private constructor(root: Node<V> | undefined, size: number) {
     this.#root = root
@@ -75,13 +77,15 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
   }
 
   #find(key: string): Leaf<V> | undefined {
+    if (this.#lastFound !== undefined && this.#lastFound.key === key) return this.#lastFound
     const hash = hashOf(key)
     let node = this.#root
     for (let shift = 0; node !== undefined && 'slots' in node; shift += BITS) {
       const bit = bitOf(hash, shift)
       node = node.bitmap & bit ? node.slots[indexOf(node.bitmap, bit)] : undefined
     }
-    return inChain(node, key)
+    this.#lastFound = inChain(node, key)
+    return this.#lastFound
   }
 }
 
