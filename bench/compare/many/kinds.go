@@ -96,7 +96,8 @@ func commits() {
 
 func transactions() {
 	for index := range 16 {
-		client := connect(kgo.TransactionalID(nameOf(index)))
+		// After a Produce has got CONCURRENT_TRANSACTIONS, franz-go waits for new metadata, by default for 5 s.
+		client := connect(kgo.TransactionalID(nameOf(index)), kgo.MetadataMinAge(100*time.Millisecond))
 		repeat(client, func(int) int {
 			must(client.BeginTransaction())
 			write(client, index, 3)
