@@ -197,7 +197,7 @@ export const logConfig = configTable({
   }),
   'odradek.disk.pacing.enable': boolean({
     default: true,
-    doc: 'Whether the node writes records to the disk as it goes, and holds the largest writers while a volume is behind.',
+    doc: 'Whether the node writes records to the disk as it goes, and throttles the largest writers while a volume is behind.',
   }),
   'odradek.disk.reserve.bytes': long({
     default: null,
