@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../../base/bounded.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import { ifStopped } from '../application/group-progress.ts'
 import { goneServices } from '../application/services.ts'
@@ -12,6 +13,7 @@ import { type EndedTest, type Outcome, Settler, type Trouble, testName, type Wat
 /** The process of a service may have yet to load. */
 const FIRST_JOIN_WITHIN_MS = 60_000
 const MAX_QUIET_MS = 60_000
+const MAX_WITHDRAWN = 1000
 const WORDING = {
   consequence: 'its work may reach into the next test',
   withReset: 'with a service that each test starts for itself',
@@ -29,6 +31,8 @@ interface Absence {
   readonly since: number
   /** Whether the next test waits for the service, or fails at once. */
   readonly isAwaited: boolean
+  /** `KnownGroup.stopping` at that time, which each later `expectStop` replaces. */
+  readonly stopping: object | undefined
 }
 
 const watched = (groupId: string): WatchedService => ({ name: groupId, runningGroups: new Map([[groupId, groupId]]) })
@@ -39,6 +43,8 @@ export class RemoteTests {
   readonly #run: TestRun
   readonly #settler: Settler
   readonly #absences = new Map<string, Absence>()
+  /** The moment at which each service was withdrawn. */
+  readonly #withdrawn = new BoundedMap<string, number>(MAX_WITHDRAWN)
   #open: OpenTest | undefined
   /** The state of the topics when the services were last awaited. */
   #contents: string | undefined
@@ -55,9 +61,7 @@ export class RemoteTests {
       throw new RangeError(
         `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker. If its run was killed, use odradek control end-test`,
       )
-    // expectStop() between two tests withdraws a service.
-    for (const groupId of known.services)
-      if (known.isExcused(groupId) && !this.#absences.has(groupId)) known.retire(groupId)
+    this.#updateWithdrawals()
     for (const groupId of services) known.name(groupId, true)
     const groupIds = known.services
     this.#open = { title, groupIds }
@@ -109,6 +113,23 @@ export class RemoteTests {
 
   async summary(hasFailed: boolean): Promise<TestSummary> {
     return this.#summaryOf(hasFailed, (await this.#reportIf(hasFailed))?.())
+  }
+
+  /** `expectStop` between two tests withdraws a service until it runs again. */
+  #updateWithdrawals(): void {
+    const { known } = this.#run.sources
+    for (const [groupId, since] of this.#withdrawn) {
+      if (known.isExcused(groupId) || !known.assignedAfter(since).includes(groupId)) continue
+      this.#withdrawn.delete(groupId)
+      known.name(groupId, true)
+    }
+    for (const groupId of known.services) {
+      const stopping = known.find(groupId)?.stopping
+      if (stopping === undefined || stopping === this.#absences.get(groupId)?.stopping) continue
+      known.retire(groupId)
+      this.#absences.delete(groupId)
+      this.#withdrawn.set(groupId, known.moment)
+    }
   }
 
   #summaryOf(hasFailed: boolean, report: string | undefined): TestSummary {
@@ -175,7 +196,8 @@ export class RemoteTests {
   }
 
   #noteAbsence(groupId: string, text: string, isAwaited: boolean): void {
-    this.#absences.set(groupId, { text, since: this.#run.sources.known.moment, isAwaited })
+    const { known } = this.#run.sources
+    this.#absences.set(groupId, { text, since: known.moment, isAwaited, stopping: known.find(groupId)?.stopping })
   }
 }
 

@@ -63,6 +63,8 @@ t.test('a service that a test has stopped on purpose is awaited once', async (t)
   t.same(await remote.endTest(), { ...PASSED, needsRestart: true })
   await t.rejects(remote.beginTest({ timeoutMs: 50 }), /was stopped during the test "stops": group billing/)
   await t.rejects(remote.beginTest(), /was stopped during the test "stops", and has not been started again/)
+  await remote.expectStop('billing')
+  await t.resolves(remote.beginTest(), 'it can still be withdrawn')
 })
 
 t.test('a service that is stopped on purpose between two tests is no longer awaited', async (t) => {
@@ -73,6 +75,27 @@ t.test('a service that is stopped on purpose between two tests is no longer awai
   await remote.expectStop('billing').then(stop)
   await remote.beginTest({ timeoutMs: 50 })
   t.same(await remote.endTest(), PASSED)
+})
+
+t.test('a withdrawn service is judged again once it runs between two tests', async (t) => {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing').then(stop)
+
+  await remote.beginTest({ title: 'has its own consumer in the group' })
+  const stopOwn = await startBilling()
+  await remote.waitForGroup('billing').then(stopOwn)
+  await remote.endTest()
+  await remote.beginTest({ timeoutMs: 50 })
+  await startBilling((value) => Promise.reject(new TypeError(value)))
+  await remote.waitForGroup('billing')
+  await remote.endTest()
+
+  await remote.beginTest()
+  await remote.produce('orders', ['broken'])
+  t.same((await remote.endTest()).crashed, services)
 })
 
 t.test('without services a test begins with a reset, also after one that has declared its own', async (t) => {
