@@ -59,6 +59,7 @@ type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Nam
 const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'one node': [manySmallRequests, manyOldFetches],
   'three nodes': [manySmallRequests],
+  'many clients': [manySmallRequests],
 }
 /**
  * After this many failed attempts to start a pair of brokers, the benchmark stops trying, because each attempt can take

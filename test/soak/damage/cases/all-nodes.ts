@@ -32,7 +32,8 @@ async function followDoctor(cluster: DamagedCluster): Promise<void> {
   if (isApacheKafka)
     await until(WITHIN_MS, 'broker 3 still led', partitions, (all) => all.every(({ leader }) => leader !== 3))
   else await checkAdvice(cluster, bootstrap)
-  await run(['elect', '--unclean', '--all', ...bootstrap])
+  const { code } = await run(['elect', '--unclean', '--all', ...bootstrap])
+  if (code !== 0) cluster.remarks.push('the election has reported an error')
 }
 
 async function checkAdvice({ checks }: DamagedCluster, bootstrap: readonly string[]): Promise<void> {
