@@ -45,8 +45,10 @@ run_checks "$here" "$@"
 
 unset EXCEPT
 echo "# the release $last_release"
-unpack $last_release
-run_checks release/compat/runners 'Vitest: a running application'
+if git -C "$here" cat-file -e $last_release 2>/dev/null; then
+  unpack $last_release
+  run_checks release/compat/runners 'Vitest: a running application'
+else skip "the recipe of $last_release" 'needs the git history'; fi
 if has_conda; then
   echo "# Vitest $newest_vitest"
   conda node-24 nodejs=24
