@@ -30,7 +30,11 @@ ln -s "$here/../../node_modules/tap" node_modules/tap
 export PATH=$here/../python/target/bin:$PATH
 # The example is copied out of the package and installed as its README says.
 example=node_modules/odradek/examples/orders
-unpack() { mkdir release && git -C "$here/../.." archive "$1" compat/runners docs/testing.md examples/orders | tar -xC release; }
+unpack() {
+  mkdir release && git -C "$here/../.." archive "$1" compat/runners docs/testing.md examples/orders | tar -xC release
+  # The suite demands of itself that it tries each option, and that of a release cannot know the later ones.
+  sed -i.orig "/test('every option of startBroker is tested'/,/^  })/d" release/compat/runners/suite/scenarios.cjs
+}
 if [ -n "${RELEASE:-}" ]; then
   unpack "$RELEASE"
   here=$project/release/compat/runners example=release/examples/orders
