@@ -108,25 +108,28 @@ func transactions() {
 }
 
 func queue() {
-	// The group begins at the end, so the records before its first delivery may never arrive.
-	var backlog atomic.Int64
-	var hasBegun atomic.Bool
-	for range 16 {
+	const members = 16
+	var backlog, begun atomic.Int64
+	for range members {
 		client := connect(kgo.ShareGroup(*name), kgo.ConsumeTopics(*topic), kgo.ShareMaxRecords(1), kgo.ShareMaxRecordsStrict())
 		repeat(client, func(turn int) int {
 			count := poll(client, 1)
 			for turn == 0 && count == 0 {
 				count = poll(client, 1)
 			}
-			hasBegun.Store(true)
+			if turn == 0 {
+				begun.Add(1)
+			}
 			backlog.Add(int64(-count))
 			return count
 		})
 	}
 	writer := connect()
 	repeat(writer, func(int) int {
-		if !hasBegun.Load() {
+		// The group begins each partition at its end, with the first fetch from it. Earlier records never arrive.
+		if begun.Load() < members {
 			backlog.Store(0)
+			time.Sleep(50 * time.Millisecond)
 		}
 		if backlog.Load() < 1000 {
 			backlog.Add(int64(write(writer, 0, 60)))

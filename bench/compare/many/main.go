@@ -68,12 +68,14 @@ func main() {
 	if !isKnown {
 		log.Fatalf("there is no work %q", flag.Arg(0))
 	}
+	measured := time.Duration(*seconds * float64(time.Second))
+	time.AfterFunc(measured+2*time.Minute, func() { log.Fatalf("the clients of %s are stuck", *brokers) })
 	start()
 	starting.Wait()
 	time.Sleep(time.Second)
 	operations.Store(0)
 	fmt.Println("ready")
-	time.Sleep(time.Duration(*seconds * float64(time.Second)))
+	time.Sleep(measured)
 	fmt.Println(operations.Load())
 	isOver.Store(true)
 	working.Wait()
