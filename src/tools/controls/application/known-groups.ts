@@ -58,6 +58,11 @@ export interface KnownGroup {
   stopping: Set<string> | undefined
   /** The service of a fixture whose stop has set `stopping`. Undefined if the test has named the group itself. */
   stoppedWith?: string | undefined
+  /** When it was last declared as a service, and when `stopping` was last set, on the scale of `joinedAt`. */
+  declaredAt: number
+  stopExpectedAt: number
+  /** What a withdrawn service has done since. A declaration between two tests ends this. */
+  withdrawal?: 'running' | 'stopped' | 'returned' | undefined
   /** Set from a reset, which removes its members, to its next assignment. */
   isEvicted: boolean
   /** Its first and last assignment. The numbers count the assignments and departures of all groups. */
@@ -112,14 +117,15 @@ export class KnownGroups implements Facts {
   name(groupId: string, isService: boolean): void {
     const group = Object.assign(this.#meet(groupId), { isNamed: true })
     if (!isService) return
-    this.#services.set(groupId, true)
-    group.stopping = undefined
+    group.declaredAt = ++this.#changes
+    this.#declare(group)
   }
 
   expectStop(groupId: string, service?: string): void {
     const group = this.#meet(groupId)
     if (group.stopping === undefined || service === undefined) group.stoppedWith = service
     group.stopping = new Set(group.members.keys())
+    group.stopExpectedAt = ++this.#changes
   }
 
   endExcuse(groupId: string): void {
@@ -131,6 +137,22 @@ export class KnownGroups implements Facts {
   retire(groupId: string): void {
     for (const table of [this.#services, this.lasting]) table.delete(groupId)
     this.expectStop(groupId)
+  }
+
+  /**
+   * Withdraws the services whose stop was announced after a moment. One that has returned counts only if it is connected
+   * now, since the new member may be another consumer with the same group id.
+   */
+  updateWithdrawals(since: number): void {
+    for (const group of this.all) {
+      const { groupId, stopping, stopExpectedAt } = group
+      if (group.declaredAt > since) group.withdrawal = undefined
+      if (!group.withdrawal && !this.isService(groupId)) continue
+      const isConnected = this.hasOpenLink(groupId)
+      if (stopping && stopExpectedAt > since) group.withdrawal = isConnected ? 'running' : 'stopped'
+      if (group.withdrawal === 'returned' && isConnected && !stopping) this.#declare(group)
+      else if (group.withdrawal && this.isService(groupId)) this.retire(groupId)
+    }
   }
 
   /** The present, on the scale of `KnownGroup.joinedAt`. */
@@ -235,6 +257,7 @@ export class KnownGroups implements Facts {
     const group = this.#meet(groupId)
     // A test may expect the stop of a group that has yet to start.
     if (group.joinedAt === 0) group.stopping?.add(memberId)
+    if (group.withdrawal && this.#isNewInstance(group, memberId)) group.withdrawal = 'returned'
     if (!group.stopping?.has(memberId)) group.stopping = undefined
     group.isEvicted = false
     group.assignedAt = ++this.#changes
@@ -300,9 +323,21 @@ export class KnownGroups implements Facts {
     )
   }
 
+  #declare(group: KnownGroup): void {
+    this.#services.set(group.groupId, true)
+    group.stopping = undefined
+  }
+
+  /** A reset ends `stopping`, and gives a running instance a new member id. */
+  #isNewInstance({ groupId, stopping, withdrawal }: KnownGroup, memberId: string): boolean {
+    return stopping ? !stopping.has(memberId) : withdrawal === 'stopped' || !this.hasOpenLink(groupId)
+  }
+
   #depart({ groupId, memberId }: Member): void {
+    const group = this.find(groupId)
+    if (group?.withdrawal === 'running') group.withdrawal = 'stopped'
     if (!this.#view.hasBroker) return
-    for (const input of this.find(groupId)?.members.get(memberId) ?? []) {
+    for (const input of group?.members.get(memberId) ?? []) {
       input.members.delete(memberId)
       input.changedAt = ++this.#changes
       input.departure = input.members.size > 0 ? {} : { ends: this.#endsOf(input.topic) }
@@ -327,6 +362,8 @@ export class KnownGroups implements Facts {
       links: new BoundedMap(MAX_MEMBERS),
       isNamed: false,
       stopping: undefined,
+      declaredAt: 0,
+      stopExpectedAt: 0,
       isEvicted: false,
       joinedAt: 0,
       assignedAt: 0,

@@ -1,6 +1,6 @@
-import { BoundedMap } from '../../../base/bounded.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import { ifStopped } from '../application/group-progress.ts'
+import type { KnownGroup } from '../application/known-groups.ts'
 import { goneServices } from '../application/services.ts'
 import type { TestControls } from '../controls.ts'
 import type { Report } from '../report/report.ts'
@@ -13,7 +13,6 @@ import { type EndedTest, type Outcome, Settler, type Trouble, testName, type Wat
 /** The process of a service may have yet to load. */
 const FIRST_JOIN_WITHIN_MS = 60_000
 const MAX_QUIET_MS = 60_000
-const MAX_WITHDRAWN = 1000
 const WORDING = {
   consequence: 'its work may reach into the next test',
   withReset: 'with a service that each test starts for itself',
@@ -31,8 +30,6 @@ interface Absence {
   readonly since: number
   /** Whether the next test waits for the service, or fails at once. */
   readonly isAwaited: boolean
-  /** `KnownGroup.stopping` at that time, which each later `expectStop` replaces. */
-  readonly stopping: object | undefined
 }
 
 const watched = (groupId: string): WatchedService => ({ name: groupId, runningGroups: new Map([[groupId, groupId]]) })
@@ -43,9 +40,10 @@ export class RemoteTests {
   readonly #run: TestRun
   readonly #settler: Settler
   readonly #absences = new Map<string, Absence>()
-  /** The moment at which each service was withdrawn. */
-  readonly #withdrawn = new BoundedMap<string, number>(MAX_WITHDRAWN)
+  readonly #warnedOf = new WeakSet<KnownGroup>()
   #open: OpenTest | undefined
+  /** The moment at which the last test ended. A later `expectStop` withdraws a service. */
+  #closedAt = 0
   /** The state of the topics when the services were last awaited. */
   #contents: string | undefined
 
@@ -61,14 +59,15 @@ export class RemoteTests {
       throw new RangeError(
         `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker. If its run was killed, use odradek control end-test`,
       )
-    this.#updateWithdrawals()
     for (const groupId of services) known.name(groupId, true)
+    known.updateWithdrawals(this.#closedAt)
+    for (const groupId of this.#absences.keys()) if (!known.isService(groupId)) this.#absences.delete(groupId)
     const groupIds = known.services
     this.#open = { title, groupIds }
     try {
       await (groupIds.length > 0 ? this.#prepare(groupIds, timeoutMs) : this.#controls.reset({ nodes: true }))
     } catch (error) {
-      this.#open = undefined
+      this.#close()
       throw error
     }
   }
@@ -96,6 +95,7 @@ export class RemoteTests {
       const stopped = groupIds.filter((groupId) => known.isExcused(groupId))
       for (const groupId of stopped) this.#noteAbsence(groupId, `was stopped during ${testName(title)}`, true)
       for (const groupId of crashed) this.#noteAbsence(groupId, `has crashed during ${testName(title)}`, false)
+      this.#warnOfReturns()
       const report = ofFailure ?? (crashed.length > 0 ? await run.report() : undefined)
       return {
         failure: crashed.length > 0 ? crashText(crashed) : null,
@@ -107,7 +107,7 @@ export class RemoteTests {
     } finally {
       // A service that the test itself has declared ends with it.
       if (open) for (const groupId of known.services) if (!groupIds.includes(groupId)) known.retire(groupId)
-      if (this.#open === open) this.#open = undefined
+      if (open && this.#open === open) this.#close()
     }
   }
 
@@ -115,20 +115,19 @@ export class RemoteTests {
     return this.#summaryOf(hasFailed, (await this.#reportIf(hasFailed))?.())
   }
 
-  /** `expectStop` between two tests withdraws a service until it runs again. */
-  #updateWithdrawals(): void {
-    const { known } = this.#run.sources
-    for (const [groupId, since] of this.#withdrawn) {
-      if (known.isExcused(groupId) || !known.assignedAfter(since).includes(groupId)) continue
-      this.#withdrawn.delete(groupId)
-      known.name(groupId, true)
-    }
-    for (const groupId of known.services) {
-      const stopping = known.find(groupId)?.stopping
-      if (stopping === undefined || stopping === this.#absences.get(groupId)?.stopping) continue
-      known.retire(groupId)
-      this.#absences.delete(groupId)
-      this.#withdrawn.set(groupId, known.moment)
+  #close(): void {
+    this.#open = undefined
+    this.#closedAt = this.#run.sources.known.moment
+  }
+
+  #warnOfReturns(): void {
+    for (const group of this.#run.sources.known.all) {
+      if (!group.withdrawal) this.#warnedOf.delete(group)
+      if (group.withdrawal !== 'returned' || this.#warnedOf.has(group)) continue
+      this.#warnedOf.add(group)
+      this.#run.warn(
+        `group ${group.groupId} has joined again after expectStop. Until it is declared as a service again between two tests, a test that begins without it neither waits for it nor notices its crash`,
+      )
     }
   }
 
@@ -180,7 +179,8 @@ export class RemoteTests {
     const { sources, defaults } = this.#run
     const { known } = sources
     const absence = this.#absences.get(groupId)
-    if (absence?.isAwaited === false && !known.assignedAfter(absence.since).includes(groupId))
+    const mayBeRestarting = (known.find(groupId)?.stopExpectedAt ?? 0) > this.#closedAt
+    if (absence?.isAwaited === false && !mayBeRestarting && !known.assignedAfter(absence.since).includes(groupId))
       throw new RangeError(`service ${groupId} ${absence.text}, and has not been started again`)
     const isNew = !known.find(groupId)?.joinedAt
     const timeoutMs = givenMs ?? Math.max(isNew ? FIRST_JOIN_WITHIN_MS : DEFAULT_TIMEOUT_MS, defaults.timeoutMs ?? 0)
@@ -196,8 +196,7 @@ export class RemoteTests {
   }
 
   #noteAbsence(groupId: string, text: string, isAwaited: boolean): void {
-    const { known } = this.#run.sources
-    this.#absences.set(groupId, { text, since: known.moment, isAwaited, stopping: known.find(groupId)?.stopping })
+    this.#absences.set(groupId, { text, since: this.#run.sources.known.moment, isAwaited })
   }
 }
 

@@ -49,6 +49,8 @@ t.test('a crash fails its test, which later tests name until the service runs ag
       remote.beginTest({ title }),
       /billing has crashed during the test "guilty", and has not been started/,
     )
+  await remote.expectStop('billing')
+  await t.rejects(remote.beginTest({ services, timeoutMs: 50 }), /"guilty": group billing/, 'a listed one is awaited')
   await startBilling()
   await remote.waitForGroup('billing')
   await remote.beginTest()
@@ -86,7 +88,7 @@ t.test('a withdrawn service is judged again once it runs between two tests', asy
 
   await remote.beginTest({ title: 'has its own consumer in the group' })
   const stopOwn = await startBilling()
-  await remote.waitForGroup('billing').then(stopOwn)
+  await remote.waitForGroup('billing', { service: true }).then(stopOwn)
   await remote.endTest()
   await remote.beginTest({ timeoutMs: 50 })
   await startBilling((value) => Promise.reject(new TypeError(value)))
@@ -96,6 +98,55 @@ t.test('a withdrawn service is judged again once it runs between two tests', asy
   await remote.beginTest()
   await remote.produce('orders', ['broken'])
   t.same((await remote.endTest()).crashed, services)
+})
+
+t.test('another consumer in the group of a withdrawn service gets one warning, and fails no later test', async (t) => {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing').then(stop)
+  await remote.beginTest()
+  const stopOther = await startBilling()
+  await remote.waitForGroup('billing')
+  t.match((await remote.endTest()).warnings, [/^group billing has joined again after expectStop/])
+  await remote.beginTest()
+  t.same(await remote.endTest(), PASSED)
+  await stopOther()
+  await remote.beginTest({ timeoutMs: 50 })
+  t.same(await remote.endTest(), PASSED)
+
+  const stopDeclared = await startBilling()
+  await remote.waitForGroup('billing', { service: true }).then(stopDeclared)
+  await t.rejects(remote.beginTest({ timeoutMs: 50 }), /billing was not ready/, 'a declaration ends the withdrawal')
+})
+
+t.test('a consumer whose stop is expected does not bring back a withdrawn service', async (t) => {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing').then(stop)
+  await remote.beginTest()
+  const stopOther = await startBilling()
+  await remote.waitForGroup('billing')
+  await remote.expectStop('billing')
+  await remote.endTest()
+  await remote.beginTest().then(stopOther)
+  t.same(await remote.endTest(), PASSED)
+})
+
+t.test('a withdrawn service that keeps running stays withdrawn', async (t) => {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing')
+  for (const act of [() => {}, stop]) {
+    await remote.beginTest()
+    await remote.waitForGroup('billing').then(act)
+    t.same(await remote.endTest(), PASSED)
+  }
 })
 
 t.test('without services a test begins with a reset, also after one that has declared its own', async (t) => {
