@@ -163,4 +163,9 @@ t.test('a drain fails if ACLs hide a topic of the broker from the user', async (
   fault.remove()
   await allow('ANONYMOUS')
   t.match(await odradek('reassign start --drain 2'), { code: 0 })
+
+  await cluster.node(2).stop()
+  t.match(await odradek('reassign start --drain 2'), { code: 0 }, 'a broker that is down')
+  await odradek('acls add --deny-principal User:ANONYMOUS --operation Describe --topic hidden')
+  t.match(await odradek('reassign start --drain 2'), { code: 1, stderr: /Broker 2 is down, and may still have/ })
 })

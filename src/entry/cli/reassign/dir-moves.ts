@@ -35,7 +35,7 @@ const keyOf = (replica: ReplicaInDir): string =>
 const isAmong = (dirs: readonly BrokerDir[], one: BrokerDir): boolean =>
   dirs.some(({ nodeId, dir }) => nodeId === one.nodeId && dir === one.dir)
 
-const withBrokers = <T>(client: Client, step: () => Promise<T>): Promise<T> =>
+export const withBrokers = <T>(client: Client, step: () => Promise<T>): Promise<T> =>
   retrying(client, () => client.topics([]).then(step))
 
 const storedAt = (client: Client, places: readonly BrokerDir[]): Promise<StoredReplica[]> =>

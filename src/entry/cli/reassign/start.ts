@@ -4,7 +4,6 @@ import type { Move } from '../../../controller/balance/view.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { topicInfos } from '../../../tools/client/cluster-info.ts'
 import { replicaDirsOf } from '../../../tools/client/replica-dirs.ts'
-import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import {
   type BrokerDir,
@@ -13,6 +12,7 @@ import {
   planDirDrain,
   runDirMoves,
   startDirMoves,
+  withBrokers,
   withoutLastSlash,
 } from './dir-moves.ts'
 import { ANY_DIR, readPlanFile } from './plan-file.ts'
@@ -78,22 +78,31 @@ export async function rebalance(client: Client, goal: ViewOptions, options: Star
   report(moves.length + begun.length, options.wait)
 }
 
-/** Metadata leaves out the topics that a user may not describe. A drained broker lists them, if it is live. */
+/**
+ * Metadata leaves out the topics that a user may not describe, but a broker lists its replicas of them. One that is down
+ * may share any partition of the others.
+ */
 async function ensureNoneHidden(client: Client, drained: readonly number[]): Promise<void> {
-  const stored = async () => {
-    await client.topics([])
-    return Promise.all(drained.filter((id) => client.brokers.has(id)).map((id) => replicaDirsOf(client, id)))
+  let down: number | undefined
+  const stored = () => {
+    down = drained.find((id) => !client.brokers.has(id))
+    const asked = down === undefined ? drained : [...client.brokers.keys()]
+    return Promise.all(asked.map((id) => replicaDirsOf(client, id)))
   }
-  const hidden = await lastingFaults(client, async (visible) => {
-    return (await retrying(client, stored))
+  const hidden = await lastingFaults(client, async (visible) =>
+    (await withBrokers(client, stored))
       .flat()
       .map(({ topic, partition: index }) => nameOf({ topic, index }))
-      .filter((name) => !visible.has(name))
-  })
-  if (hidden.length > 0)
-    throw new CommandError(
-      `Not drained: ${count(hidden.length, 'replica')} of topics that this user cannot see. Run this command as a user with Describe on all topics.`,
-    )
+      .filter((name) => !visible.has(name)),
+  )
+  if (hidden.length === 0) return
+  const found =
+    down === undefined
+      ? `Not drained: ${count(hidden.length, 'replica')}`
+      : `Broker ${down} is down, and may still have replicas`
+  throw new CommandError(
+    `${found} of topics that this user cannot see. Run this command as a user with Describe on all topics.`,
+  )
 }
 
 async function carryOut(client: Client, moves: readonly Move[], options: StartOptions): Promise<void> {
