@@ -58,7 +58,7 @@ export interface KnownGroup {
   stopping: Set<string> | undefined
   /** The service of a fixture whose stop has set `stopping`. Undefined if the test has named the group itself. */
   stoppedWith?: string | undefined
-  /** When it was last declared as a service, and when `stopping` was last set, on the scale of `joinedAt`. */
+  /** When it was last declared as a service, and when its stop was last announced, on the scale of `joinedAt`. */
   declaredAt: number
   stopExpectedAt: number
   /** What a withdrawn service has done since. A declaration between two tests ends this. */
@@ -123,8 +123,7 @@ export class KnownGroups implements Facts {
 
   expectStop(groupId: string, service?: string): void {
     const group = this.#meet(groupId)
-    if (group.stopping === undefined || service === undefined) group.stoppedWith = service
-    group.stopping = new Set(group.members.keys())
+    this.#excuse(group, service)
     group.stopExpectedAt = ++this.#changes
   }
 
@@ -136,7 +135,7 @@ export class KnownGroups implements Facts {
   /** Ends the declaration of a service whose next instance may have another group id. */
   retire(groupId: string): void {
     for (const table of [this.#services, this.lasting]) table.delete(groupId)
-    this.expectStop(groupId)
+    this.#excuse(this.#meet(groupId))
   }
 
   /**
@@ -144,14 +143,15 @@ export class KnownGroups implements Facts {
    * now, since the new member may be another consumer with the same group id.
    */
   updateWithdrawals(since: number): void {
-    for (const group of this.all) {
-      const { groupId, stopping, stopExpectedAt } = group
-      if (group.declaredAt > since) group.withdrawal = undefined
-      if (!group.withdrawal && !this.isService(groupId)) continue
+    for (const group of this.all.filter((one) => one.withdrawal || this.isService(one.groupId))) {
+      const { groupId, declaredAt, stopExpectedAt } = group
+      const isService = this.isService(groupId)
       const isConnected = this.hasOpenLink(groupId)
-      if (stopping && stopExpectedAt > since) group.withdrawal = isConnected ? 'running' : 'stopped'
-      if (group.withdrawal === 'returned' && isConnected && !stopping) this.#declare(group)
-      else if (group.withdrawal && this.isService(groupId)) this.retire(groupId)
+      const isStopping = this.isExcused(groupId) && stopExpectedAt > declaredAt
+      if (isStopping && stopExpectedAt > since) group.withdrawal = isConnected ? 'running' : 'stopped'
+      else if (isService && declaredAt > since) group.withdrawal = undefined
+      if (group.withdrawal === 'returned' && isConnected && (isService || !isStopping)) this.#declare(group)
+      else if (group.withdrawal && isService) this.retire(groupId)
     }
   }
 
@@ -321,6 +321,11 @@ export class KnownGroups implements Facts {
       { length: view.findTopic(topic)?.partitions.size ?? 0 },
       (_, index) => view.findLeader(topic, index)?.partition.log.logEndOffset ?? Infinity,
     )
+  }
+
+  #excuse(group: KnownGroup, service?: string): void {
+    if (group.stopping === undefined || service === undefined) group.stoppedWith = service
+    group.stopping = new Set(group.members.keys())
   }
 
   #declare(group: KnownGroup): void {

@@ -19,6 +19,15 @@ async function open(t: Test, start: (options: object) => Promise<Running> = star
   return { broker, remote: connect(broker.controlsUrl), startBilling }
 }
 
+async function openWithdrawn(t: Test) {
+  const { remote, startBilling } = await open(t)
+  const stop = await startBilling()
+  await remote.beginTest({ services })
+  await remote.endTest()
+  await remote.expectStop('billing').then(stop)
+  return { remote, startBilling }
+}
+
 t.test('a test gets no output of the test before it, or of what was written between them', async (t) => {
   const { remote, startBilling } = await open(t)
   await startBilling(() => work(200))
@@ -70,21 +79,13 @@ t.test('a service that a test has stopped on purpose is awaited once', async (t)
 })
 
 t.test('a service that is stopped on purpose between two tests is no longer awaited', async (t) => {
-  const { remote, startBilling } = await open(t)
-  const stop = await startBilling()
-  await remote.beginTest({ services })
-  await remote.endTest()
-  await remote.expectStop('billing').then(stop)
+  const { remote } = await openWithdrawn(t)
   await remote.beginTest({ timeoutMs: 50 })
   t.same(await remote.endTest(), PASSED)
 })
 
 t.test('a withdrawn service is judged again once it runs between two tests', async (t) => {
-  const { remote, startBilling } = await open(t)
-  const stop = await startBilling()
-  await remote.beginTest({ services })
-  await remote.endTest()
-  await remote.expectStop('billing').then(stop)
+  const { remote, startBilling } = await openWithdrawn(t)
 
   await remote.beginTest({ title: 'has its own consumer in the group' })
   const stopOwn = await startBilling()
@@ -101,11 +102,7 @@ t.test('a withdrawn service is judged again once it runs between two tests', asy
 })
 
 t.test('another consumer in the group of a withdrawn service gets one warning, and fails no later test', async (t) => {
-  const { remote, startBilling } = await open(t)
-  const stop = await startBilling()
-  await remote.beginTest({ services })
-  await remote.endTest()
-  await remote.expectStop('billing').then(stop)
+  const { remote, startBilling } = await openWithdrawn(t)
   await remote.beginTest()
   const stopOther = await startBilling()
   await remote.waitForGroup('billing')
@@ -122,11 +119,7 @@ t.test('another consumer in the group of a withdrawn service gets one warning, a
 })
 
 t.test('a consumer whose stop is expected does not bring back a withdrawn service', async (t) => {
-  const { remote, startBilling } = await open(t)
-  const stop = await startBilling()
-  await remote.beginTest({ services })
-  await remote.endTest()
-  await remote.expectStop('billing').then(stop)
+  const { remote, startBilling } = await openWithdrawn(t)
   await remote.beginTest()
   const stopOther = await startBilling()
   await remote.waitForGroup('billing')
@@ -134,6 +127,20 @@ t.test('a consumer whose stop is expected does not bring back a withdrawn servic
   await remote.endTest()
   await remote.beginTest().then(stopOther)
   t.same(await remote.endTest(), PASSED)
+})
+
+t.test('a returned service counts after a test has declared it, or has excused it in vain', async (t) => {
+  const { remote, startBilling } = await openWithdrawn(t)
+  await remote.beginTest()
+  await startBilling((value) => Promise.reject(new TypeError(value)))
+  await remote.waitForGroup('billing', { service: true })
+  await remote.endTest()
+  await remote.beginTest()
+  await remote.expectStop('billing')
+  t.match(await remote.endTest(), { needsRestart: true })
+  await remote.beginTest()
+  await remote.produce('orders', ['broken'])
+  t.same((await remote.endTest()).crashed, services)
 })
 
 t.test('a withdrawn service that keeps running stays withdrawn', async (t) => {
