@@ -3,7 +3,8 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { RequestHeader } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
-import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import type { Cursor, Facts, Link, Listing, Member, Place } from '../witness/facts.ts'
 
 /** A member that makes no progress for this long is paused, or does not poll. Test runners give a test 5 seconds. */
 const STEP_WITHIN_MS = 2000
@@ -87,8 +88,9 @@ export class Positions implements Facts {
     this.#step(link, `${topic} ${index} commit`)
   }
 
-  listed(link: Link, { topic, index }: Place, _offset: number, isEnd: boolean): void {
-    this.#step(link, `${topic} ${index} ${isEnd ? 'end' : 'start'}`)
+  listed(link: Link, { name }: TopicImage, listings: readonly Listing[]): void {
+    if (this.#starting.size === 0) return
+    for (const { index, isEnd } of listings) this.#step(link, `${name} ${index} ${isEnd ? 'end' : 'start'}`)
   }
 
   /** Sarama needs three requests for each partition, and each may wait for a Fetch on the same connection. */

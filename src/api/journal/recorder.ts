@@ -77,6 +77,7 @@ export class JournalRecorder implements Facts {
   metadataChanged(delta: MetadataDelta): void {
     for (const fact of this.#hasMetadata ? metadataFacts(delta, this.#nodeId) : [])
       if (!isInternalTopic(fact.topic)) this.#notebook.note('rare', fact)
+    for (const { id } of delta.topics.deleted.values()) this.#records.topicDeleted(id)
     this.#hasMetadata = true
   }
 

@@ -3,9 +3,10 @@ import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
 import { type BoundedMap, MAX_TEXT } from '../../base/bounded.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import type { OpenEntry } from '../../journal/journal.ts'
+import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { AppendListener } from '../../replica/types.ts'
-import type { Cursor, Facts, Link, Member, Place } from '../witness/facts.ts'
+import type { Cursor, Facts, Link, Listing, Member, Place } from '../witness/facts.ts'
 import { clientOf, type Notebook, softwareOf } from './notebook.ts'
 import { sentOffsets } from './sent-offsets.ts'
 import { ToldEnds } from './told-ends.ts'
@@ -64,8 +65,8 @@ export class RecordNotes implements Facts {
   readonly #isolations = new WeakMap<Link, boolean>()
   readonly #writes = new WeakMap<Partition, OpenEntry<'wrote'>>()
   #readings = new WeakMap<Cursor, Reading>()
-  /** The end offsets that clients have asked for. The log may grow before their Fetch arrives. */
-  readonly #toldEnds = new WeakMap<Partition, ToldEnds>()
+  /** The end offsets that clients have asked for, by topic id. The log may grow before their Fetch arrives. */
+  readonly #toldEnds = new Map<string, ToldEnds>()
   #endsTold = 0
   readonly #ofShareGroups: BoundedMap<string, OpenEntry<'received'> | OpenEntry<'acknowledged'>>
 
@@ -116,15 +117,21 @@ export class RecordNotes implements Facts {
     }
   }
 
-  listed(link: Link, replica: Partition, offset: number, isEnd: boolean, cursor?: Cursor): void {
+  listed(link: Link, { id }: TopicImage, listings: readonly Listing[]): void {
     if (link.isTool) return
-    const reading = cursor && this.#readings.get(cursor)
-    if (reading !== undefined && this.#notebook.hasTraffic && reading.listings++ < MAX_LISTINGS)
-      this.#notebook.note('traffic', { kind: 'listed', ...startOf(link, cursor!, offset, reading.position, isEnd) })
-    if (!isEnd) return
-    this.#endsTold++
-    const ends = this.#toldEnds.get(replica) ?? this.#toldEnds.set(replica, new ToldEnds()).get(replica)!
-    ends.add(offset, link.clientId)
+    const ends = this.#toldEnds.get(id) ?? this.#toldEnds.set(id, new ToldEnds()).get(id)!
+    for (const { index, offset, isEnd, cursor } of listings) {
+      const reading = cursor && this.#readings.get(cursor)
+      if (reading !== undefined && this.#notebook.hasTraffic && reading.listings++ < MAX_LISTINGS)
+        this.#notebook.note('traffic', { kind: 'listed', ...startOf(link, cursor!, offset, reading.position, isEnd) })
+      if (!isEnd) continue
+      this.#endsTold++
+      ends.add(index, offset, link.clientId)
+    }
+  }
+
+  topicDeleted(topicId: string): void {
+    this.#toldEnds.delete(topicId)
   }
 
   /** A follower may serve a consumer or send it away, so there a reading begins only with its first records. */
@@ -171,8 +178,8 @@ export class RecordNotes implements Facts {
     if (known !== undefined && offset > known.to && !link.isTool) this.#onJump(cursor, id)
   }
 
-  #wasToldEnd({ clientId }: Link, { replica, offset }: Cursor): boolean {
-    return this.#toldEnds.get(replica)?.has(offset, clientId) ?? false
+  #wasToldEnd({ clientId }: Link, { topicId, index, offset }: Cursor): boolean {
+    return this.#toldEnds.get(topicId)?.has(index, offset, clientId) ?? false
   }
 
   overlooked(): void {

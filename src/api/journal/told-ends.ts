@@ -1,18 +1,23 @@
 const MAX_ENDS = 8
 
-/** The last end offsets of one partition that clients have asked for. Monitors ask all day, so adding allocates nothing. */
+/** The last end offsets that clients have asked for, of each partition of one topic. Monitors ask all day. */
 export class ToldEnds {
-  readonly #offsets = new Array<number>(MAX_ENDS).fill(-1)
-  readonly #clientIds = new Array<string | undefined>(MAX_ENDS).fill(undefined)
-  #next = 0
+  /** Each partition has a ring of `MAX_ENDS` places in these two. */
+  readonly #offsets: number[] = []
+  readonly #clientIds: string[] = []
+  /** The place in each ring that is written next. */
+  readonly #next: number[] = []
 
-  add(offset: number, clientId: string): void {
-    this.#offsets[this.#next] = offset
-    this.#clientIds[this.#next] = clientId
-    this.#next = (this.#next + 1) % MAX_ENDS
+  add(index: number, offset: number, clientId: string): void {
+    const next = this.#next[index] ?? 0
+    this.#offsets[index * MAX_ENDS + next] = offset
+    this.#clientIds[index * MAX_ENDS + next] = clientId
+    this.#next[index] = (next + 1) % MAX_ENDS
   }
 
-  has(offset: number, clientId: string): boolean {
-    return this.#offsets.some((told, at) => told === offset && this.#clientIds[at] === clientId)
+  has(index: number, offset: number, clientId: string): boolean {
+    for (let at = index * MAX_ENDS; at < (index + 1) * MAX_ENDS; at++)
+      if (this.#offsets[at] === offset && this.#clientIds[at] === clientId) return true
+    return false
   }
 }

@@ -29,6 +29,15 @@ export interface Cursor extends Place {
   readonly isAsked: boolean
 }
 
+/** The answer of ListOffsets for one partition. */
+export interface Listing {
+  readonly index: number
+  readonly offset: number
+  readonly isEnd: boolean
+  /** Set if this connection has fetched from the partition. */
+  readonly cursor: Cursor | undefined
+}
+
 /** A request with its response. */
 export interface Exchange {
   readonly incoming: IncomingRequest
@@ -75,8 +84,7 @@ export interface Facts {
   /** A request has named a missing topic, and so created it. */
   autoCreated?(link: Link, topic: TopicImage): void
 
-  /** `cursor` is set if this connection has fetched from the partition. */
-  listed?(link: Link, replica: Partition, offset: number, isEnd: boolean, cursor?: Cursor): void
+  listed?(link: Link, topic: TopicImage, listings: readonly Listing[]): void
   /** A consumer asks for records at the cursor. A leader does not repeat this while the partition has nothing new. */
   fetching?(link: Link, cursor: Cursor, options: { readonly isCommitted: boolean; readonly hasRack: boolean }): void
   /** So many partitions are being read that another one goes unnoticed. */

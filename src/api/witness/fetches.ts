@@ -6,7 +6,7 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { fetcherOf } from '../of-cluster.ts'
-import type { Cursor, Link } from './facts.ts'
+import type { Cursor, Link, Listing } from './facts.ts'
 import { reading, type Scene } from './reading.ts'
 
 const READ_COMMITTED = 1
@@ -129,15 +129,18 @@ export class Fetches {
     reading(API_KEY.FETCH, (request, response, scene) => {
       if (!fetcherOf(request).isBroker) this.#answered(response, scene)
     }),
-    reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell }) => {
-      const [replicas, notForEnd] = [this.#replicas(), notAskedForEnd(request)]
+    reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell, topicOf }) => {
+      const notForEnd = notAskedForEnd(request)
       for (const { name, partitions } of topics) {
+        const topic = topicOf(name, undefined)
         const [cursors, others] = [this.#fetchers.get(link)?.cursors.get(name), notForEnd.get(name)]
+        const listings: Listing[] = []
         for (const { partitionIndex: index, errorCode, offset = -1, oldStyleOffsets } of partitions) {
-          const replica = errorCode ? undefined : replicas.partition(name, index)
-          if (replica)
-            tell.listed(link, replica, oldStyleOffsets?.[0] ?? offset, !others?.has(index), cursors?.get(index))
+          if (errorCode) continue
+          const isEnd = !others?.has(index)
+          listings.push({ index, offset: oldStyleOffsets?.[0] ?? offset, isEnd, cursor: cursors?.get(index) })
         }
+        if (topic && listings.length > 0) tell.listed(link, topic, listings)
       }
     }),
   ]

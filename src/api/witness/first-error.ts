@@ -17,8 +17,8 @@ const firstOfTopics = weaklyMemoized((topics: MetadataResponse['topics']): numbe
 )
 
 /**
- * Returns the first error code in a response, or 0 if there is none. Produce, Fetch, ListOffsets and Metadata responses
- * are frequent or large, so they are searched without allocating memory.
+ * Returns the first error code in a response, or 0 if there is none. Produce, Fetch, ListOffsets, Metadata and
+ * ApiVersions responses are frequent or large, so they are searched without allocating memory.
  */
 export function firstError(apiKey: number, response: unknown): number {
   if (response === null) return 0
@@ -35,6 +35,8 @@ export function firstError(apiKey: number, response: unknown): number {
       return code
     case API_KEY.METADATA:
       return firstOfTopics((response as MetadataResponse).topics) || ((response as MetadataResponse).errorCode ?? 0)
+    case API_KEY.API_VERSIONS:
+      return ownError(response as ErrorFields)
     default:
       return errorIn(response)
   }

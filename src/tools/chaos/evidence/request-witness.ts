@@ -1,9 +1,19 @@
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import { isInternalTopic } from '../../../api/internal-topics.ts'
-import type { Commit, Link as Connection, Cursor, Exchange, Facts, Member, Place } from '../../../api/witness/facts.ts'
+import type {
+  Commit,
+  Link as Connection,
+  Cursor,
+  Exchange,
+  Facts,
+  Listing,
+  Member,
+  Place,
+} from '../../../api/witness/facts.ts'
 import type { FileRange } from '../../../base/chunks.ts'
 import type { RequestHeader } from '../../../base/request.ts'
+import type { TopicImage } from '../../../metadata/image.ts'
 import type { Client, Link } from './clients.ts'
 import { ConsumeWitness } from './consume-witness.ts'
 import type { History } from './history.ts'
@@ -46,8 +56,9 @@ export class RequestWitness implements Facts {
     this.produces.answered(request as never, ((connection.isOpen !== false && response) || undefined) as never)
   }
 
-  listed(from: Connection, place: Place, offset: number): void {
-    this.#at(from, place, (partition) => partition.listed(offset))
+  listed(from: Connection, { name: topic, id: topicId }: TopicImage, listings: readonly Listing[]): void {
+    for (const { index, offset } of listings)
+      this.#at(from, { topic, topicId, index }, (partition) => partition.listed(offset))
   }
 
   fetching(from: Connection, cursor: Cursor, { isCommitted }: { isCommitted: boolean }): void {
