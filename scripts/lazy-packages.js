@@ -5,6 +5,7 @@ import { LOCK_PACKAGE } from './lock-binaries.js'
 /** The files of dist/program/packages, each with the names by which the source loads what the file contains. */
 export const LAZY_PACKAGES = {
   ajv: ['ajv', 'ajv/dist/2019', 'ajv/dist/2020', 'ajv-draft-04'],
+  msgpack: ['@msgpack/msgpack'],
   'node-forge': ['node-forge'],
   pako: ['pako'],
   protobuf: ['@bufbuild/protobuf', '@bufbuild/protobuf/txtpb', '@bufbuild/protobuf/wire', '@bufbuild/protobuf/wkt'],

@@ -39,3 +39,12 @@ export type * from './tools/chaos/controls.ts'
 export type { Check, Verdict } from './tools/chaos/verdicts/verdict.ts'
 export type * from './tools/controls/controls.ts'
 export type { FindingKind, PublicFinding as Finding } from './tools/findings/finding.ts'
+export type {
+  FileFormat,
+  Format,
+  Formats,
+  Partitioner,
+  PlainFormat,
+  SubjectFormat,
+  TopicFormats,
+} from './tools/records/format-types.ts'

@@ -1,3 +1,5 @@
+import { crc32 } from '../checksum.ts'
+
 /**
  * Returns the partition of a record with a key, as Kafka's Java client chooses it: murmur2 of the key, made positive,
  * modulo the number of partitions.
@@ -5,6 +7,17 @@
 export function partitionOfKey(key: Uint8Array, partitions: number): number {
   return (murmur2(key) & 0x7fffffff) % partitions
 }
+
+/** The partition of a key by the default partitioners of Kafka's Java client, of librdkafka, and of Sarama. */
+export const PARTITIONERS = {
+  murmur2: partitionOfKey,
+  crc32: (key: Buffer, partitions: number): number => (crc32(key) >>> 0) % partitions,
+  // Sarama takes the remainder of the signed hash.
+  fnv1a: (key: Buffer, partitions: number): number => Math.abs(fnv1a(key) % partitions),
+}
+
+const fnv1a = (data: Uint8Array): number =>
+  data.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5 | 0)
 
 const M = 0x5bd1e995
 const SEED = 0x9747b28c

@@ -1,3 +1,4 @@
+import { JsonText } from '../base/json/value.ts'
 import { ownLoopTurn } from '../base/system/loop-turns.ts'
 import type { Reply } from './routes.ts'
 
@@ -67,10 +68,11 @@ async function* pagedPieces({ pages }: PagedList): AsyncGenerator<Pieces> {
 }
 
 const mayBeLong = (value: unknown): boolean =>
-  Array.isArray(value) || (typeof value === 'string' && value.length > STEP_LENGTH)
+  Array.isArray(value) || value instanceof JsonText || (typeof value === 'string' && value.length > STEP_LENGTH)
 
 function* piecesOf(json: unknown): Generator<string> {
-  if (typeof json === 'string' && mayBeLong(json)) yield* stringPieces(json)
+  if (json instanceof JsonText) yield json.text
+  else if (typeof json === 'string' && mayBeLong(json)) yield* stringPieces(json)
   else if (Array.isArray(json)) yield* listPieces(json)
   else if (typeof json === 'object' && json !== null && Object.values(json).some(mayBeLong)) yield* objectPieces(json)
   else yield JSON.stringify(json) ?? 'null'

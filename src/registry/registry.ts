@@ -115,10 +115,13 @@ function lookupIn(store: Store): SchemaLookup {
     byId: (id) => knownOrRead((state) => state.byId(id)),
     byGuid: (guid) => knownOrRead((state) => state.byGuid(guid)),
     byVersion: (subject, version) => read((state) => state.find(state.resolve(subject), version, version !== 'latest')),
-    subjectsOf: (schema) =>
-      read((state) => {
-        const found = 'id' in schema ? state.byId(schema.id) : state.byGuid(schema.guid)
-        return found && state.usesOf(found).map(({ subject }) => subject)
-      }),
+    subjectsOf: (schema) => read((state) => usesOf(state, schema)?.map(({ subject }) => subject)),
+    versionsOf: (schema) =>
+      read((state) => usesOf(state, schema)?.map(({ subject, version }) => ({ subject, version }))),
   }
+}
+
+function usesOf(state: RegistryState, schema: Parameters<SchemaLookup['versionsOf']>[0]) {
+  const found = 'id' in schema ? state.byId(schema.id) : state.byGuid(schema.guid)
+  return found && state.usesOf(found)
 }

@@ -24,6 +24,8 @@ export interface JsonOptions {
   readonly maxDepth: number
   /** If true, Java-style comments may appear between tokens. */
   readonly allowsComments?: boolean
+  /** If true, an object must not have a key twice. Otherwise the last value counts. */
+  readonly refusesRepeatedKeys?: boolean
   /**
    * If this map is given and the text has more than one line, the parser fills the map with the line number at which
    * each array and object begins.
@@ -73,11 +75,12 @@ class Parser {
     const { maxDepth, lines } = this.#options
     if (depth > maxDepth) throw this.#error(`nests more than ${maxDepth} levels deep`)
     const line = this.#line
+    const keys = this.#options.refusesRepeatedKeys ? new Set<string>() : undefined
     this.#at++
     const json =
       bracket === '['
         ? this.#items(']', () => this.#value(depth))
-        : objectOf(this.#items('}', () => this.#member(depth)))
+        : objectOf(this.#items('}', () => this.#member(depth, keys)))
     if (this.#hasLines) lines?.set(json, line)
     return json
   }
@@ -91,9 +94,11 @@ class Parser {
     return items
   }
 
-  #member(depth: number): [string, Json] {
+  #member(depth: number, keys: Set<string> | undefined): [string, Json] {
     if (this.#peek() !== '"') throw this.#expected('a key in double quotes')
     const key = this.#string()
+    if (keys?.has(key)) throw this.#error(`has the key ${JSON.stringify(key)} twice`)
+    keys?.add(key)
     if (!this.#accept(':')) throw this.#expected('":"')
     return [key, this.#value(depth)]
   }

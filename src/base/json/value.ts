@@ -17,6 +17,15 @@ export class SpelledNumber {
   }
 }
 
+/** Finished JSON. As a string, it could be taken for a JSON string, and be quoted again. */
+export class JsonText {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
 /**
  * A parsed JSON number. An integer beyond 2^53 is a bigint. A number that JavaScript would print differently, such as
  * `1.0` or `1e3`, is a `SpelledNumber`, which keeps the original text. So `String(number)` always gives the original

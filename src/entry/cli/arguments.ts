@@ -3,6 +3,8 @@ import { CommandError } from './common/command-error.ts'
 // This file prepares the command line before yargs parses it, and checks the parsed values afterwards.
 
 const NEGATIVE_DURATION = /^-[\d.]+[a-z]/i
+/** As kcat takes it: `-K:`. */
+const JOINED_SEPARATOR = /^-K(?:=$|[^=])/
 const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
 /** The command-line options that accept fractional numbers. */
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
@@ -14,7 +16,8 @@ const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 export function prepareWords(words: readonly string[]): string[] {
   const prepared: string[] = []
   for (const word of words[0] === 'help' ? [...words.slice(1), '--help'] : words) {
-    if (!NEGATIVE_DURATION.test(word) || prepared.includes('--')) prepared.push(word)
+    if (JOINED_SEPARATOR.test(word) && !prepared.includes('--')) prepared.push(`-K=${word.slice(2)}`)
+    else if (!NEGATIVE_DURATION.test(word) || prepared.includes('--')) prepared.push(word)
     else if (OPTION_WITHOUT_VALUE.test(prepared.at(-1) ?? '')) prepared.push(`${prepared.pop()}=${word}`)
     else prepared.push(` ${word}`)
   }

@@ -3,6 +3,7 @@ import { systemRandom } from '../../base/system/random.ts'
 import type { ChaosFeed, ChaosOptions } from '../../tools/chaos/controls.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { formatsVariable } from './formats-option.ts'
 import { processOptions, START_OPTIONS } from './start.ts'
 
 type ChaosArguments = ArgumentsOf<typeof chaosFlags> & { '--'?: string[] }
@@ -111,6 +112,7 @@ async function chaos(args: ChaosArguments): Promise<void> {
     seed: args.seed?.filter(isRecordFile),
     ...(needsRegistryPort && { schemaRegistry: '0' }),
   })
+  Object.assign(process.env, formatsVariable(args))
   const { runChaos } = await import('../process/chaos/chaos-process.ts')
   const output = { killsApplication: args.killApp, printsJson: args.json }
   await runChaos({ command, cluster: { ...cluster, brokers, controllers }, options, seeds, ...output })

@@ -19,7 +19,10 @@ export const registryOptions = {
 export type RegistryArguments = ArgumentsOf<typeof registryOptions>
 
 /** Returns a client for the schema registry given in the options. No request is sent yet. */
-export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArguments): RegistryClient {
+export function registryClient(
+  { schemaRegistry, schemaRegistryCa }: RegistryArguments,
+  timeoutMs?: number,
+): RegistryClient {
   const given = (schemaRegistry ?? (process.env.ODRADEK_SCHEMA_REGISTRY_URL || DEFAULT_URL)).trim()
   const url = /^\d+$/.test(given) ? `http://localhost:${given}` : given.includes('://') ? given : `http://${given}`
   // The error message does not quote the URL, because the URL may contain a password.
@@ -29,7 +32,10 @@ export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArg
       : ''
     throw new CommandError(`--schema-registry must be a URL such as ${DEFAULT_URL}.${hint}`)
   }
-  return new RegistryClient(url, { ca: schemaRegistryCa === undefined ? undefined : readTextFile(schemaRegistryCa) })
+  return new RegistryClient(url, {
+    ca: schemaRegistryCa === undefined ? undefined : readTextFile(schemaRegistryCa),
+    timeoutMs,
+  })
 }
 
 /**

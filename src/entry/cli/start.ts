@@ -15,6 +15,7 @@ import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { keyValue } from './common/options.ts'
 import { warn } from './common/progress.ts'
+import { formatsOption, statedFormatsOf } from './formats-option.ts'
 
 /**
  * The maximum number of brokers in one process. The brokers share one thread, so adding more would only slow them all
@@ -67,6 +68,7 @@ export const START_OPTIONS = {
     nargs: 1,
     describe: 'topic=file with records as consume --json prints them, for a topic that never had any; may be repeated',
   },
+  ...formatsOption,
   load: {
     type: 'string',
     requiresArg: true,
@@ -228,7 +230,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
       ? undefined
       : { owner: args.restore || undefined, acceptsLoss: args.acceptLoss === true, rehearses: args.rehearse }
   const backup = await maybeOpenBackup(args.load, restore, plain)
-  return secured(await withRegistry({ ...plain, backup }, args), args)
+  return secured(await withRegistry({ ...plain, backup, formats: await statedFormatsOf(args) }, args), args)
 }
 
 async function brokerVariables() {

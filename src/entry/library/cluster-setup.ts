@@ -42,6 +42,7 @@ export interface ClusterSetup extends ClusterLayout {
   /** The schemas to register when the cluster starts. */
   readonly schemas?: readonly StartSchema[] | undefined
   readonly backup?: InitialData['backup']
+  readonly formats?: InitialData['formats']
   /** Settings for all nodes. */
   readonly options: Pick<
     StartOptions,

@@ -121,6 +121,7 @@ export class Cluster {
       this.#instruments = new Instruments(system, {
         logger: this.#warnings,
         waitTimeoutMs: setup.waitTimeoutMs,
+        formats: setup.formats,
         initialData: () => this.#initialData,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
@@ -246,7 +247,7 @@ export class Cluster {
       await Promise.all(this.nodes.map((node) => node.start(voters)))
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.brokers.map((node) => node.hasTopics(topics)))
-      const view = startView(this.#system, () => this.#components)
+      const view = startView(this.#system, () => this.#components, this.#setup.formats)
       await writeInitialData(view, this.#system, this.#initialData, this.#warnings)
       this.#clientHold.release()
       const members = () => this.nodes.map((node) => node.forTests())
@@ -255,6 +256,7 @@ export class Cluster {
         this.#common,
         running,
         this.controls && { controls: this.controls, members, timeline: () => this.observed?.timeline?.() },
+        this.#setup.formats,
         () => this.nodes.flatMap(({ image, isRunning }) => (image ? { image, isRunning } : [])),
       )
     } catch (error) {

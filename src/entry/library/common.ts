@@ -1,5 +1,6 @@
 import type { LogLevel } from '../../base/logger.ts'
 import type { TestControls } from '../../tools/controls/controls.ts'
+import type { Formats } from '../../tools/records/format-types.ts'
 import type {
   ClientCertificates,
   Config,
@@ -35,6 +36,11 @@ export interface CommonOptions {
    * if there are fewer.
    */
   topics?: Topics
+  /**
+   * What the keys and values of topics hold, or the path of a JSON file with that. Seeds, `produce`, `topic`, reads with
+   * `decode` and the console follow it. Clients are not affected.
+   */
+  formats?: Formats | string
   /**
    * A directory or bucket written by `odradek dump`, which is loaded at startup and after each `reset`. Records keep
    * their offsets, groups keep their committed offsets, and schemas keep their ids. Schemas are loaded only if
@@ -96,6 +102,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'breakpoints',
   'config',
   'topics',
+  'formats',
   'load',
   'tieredStorage',
   'restore',

@@ -112,7 +112,7 @@ function recordControls(
   address: ControlsAddress,
 ): Pick<RemoteControls, 'produce' | 'messages' | 'waitForMessages' | 'topic'> {
   const remote = () => import('../../tools/controls/remote/remote-records.ts')
-  const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-records' : 'records')
+  const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-parts' : 'records')
   const produce: Call = async (topic, records) => (await remote()).produce(address, topic, records)
   const messages: Call = async (topic, options = {}) => {
     if (typeof options !== 'number') checkOptionNames(options, ['decode'])
@@ -121,7 +121,7 @@ function recordControls(
   const waitForMessages: Call = async (topic, goal: number | MessageTest, options: MessageWaitOptions = {}) =>
     (await remote()).waitForMessages({ address, topic, format: formatOf(options as object) }, goal, options)
   const topic = ((name, schema) => {
-    const of = { address, topic: name, format: 'typed-records' } as const
+    const of = { address, topic: name, format: 'typed-parts' } as const
     return typedTopic(name, schema, {
       produce: (records) => produce(name, records),
       messages: async (convert) => (await remote()).messages({ ...of, convert }),

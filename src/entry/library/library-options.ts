@@ -40,7 +40,11 @@ export async function commonSetup(options: CommonOptions) {
     ...consoleSetting(options.console, config),
   }
   const backup = await maybeOpenBackup(options.load, restoreOf(options.restore), { flags })
-  return { flags, schemas: registry?.schemas, backup, logLevel }
+  const formats =
+    options.formats === undefined
+      ? undefined
+      : (await import('./formats-option.ts')).loadFormats(options.formats, 'formats')
+  return { flags, schemas: registry?.schemas, backup, formats, logLevel }
 }
 
 function restoreOf(option: CommonOptions['restore']): Backup['restore'] {

@@ -37,7 +37,7 @@ export function startBroker(options?: CommonOptions): Promise<RunningBroker>
 export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, backup, logLevel } = await commonSetup(options)
+  const { flags, schemas, backup, formats, logLevel } = await commonSetup(options)
   const { host, dataDir, config = {}, topics = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
@@ -63,7 +63,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   }
   const instrumented = instrumentedNode(
     createSystem(setup.config.values),
-    { ...withLoopbackAddress(setup), backup },
+    { ...withLoopbackAddress(setup), backup, formats },
     { logger, warnings, waitTimeoutMs: options.waitTimeoutMs, onFatal },
   )
   const { node: broker, controls } = instrumented
@@ -74,7 +74,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   try {
     await awaitDataDirs(setup.dataDirs, logger)
     await broker.start()
-    webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined })
+    webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined }, formats)
   } catch (error) {
     await instrumented.stop()
     await removeData()

@@ -43,7 +43,7 @@ export function startCluster(options?: CommonOptions): Promise<RunningCluster>
 export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
-  const { flags: given, schemas, backup, logLevel } = await commonSetup(options)
+  const { flags: given, schemas, backup, formats, logLevel } = await commonSetup(options)
   const { brokers = 3, controllers = 0, port = 0, racks, topics = {} } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
@@ -62,6 +62,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     options: { flags, ...security?.start },
     schemas,
     backup,
+    formats,
     controlsLogger: warningLogger,
     waitTimeoutMs: options.waitTimeoutMs,
     advertisesAddress: true,

@@ -25,7 +25,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const end = new ProcessShutdown(options)
   const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
   const { first, others, unused } = machineNodes(withContainerDefaults(inProduction, false), count)
-  const { clientDir, backup } = options
+  const { clientDir, backup, formats } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
   for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
@@ -37,7 +37,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   // A cluster with nodes on other machines may be in use, and its clients must not wait for the load.
   const holdsClients = backup !== undefined && isWholeCluster(first)
   const clientHold = holdsClients ? new ClientHold() : undefined
-  const setup = { ...first, topics: [], clientHold, backup, loadsWhileServing: true }
+  const setup = { ...first, topics: [], clientHold, backup, formats, loadsWhileServing: true }
   const { node, openConsole } = await runNode(setup, logger, end)
   const reports = await Promise.all(
     others.map((other) => children.start({ options: other, clusterId: node.clusterId, holdsClients })),

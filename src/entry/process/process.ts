@@ -31,7 +31,7 @@ import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
-export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup'> {
+export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup' | 'formats'> {
   /**
    * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
    * and stops the node by closing its stdin.
@@ -68,7 +68,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const completed = withContainerDefaults(options, false)
   const plain = setUp(completed)
   const hasOthers = !isWholeCluster(plain)
-  const setup = { ...plain, backup: options.backup, loadsWhileServing: hasOthers }
+  const setup = { ...plain, backup: options.backup, formats: options.formats, loadsWhileServing: hasOthers }
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
@@ -157,8 +157,8 @@ export async function runNode(
   }
   const openConsole = async () => {
     try {
-      return (await maybeOpenConsole(setup.config.values, () => [broker], controls && { controls, members: undefined }))
-        ?.url
+      const controlled = controls && { controls, members: undefined }
+      return (await maybeOpenConsole(setup.config.values, () => [broker], controlled, setup.formats))?.url
     } catch (error) {
       end.begin()
       throw error
@@ -241,6 +241,7 @@ export async function prepareCluster(
     clusterId,
     schemas: options.schemas,
     backup: options.backup,
+    formats: options.formats,
     maxTailBytes,
     options: {
       flags,

@@ -33,6 +33,15 @@ export function withSortedKeys(json: Json): Json {
   return Object.fromEntries(keys.map((key) => [key, withSortedKeys(json[key]!)]))
 }
 
+/** Returns the bytes of a Buffer that JSON.stringify has printed, and undefined for any other value. */
+export function bufferOf(json: Json): Buffer | undefined {
+  if (!isObject(json) || json.type !== 'Buffer' || !isList(json.data) || Object.keys(json).length !== 2)
+    return undefined
+  return json.data.every((byte) => typeof byte === 'number' && byte === (byte & 0xff))
+    ? Buffer.from(json.data as number[])
+    : undefined
+}
+
 export const shortened = (text: string, length = 60): string =>
   text.length > length ? `${text.slice(0, length)}...` : text
 

@@ -35,11 +35,15 @@ export interface PayloadOptions {
    * known.
    */
   readonly counting?: IndexCounting | undefined
+  /** Set for a Protobuf payload that does not begin with indexes. It has this message, or else the first one. */
+  readonly bare?: { readonly message: string | undefined } | undefined
 }
 
 export interface DecodeOptions extends PayloadOptions {
   /** If true, Avro's dates, times and timestamps are decoded to ISO 8601 text instead of numbers. */
   readonly timesAsText?: boolean | undefined
+  /** Gets what a reader should know of a payload that was decoded. */
+  readonly onNote?: ((note: string) => void) | undefined
 }
 
 export interface EncodeOptions extends PayloadOptions {
@@ -102,16 +106,20 @@ export interface Schema {
   decode(payload: Buffer, options?: DecodeOptions): Json
   /**
    * Returns the name of a payload's Protobuf message type, or undefined for the default type, which is the first
-   * message in the schema.
+   * message in the schema. `hasNoIndexes` tells that the payload does not begin with the indexes of its message.
    */
-  messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
+  messageOf?(payload: Buffer, options?: PayloadOptions): { message: string | undefined; hasNoIndexes: boolean }
+  /** Returns the full names of the Protobuf messages that the file declares, in their order. */
+  messages?(): string[]
+  /** Returns the full name of a Protobuf message of the file or its imports. @throws ValueError if there is none */
+  messageNamed?(name: string): string
   /** Encodes a JSON value as a payload of this schema. Throws a ValueError if the value does not fit the schema. */
   encode(value: Json, options?: EncodeOptions): Buffer
   /**
    * Returns an example value for a user to edit. For a JSON Schema, the example may break rules such as `pattern`.
    * @throws ValueError if the example would be too large
    */
-  sample(): Json
+  sample(message?: string): Json
 }
 
 export interface Incompatibility {

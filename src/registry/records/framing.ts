@@ -1,4 +1,5 @@
 import type { RecordHeader } from '../../../protocol/records/record.ts'
+import { uuidText } from '../formats/avro/uuid.ts'
 import { ValueError } from '../formats/schema.ts'
 
 // This file handles the two ways in which Confluent's serializers identify the schema of a key or value: a prefix
@@ -32,9 +33,8 @@ export function unframe(
   if (prefix[0]! > WITH_GUID) throw new ValueError(`the header ${schemaHeader(part)} begins with the byte ${prefix[0]}`)
   if (prefix.length < end)
     throw new ValueError(`the ${header ? 'header' : part} is cut short within the id of its schema`)
-  const guid = () => prefix.toString('hex', 1, end).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   return {
-    name: end === ID_END ? { id: prefix.readInt32BE(1) } : { guid: guid() },
+    name: end === ID_END ? { id: prefix.readInt32BE(1) } : { guid: uuidText(prefix.subarray(1, end)) },
     // For Protobuf, the schema id is followed by indexes that select the message type. If the id is in a record header,
     // these indexes are in that header too. The decoder expects them at the start of the payload, so move them there.
     payload: header ? Buffer.concat([header.subarray(end), bytes]) : bytes.subarray(end),

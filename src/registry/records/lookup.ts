@@ -10,6 +10,7 @@ export interface StoredSchema extends SchemaSource {
 
 export interface RegisteredSchema extends StoredSchema {
   readonly id: number
+  readonly version: number
 }
 
 type Found<T> = T | undefined | Promise<T | undefined>
@@ -28,4 +29,8 @@ export interface SchemaLookup {
   byVersion(subject: string, version: number | 'latest'): Found<RegisteredSchema>
   /** Returns the subjects under which this schema is registered. Deleted versions do not count. */
   subjectsOf(schema: { readonly id: number } | { readonly guid: string }): Found<readonly string[]>
+  /** Returns the versions that are this schema, without deleted ones. */
+  versionsOf(
+    schema: { readonly id: number } | { readonly guid: string },
+  ): Found<readonly { readonly subject: string; readonly version: number }[]>
 }

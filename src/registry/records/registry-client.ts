@@ -62,10 +62,18 @@ export class RegistryClient implements SchemaLookup {
     return this.#remembered(`${subjectPath(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`)
   }
 
-  async subjectsOf(name: SchemaName): Promise<readonly string[] | undefined> {
+  subjectsOf(name: SchemaName): Promise<readonly string[] | undefined> {
+    return this.#ofId(name, 'subjects')
+  }
+
+  versionsOf(name: SchemaName): Promise<readonly { subject: string; version: number }[] | undefined> {
+    return this.#ofId(name, 'versions')
+  }
+
+  async #ofId<T>(name: SchemaName, what: string): Promise<T | undefined> {
     const id =
       'id' in name ? name.id : (await this.#remembered<{ id: number }[]>(`/schemas/guids/${name.guid}/ids`))?.[0]?.id
-    return id === undefined ? undefined : this.#remembered(`/schemas/ids/${id}/subjects`)
+    return id === undefined ? undefined : this.#remembered(`/schemas/ids/${id}/${what}`)
   }
 
   #remembered<T>(path: string): Promise<T | undefined> {

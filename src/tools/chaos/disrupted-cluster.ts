@@ -54,7 +54,7 @@ export class DisruptedCluster {
     const { view, system } = target.observed
     this.#scheduler = new Scheduler(system.timers, () => new ChaosError('the cluster was stopped during the chaos run'))
     // The waits of a test are too short for elections on a busy machine, and would log a warning in each outage.
-    this.view = new ClusterView(view.nodes, new Waits(system.timers, () => {}, RECOVERY_MS))
+    this.view = new ClusterView(view.nodes, new Waits(system.timers, () => {}, RECOVERY_MS), undefined, view.formats)
     this.faults = target.faults
     this.nodes = target.nodes
   }

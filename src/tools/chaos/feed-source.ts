@@ -1,11 +1,11 @@
 // This file reads the records that a feed repeats, and puts the running number into them.
 import { isInternalTopic } from '../../api/internal-topics.ts'
-import { type PlacedRecord, parseRecordFile } from '../../base/json/record-file.ts'
-import { RecordJsonError } from '../../base/json/record-json.ts'
 import { isObject } from '../../base/json/value.ts'
 import { readRecordText } from '../initial-data/seeds.ts'
-import { recordsToWrite } from '../local-cluster/given-records.ts'
 import { checkOptionNames } from '../local-cluster/waits.ts'
+import { recordsToWrite } from '../records/given-records.ts'
+import { RecordJsonError } from '../records/json-text.ts'
+import { type PlacedRecord, parseRecordFile } from '../records/record-file.ts'
 import type { ChaosFeed } from './controls.ts'
 
 export const PLACEHOLDER = '{{n}}'

@@ -1,14 +1,14 @@
-import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
-import type { PlacedRecord } from '../../base/json/record-file.ts'
 import type { System } from '../../base/ports.ts'
 import { KeptSchemas } from '../controls/kept-schemas.ts'
 import { committedBatches } from '../controls/messages.ts'
 import type { ObservedCluster } from '../controls/observed-cluster.ts'
 import { applied } from '../local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { inSteps, recordsToWrite } from '../local-cluster/given-records.ts'
 import { prepareWrite, type Write } from '../local-cluster/produce.ts'
+import { inSteps, recordsToWrite } from '../records/given-records.ts'
+import type { PlacedRecord } from '../records/record-file.ts'
+import { partitionOf, statedOf } from '../records/stated-formats.ts'
 import { type FeedSource, NUMBER_HEADER, numbered, PLACEHOLDER } from './feed-source.ts'
 
 const MIN_STEP_MS = 50
@@ -59,7 +59,12 @@ export class Feed {
       await applied(this.#view, ({ topics }) => topics.byName.has(topic))
     }
     this.#records = await this.#schemas.withSubjects(topic, this.#source.records ?? (await this.#madeUp()))
-    await this.#prepareWrite(await this.#schemas.encode(this.#records.map((record, at) => numbered(record, at + 1))))
+    await this.#prepareWrite(
+      await this.#schemas.encode(
+        topic,
+        this.#records.map((record, at) => numbered(record, at + 1)),
+      ),
+    )
   }
 
   /**
@@ -73,7 +78,8 @@ export class Feed {
       const next = Array.from({ length: perStep }, (_, at) =>
         numbered(this.#records[(count + at) % this.#records.length]!, ++this.#lastNumber),
       )
-      for (const [at, record] of (await this.#schemas.encode(next)).entries()) this.#enqueue(record, count + at)
+      for (const [at, record] of (await this.#schemas.encode(this.topic, next)).entries())
+        this.#enqueue(record, count + at)
       for (const lane of this.#lanes.values()) if (lane.waiting.length > 0) lane.writing ??= this.#write(lane)
       await pause((1000 * perStep) / rate)
     }
@@ -98,13 +104,14 @@ export class Feed {
   }
 
   async #madeUp(): Promise<PlacedRecord[]> {
-    const value = (await this.#schemas.sample(`${this.topic}-value`)) ?? `{"id":${PLACEHOLDER}}`
+    const value = (await this.#schemas.sample(this.topic)) ?? `{"id":${PLACEHOLDER}}`
     return recordsToWrite([{ key: PLACEHOLDER, value }], `the feed of ${this.topic} without a file`)
   }
 
   #enqueue(record: PlacedRecord, turn: number): void {
+    const stated = statedOf(this.#view.formats, this.topic)
     const { size } = this.#view.topic(this.topic).partitions
-    const partition = record.partition ?? (record.key === null ? turn % size : partitionOfKey(record.key, size))
+    const partition = record.partition ?? (record.key === null ? turn % size : partitionOf(stated, record.key, size))
     if (!this.#lanes.has(partition)) this.#lanes.set(partition, { waiting: [] })
     const { waiting } = this.#lanes.get(partition)!
     if (waiting.length < MAX_WAITING) waiting.push({ ...record, partition })

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { RecordInput } from '../../../protocol/records/build.ts'
 import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
-import type { NewRecord } from '../../base/json/record-json.ts'
+import type { NewRecord } from '../records/record-json.ts'
 import { BatchFiller, upperSizeOf } from './batch-filler.ts'
 import { type Batch, BatchSender, type SenderOptions, UnknownOutcome } from './batch-sender.ts'
 import type { Client } from './client.ts'

@@ -7,6 +7,7 @@ import { isWildcard, usesSasl } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError } from '../../node/config/config.ts'
 import type { Node } from '../../node/node.ts'
 import type { Controlled } from '../controls/http/http-routes.ts'
+import type { StatedFormats } from '../records/stated-formats.ts'
 import { metadataVersion } from './metadata-version.ts'
 import type { OpenConsole } from './open.ts'
 import { type OwnListener, ownTarget } from './own-target.ts'
@@ -32,6 +33,7 @@ export async function openNodeConsole(
   config: BrokerConfig,
   running: () => readonly Node[],
   controlled: Controlled | undefined,
+  _formats: StatedFormats | undefined,
   images?: () => NodeImages,
 ): Promise<OpenConsole> {
   const at = parseHttpAddress(config[KEY]!)!

@@ -3,14 +3,9 @@ import type { Faults } from '../../api/faults/fault.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { ClusterEvent, EventKind } from '../../journal/events.ts'
 import type { PublicFinding as Finding, FindingKind } from '../findings/finding.ts'
-import type {
-  DecodedMessage,
-  GroupState,
-  Message,
-  ProducedRecord,
-  StoredMessage,
-  WaitOptions,
-} from '../local-cluster/types.ts'
+import type { GroupState, ProducedRecord, WaitOptions } from '../local-cluster/types.ts'
+import type { PlainFormat } from '../records/format-types.ts'
+import type { DecodedMessage, Message, StoredMessage } from '../records/message-types.ts'
 import type { StandardSchema, TypedMessage, TypedRecord, TypedTopic } from './topic-types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
@@ -176,7 +171,7 @@ export interface DecodeOptions {
 }
 
 /** The data of a record to produce. A string is written as UTF-8, bytes as they are, and any other value as JSON. */
-export type RecordData = string | Uint8Array | number | boolean | object | null
+export type RecordData = string | Uint8Array | number | bigint | boolean | object | null
 
 export interface RecordFields {
   readonly key?: RecordData | undefined
@@ -193,8 +188,8 @@ export interface RecordFields {
   /** The record's timestamp, as a Date or in milliseconds since 1970. The default is the current real time. */
   readonly timestamp?: Date | number | undefined
   /**
-   * The partition to write to. By default the key is hashed as in Kafka's Java client, and a record without a key goes
-   * to partition 0.
+   * The partition to write to. By default the topic's partitioner hashes the key, and a record without a key goes to
+   * partition 0.
    */
   readonly partition?: number | undefined
   /** The schema registry subject whose latest schema is used to encode the key. */
@@ -207,6 +202,12 @@ export interface RecordFields {
   /** For Protobuf: the name of the key's message type. The default is the first message type in the schema. */
   readonly keyMessage?: string | undefined
   readonly valueMessage?: string | undefined
+  /** The version of the key's subject. The default is the latest. */
+  readonly keyVersion?: number | undefined
+  readonly valueVersion?: number | undefined
+  /** Encodes the key in this format, whatever the topic has. */
+  readonly keyFormat?: PlainFormat | undefined
+  readonly valueFormat?: PlainFormat | undefined
 }
 
 /** A record to produce. A plain string or byte array is shorthand for a record with that value and no key. */

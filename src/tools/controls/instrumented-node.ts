@@ -32,6 +32,7 @@ export function instrumentedNode(
   const instruments = new Instruments(system, {
     logger: warnings,
     waitTimeoutMs,
+    formats: setup.formats,
     initialData: () => setup,
     nodes: () => (node.components ? [node.components] : []),
   })

@@ -24,8 +24,8 @@ import {
   lateBroker,
   lateForReplacement,
 } from '../local-cluster/readiness.ts'
-import { hasTypedRecords, withSubjects } from '../local-cluster/topic-values.ts'
 import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
+import type { StatedFormats } from '../records/stated-formats.ts'
 import { ActivityLog } from './activity.ts'
 import type { GroupSources } from './application/group-progress.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'
@@ -72,6 +72,7 @@ export interface InstrumentsOptions {
   readonly logger: Logger
   /** The time limit of a test's waits that have none of their own. */
   readonly waitTimeoutMs?: number | undefined
+  readonly formats?: StatedFormats | undefined
   /**
    * Returns the data that the cluster was started with: topics, schemas, and the files written by `odradek dump`. A
    * test's call to `reset()` restores this data.
@@ -138,7 +139,7 @@ export class Instruments {
       logger.warn(`a test is still waiting: ${text}`)
       for (const line of history) options.logger.warn(line)
     })
-    this.#view = new ClusterView(nodes, waits, options.faultyNodes)
+    this.#view = new ClusterView(nodes, waits, options.faultyNodes, options.formats)
     this.#positions = new Positions(system.clock)
     this.#comingWrites = new ComingWrites(system.clock, (topicId) =>
       this.#view.hasBroker ? this.#view.image.topics.byId.get(topicId)?.name : undefined,
@@ -205,6 +206,7 @@ export class Instruments {
     const context: Controlled = {
       controls: this.controls,
       waitTimeoutMs: this.#options.waitTimeoutMs,
+      formats: this.#view.formats,
       messagePages: (topic, options) => messagePages(this.#sources, topic, this.#timed(options)),
       tests: () => this.#loadRemoteTests(),
       members: this.#options.members,
@@ -281,8 +283,7 @@ export class Instruments {
     this.#notes.hasActivity = true
     this.#writes++
     try {
-      const records = hasTypedRecords(given) ? await withSubjects(view, name, given) : given
-      const written = await produce(view, name, records, this.#system.clock.wallMs(), this.#wallMs)
+      const written = await produce(view, name, given, this.#system.clock.wallMs(), this.#wallMs)
       this.#idleWarnings.testWrote(name)
       this.#known.testWrote(name)
       return written

@@ -1,11 +1,14 @@
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
-import type { PlacedRecord } from '../../base/json/record-file.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
-import type { RecordCodec } from '../../registry/records/codec.ts'
 import { type RecordPart, schemaHeader } from '../../registry/records/framing.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
+import { loadSerdes } from '../local-cluster/cluster-records.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { asRangeError, encodedRecords } from '../local-cluster/framed-records.ts'
+import { asRangeError } from '../records/decode-parts.ts'
+import type { PlacedRecord } from '../records/record-file.ts'
+import { AS_TEXT } from '../records/record-json.ts'
+import type { Serdes } from '../records/serdes.ts'
+import { PARTS, statedOf } from '../records/stated-formats.ts'
 
 const LOOKUP_ATTEMPTS = 20
 const LOOK_AGAIN_MS = 500
@@ -13,7 +16,7 @@ const LOOK_AGAIN_MS = 500
 type Parts = Pick<DecodedRecord, 'key' | 'value' | 'headers'>
 
 /** Returns whether a key or value seems to carry the id of a schema. */
-export const isFramed = (record: Parts, part: RecordPart): boolean =>
+const isFramed = (record: Parts, part: RecordPart): boolean =>
   record[part]?.[0] === 0 || record.headers.some(({ key }) => key === schemaHeader(part))
 
 /**
@@ -24,13 +27,14 @@ export class KeptSchemas {
   readonly #view: ClusterView
   readonly #hasRegistry: boolean
   readonly #found = new Map<string, unknown>()
-  #codec: Promise<RecordCodec> | undefined
+  #serdes: Promise<Serdes> | undefined
   readonly #lookup: SchemaLookup = {
     byId: (id) => this.#find(`id ${id}`, (lookup) => lookup.byId(id)),
     byGuid: (guid) => this.#find(`guid ${guid}`, (lookup) => lookup.byGuid(guid)),
     byVersion: (subject, version) =>
       this.#find(`${version} ${subject}`, (lookup) => lookup.byVersion(subject, version)),
     subjectsOf: (schema) => this.#find(JSON.stringify(schema), (lookup) => lookup.subjectsOf(schema)),
+    versionsOf: (schema) => this.#find(`versions ${JSON.stringify(schema)}`, (lookup) => lookup.versionsOf(schema)),
   }
 
   constructor(view: ClusterView) {
@@ -38,55 +42,58 @@ export class KeptSchemas {
     this.#hasRegistry = view.nodes().some(({ registry }) => registry !== undefined)
   }
 
-  /** Gives the topic's subjects, if they exist, to each key and value that has neither a subject nor a schema id. */
+  /** Lets the topic's subjects encode each key and value that has no format, no subject and no schema id. */
   async withSubjects(topic: string, records: readonly PlacedRecord[]): Promise<readonly PlacedRecord[]> {
     let all = records
-    for (const part of ['key', 'value'] as const) {
+    for (const part of PARTS) {
       const subject = `${topic}-${part}`
-      if (!(await this.#has(subject))) continue
-      all = all.map((record) =>
-        record.subjects?.[part] || isFramed(record, part)
-          ? record
-          : { ...record, subjects: { ...record.subjects, [part]: { subject } } },
-      )
+      if (statedOf(this.#view.formats, topic)[part] || !(await this.#lookup.byVersion(subject, 'latest'))) continue
+      all = all.map((record) => {
+        const given = record.given?.[part] ?? AS_TEXT
+        const isSettled = given.subject || given.format || isFramed(record, part)
+        return isSettled ? record : { ...record, given: { ...record.given, [part]: { ...given, subject } } }
+      })
     }
     return all
   }
 
-  /** Returns the JSON text of an example for a subject, or undefined if there is no such subject. */
-  async sample(subject: string): Promise<string | undefined> {
-    return (await this.#has(subject)) ? (await this.#loadCodec()).sample(subject).catch(asRangeError('')) : undefined
+  /** Returns the JSON text of an example for the values of a topic, or undefined if it has neither a schema nor a subject. */
+  async sample(topic: string): Promise<string | undefined> {
+    const serdes = await this.#loadSerdes()
+    const format = serdes.formatOf(topic, 'value') ?? (await serdes.usualSubject(topic, 'value'))
+    return typeof format === 'object' ? serdes.sample(format).catch(asRangeError('')) : undefined
   }
 
   /** Encodes records as `encodedRecords` does. */
-  async encode(records: readonly PlacedRecord[]): Promise<readonly PlacedRecord[]> {
-    if (!this.#hasRegistry) return encodedRecords(this.#view, records)
-    return (await this.#loadCodec()).encodeRecords(records).catch(asRangeError(''))
+  async encode(topic: string, records: readonly PlacedRecord[]): Promise<readonly PlacedRecord[]> {
+    return (await this.#loadSerdes()).encodeRecords(records, topic).catch(asRangeError(''))
   }
 
   /**
-   * Replaces a framed key and value by their JSON text, or by the plain text of a string. A part that fits no schema stays
-   * as it is. Rejects if no registry answers.
+   * Replaces a key and a value with a format or a schema id by their JSON text, or by the plain text of a string. A part
+   * that does not fit stays as it is. Rejects if no registry answers.
    */
-  async decode(record: DecodedRecord): Promise<DecodedRecord> {
-    const codec = await this.#loadCodec()
+  async decode(topic: string, record: DecodedRecord): Promise<DecodedRecord> {
+    const serdes = await this.#loadSerdes()
     const plain = async (part: RecordPart) => {
-      const decoded = await codec
-        .decode(record[part], record.headers, part)
+      const read = await serdes
+        .readPart(topic, part, record[part], record.headers)
         .catch((error) => (error instanceof ValueError ? undefined : Promise.reject(error)))
-      if (decoded === undefined) return record[part]
-      return Buffer.from(typeof decoded.value === 'string' ? decoded.value : decoded.text)
+      if (read === undefined || read.by === 'bytes') return record[part]
+      return Buffer.from(read.json.startsWith('"') ? JSON.parse(read.json) : read.json)
     }
     return { ...record, key: await plain('key'), value: await plain('value') }
   }
 
-  async #has(subject: string): Promise<boolean> {
-    return (await this.#lookup.byVersion(subject, 'latest')) !== undefined
+  /** Whether `decode` could change a record. */
+  mayDecode(topic: string, record: Parts): boolean {
+    const stated = statedOf(this.#view.formats, topic)
+    return PARTS.some((part) => isFramed(record, part) || (record[part] !== null && stated[part] !== undefined))
   }
 
-  #loadCodec(): Promise<RecordCodec> {
-    this.#codec ??= import('../../registry/records/codec.ts').then(({ RecordCodec }) => new RecordCodec(this.#lookup))
-    return this.#codec
+  #loadSerdes(): Promise<Serdes> {
+    this.#serdes ??= loadSerdes(this.#view.formats, this.#hasRegistry ? this.#lookup : undefined)
+    return this.#serdes
   }
 
   async #find<Found>(name: string, ask: (lookup: SchemaLookup) => Found | Promise<Found>): Promise<Found | undefined> {

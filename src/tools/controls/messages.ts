@@ -3,8 +3,8 @@ import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
 import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Partition } from '../../replica/partition.ts'
-
-import type { Message, StoredMessage } from './controls.ts'
+import { messageOf } from '../records/messages.ts'
+import type { StoredMessage } from './controls.ts'
 
 const READ_BYTES = 1024 * 1024
 /** The bytes that a merge reads ahead in all partitions together. Each partition gets at least one batch. */
@@ -114,23 +114,4 @@ export async function* committedBatches(
       if (!transactions.has(batch)) yield batch
     }
   }
-}
-
-const textOf = (bytes: Buffer | null): string | null => bytes?.toString() ?? null
-
-export function messageOf(
-  { topic, index }: Pick<Partition, 'topic' | 'index'>,
-  { offset, timestamp, key, value, headers }: DecodedRecord,
-): StoredMessage {
-  const message: Message = {
-    offset,
-    timestamp: new Date(timestamp),
-    key: textOf(key),
-    value: textOf(value),
-    headers: Object.fromEntries(headers.map((header) => [header.key, textOf(header.value)])),
-    topic,
-    partition: index,
-  }
-  // The property `bytes` is not enumerable, so that tests can compare and print a whole message without its raw bytes.
-  return Object.defineProperty(message, 'bytes', { value: { key, value, headers } }) as StoredMessage
 }

@@ -1,5 +1,6 @@
 // These types are published with the package, so this file must not import the broker's implementation.
-import type { ProducedRecord, StoredMessage } from '../local-cluster/types.ts'
+import type { ProducedRecord } from '../local-cluster/types.ts'
+import type { StoredMessage } from '../records/message-types.ts'
 import type { MessageWaitOptions, RecordFields } from './controls.ts'
 
 /** What Zod, Valibot, ArkType and other libraries implement: version 1 of standardschema.dev. */
@@ -19,21 +20,23 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-export interface TypedRecord<Value> extends Pick<RecordFields, 'key' | 'headers' | 'timestamp' | 'partition'> {
+export interface TypedRecord<Value> extends Omit<RecordFields, 'key' | 'value'> {
+  /** Text, bytes, or data for the format or the subject of the topic's keys. */
+  readonly key?: unknown
   /** Null for a tombstone. */
   readonly value: Value | null
 }
 
 export interface TypedMessage<Value> extends Omit<StoredMessage, 'key' | 'value'> {
-  /** Text or null, unless the topic has a subject for its keys. */
+  /** Text or null, unless the key has a format or a schema id. */
   readonly key: unknown
   /** Null for a tombstone. */
   readonly value: Value | null
 }
 
 /**
- * A topic whose values are objects. They are encoded by the subject `TOPIC-value` if the schema registry has it, and
- * otherwise as JSON. A record that does not parse, or does not fit the topic's Standard Schema, is an error.
+ * A topic whose values are objects. They are encoded by the topic's format, or by the subject `TOPIC-value` if the schema
+ * registry has it, and otherwise as JSON. A record that does not parse, or does not fit the topic's Standard Schema, is an error.
  */
 export interface TypedTopic<Input, Output = Input> {
   readonly name: string

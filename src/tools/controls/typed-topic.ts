@@ -1,7 +1,8 @@
 import { isObject } from '../../base/json/value.ts'
 import { listed } from '../../base/words.ts'
-import { withValue } from '../local-cluster/framed-records.ts'
-import { listOfRecords } from '../local-cluster/given-records.ts'
+import { valueToValidate } from '../records/copies.ts'
+import { listOfRecords } from '../records/given-records.ts'
+import { convertedMessage, placeOf } from '../records/messages.ts'
 import { withCallSites } from './call-site.ts'
 import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from './controls.ts'
 import type { SchemaIssue, StandardSchema, TypedTopic } from './topic-types.ts'
@@ -31,10 +32,11 @@ export function typedTopic<Input, Output>(
     return result.value
   }
   const convert: Convert = async (messages) => {
+    if (schema === undefined) return messages
     const checked: StoredMessage[] = []
     for (const message of messages) {
-      const value = await fitted(message.value, `the value at offset ${message.offset} of ${name}-${message.partition}`)
-      checked.push(withValue(message, message.key, value) as StoredMessage)
+      const value = await fitted(message.value, placeOf(message, 'value'))
+      checked.push(convertedMessage(message, value) as StoredMessage)
     }
     return checked
   }
@@ -45,7 +47,7 @@ export function typedTopic<Input, Output>(
         const place = `produce, record ${index + 1}`
         if (!isObject(record) || record.value === undefined)
           throw new TypeError(`${place}: put the object under "value", as in { key: '17', value: { cents: 500 } }`)
-        if (schema !== undefined) await fitted(record.value, `${place}: the value`)
+        if (schema !== undefined) await fitted(valueToValidate(record), `${place}: the value`)
       }
       return source.produce(records.map((record) => ({ ...(record as object), typed: true })))
     },

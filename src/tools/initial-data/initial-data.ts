@@ -5,6 +5,7 @@ import type { NodeSetup } from '../../node/config/options.ts'
 import { prepareRegistry } from '../local-cluster/cluster-admin.ts'
 import { ClusterView } from '../local-cluster/cluster-view.ts'
 import { Waits } from '../local-cluster/waits.ts'
+import type { StatedFormats } from '../records/stated-formats.ts'
 import { type Backup, refuseUnfinishedLoad } from './backup.ts'
 import { writeSeeds } from './seeds.ts'
 
@@ -14,6 +15,8 @@ import { writeSeeds } from './seeds.ts'
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'clientHold'> {
   readonly backup?: Backup | undefined
+  /** What the topics hold, for seeds, the controls and the console. */
+  readonly formats?: StatedFormats | undefined
   /**
    * The broker's data directory. After the output of `odradek dump` has been imported, a marker file in this directory
    * keeps a restarted broker from repeating the import. If no directory is given, the import always runs.
@@ -21,7 +24,7 @@ export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'cli
   readonly dataDir?: string | undefined
 }
 
-export interface SetupWithBackup extends NodeSetup, Pick<InitialData, 'backup'> {
+export interface SetupWithBackup extends NodeSetup, Pick<InitialData, 'backup' | 'formats'> {
   /** True if the backup is loaded only once the node serves requests, because followers must fetch the records. */
   readonly loadsWhileServing?: boolean
 }
@@ -56,8 +59,8 @@ function suggestRestore({ brokers: [broker] }: ClusterView, logger: Logger): voi
 }
 
 /** Returns a view of the cluster that is used only to write its initial data. */
-export const startView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
-  new ClusterView(nodes, new Waits(timers, () => {}))
+export const startView = ({ timers }: System, nodes: ClusterView['nodes'], formats?: StatedFormats): ClusterView =>
+  new ClusterView(nodes, new Waits(timers, () => {}), undefined, formats)
 
 /**
  * Returns a copy of `setup` that makes the node write the initial schemas and records before it serves clients. The
@@ -78,7 +81,7 @@ export function withInitialData(setup: SetupWithBackup, system: System, logger: 
     loadsBackup: backup !== undefined,
     beforeServing: (node) =>
       writeInitialData(
-        startView(system, () => [node]),
+        startView(system, () => [node], setup.formats),
         system,
         data,
         logger,

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
-import { type PlacedRecord, parseRecordFile } from '../../base/json/record-file.ts'
-import { RecordJsonError } from '../../base/json/record-json.ts'
 import type { Logger } from '../../base/logger.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { isDeleted, type TopicConfig } from '../../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
-import { inSteps, recordsToWrite } from '../local-cluster/given-records.ts'
 import { prepareWrite, type Write } from '../local-cluster/produce.ts'
+import { inSteps, recordsToWrite } from '../records/given-records.ts'
+import { RecordJsonError } from '../records/json-text.ts'
+import { type PlacedRecord, parseRecordFile } from '../records/record-file.ts'
 
 /** A topic to create, together with the initial records that are written to it at startup and after each reset. */
 export interface SeededTopic extends TopicToCreate {

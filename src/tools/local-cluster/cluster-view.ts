@@ -8,6 +8,7 @@ import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { NO_FORMATS, type StatedFormats } from '../records/stated-formats.ts'
 import type { Waits } from './waits.ts'
 
 /** The leader of a partition. */
@@ -38,8 +39,10 @@ export class ClusterView {
   readonly nodes: () => readonly NodeComponents[]
   /** Undefined for a single node. */
   readonly faultyNodes: FaultyNodes | undefined
+  readonly formats: StatedFormats
 
-  constructor(nodes: () => readonly NodeComponents[], waits: Waits, faultyNodes?: FaultyNodes) {
+  constructor(nodes: () => readonly NodeComponents[], waits: Waits, faultyNodes?: FaultyNodes, formats = NO_FORMATS) {
+    this.formats = formats
     this.faultyNodes = faultyNodes
     this.nodes = nodes
     this.waits = waits

@@ -2,8 +2,6 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
-import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
-import type { PlacedRecord } from '../../base/json/record-file.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from '../../log/topic-config.ts'
@@ -11,10 +9,12 @@ import type { TopicImage } from '../../metadata/image.ts'
 import { BatchFiller, upperSizeOf } from '../client/batch-filler.ts'
 import { ACKS, produceBatch } from '../client/produce.ts'
 import { lookUpTopics } from '../client/topics.ts'
+import { checkedRecords, inSteps, listOfRecords } from '../records/given-records.ts'
+import type { PlacedRecord } from '../records/record-file.ts'
+import { partitionOf, statedOf } from '../records/stated-formats.ts'
 import { applied } from './cluster-admin.ts'
+import { encodedRecords } from './cluster-records.ts'
 import type { ClusterView, Leader } from './cluster-view.ts'
-import { encodedRecords } from './framed-records.ts'
-import { checkedRecords, inSteps, listOfRecords } from './given-records.ts'
 import { connectionTo } from './local-connection.ts'
 import { CAUGHT_UP_WITHIN_MS, lateFollower } from './readiness.ts'
 import type { ProducedRecord } from './types.ts'
@@ -101,14 +101,19 @@ export async function prepareWrite(
   brokerMs = nowMs,
 ): Promise<Write> {
   const count = topic.partitions.size
+  const stated = statedOf(view.formats, topic.name)
   const byPartition = new Map<number, PartitionBatches>()
   let stepCount = 0
   let position = 0
   let unencoded = 0
   for (const step of steps) {
     if (stepCount++ > 0) await ownLoopTurn()
-    for (const { partition, key, value, headers, timestamp = nowMs, place } of await encodedRecords(view, step)) {
-      const index = partition ?? (key === null ? 0 : partitionOfKey(key, count))
+    for (const { partition, key, value, headers, timestamp = nowMs, place } of await encodedRecords(
+      view,
+      topic.name,
+      step,
+    )) {
+      const index = partition ?? (key === null ? 0 : partitionOf(stated, key, count))
       if (index >= count)
         throw new RangeError(`${place}: topic ${topic.name} has no partition ${index}, only 0 to ${count - 1}`)
       if (!byPartition.has(index)) byPartition.set(index, new PartitionBatches(await view.leaderOf(topic.name, index)))

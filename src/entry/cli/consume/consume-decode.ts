@@ -1,64 +1,73 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
-import type { RecordSubject, RecordSubjects } from '../../../base/json/record-json.ts'
 import { ValueError } from '../../../registry/formats/schema.ts'
-import { type Decoded, RecordCodec } from '../../../registry/records/codec.ts'
 import type { RecordPart } from '../../../registry/records/framing.ts'
-import type { RegistryClient } from '../../../registry/records/registry-client.ts'
+import { placeOf } from '../../../tools/records/messages.ts'
+import type { Encoding, Encodings } from '../../../tools/records/record-json.ts'
+import { type Serdes, shownTextOf } from '../../../tools/records/serdes.ts'
 import { CommandError } from '../common/command-error.ts'
 import { warn } from '../common/progress.ts'
 
 const MAX_WARNINGS = 10
 
 /**
- * Converts a record's key and value to JSON if they have a schema id, either in their first bytes or in a record
- * header. A value that cannot be decoded is left unchanged and causes a warning. At most MAX_WARNINGS warnings are
- * printed.
+ * Converts a record's key and value to JSON, by the formats of their topic or by their schema ids. What cannot be decoded
+ * is left unchanged and causes a warning. At most MAX_WARNINGS warnings are printed.
  */
 export class RecordDecoder {
-  readonly #client: RegistryClient
-  readonly #codec: RecordCodec
-  readonly #withSubjects: boolean
-  #failures = 0
+  readonly #serdes: Serdes
+  /** Whether `produce --json` must be able to write the output again. */
+  readonly #isExport: boolean
+  readonly #notes = new Set<string>()
+  readonly #failures = { key: 0, value: 0 }
 
-  constructor(client: RegistryClient, { json, timesAsText }: { json: boolean; timesAsText: boolean }) {
-    this.#client = client
-    this.#codec = new RecordCodec(client, { timesAsText })
-    this.#withSubjects = json
+  constructor(serdes: Serdes, { json }: { json: boolean }) {
+    this.#serdes = serdes
+    this.#isExport = json
   }
 
   async decode(
     record: DecodedRecord,
     topic: string,
     partition: number,
-  ): Promise<DecodedRecord & { subjects: RecordSubjects }> {
-    const key = await this.#codec.decodeKey(record.key, record.headers)
-    const value = await this.#codec.decode(record.value, record.headers, 'value').catch((error) => {
+  ): Promise<DecodedRecord & { encodings: Encodings }> {
+    const [key, value] = [
+      await this.#part(record, topic, partition, 'key'),
+      await this.#part(record, topic, partition, 'value'),
+    ]
+    const encodings = { key: key?.encoding, value: value?.encoding }
+    return { ...record, key: key?.text ?? record.key, value: value?.text ?? record.value, encodings }
+  }
+
+  async #part(
+    record: DecodedRecord,
+    topic: string,
+    partition: number,
+    part: RecordPart,
+  ): Promise<{ text: Buffer; encoding: Encoding | undefined } | undefined> {
+    const place = () => placeOf({ topic, partition, offset: record.offset }, part)
+    try {
+      const reading = await this.#serdes.read(topic, part, record[part], record.headers)
+      const { format, note } = reading ?? {}
+      if (reading === undefined || format === 'bytes' || format === 'text' || (format === 'json' && this.#isExport))
+        return undefined
+      if (note !== undefined && !this.#notes.has(note) && this.#notes.add(note).size <= MAX_WARNINGS)
+        warn(`${place()}: ${note}.`)
+      const encoding = this.#isExport ? await this.#serdes.encodingOf(topic, part, reading) : undefined
+      return { text: Buffer.from(shownTextOf(reading)), encoding }
+    } catch (error) {
       if (!(error instanceof ValueError)) throw error
-      if (++this.#failures <= MAX_WARNINGS)
-        warn(`the value at offset ${record.offset} of ${topic}-${partition} cannot be decoded: ${error.message}`)
+      this.#failures[part]++
+      if (this.#failures.key + this.#failures.value <= MAX_WARNINGS)
+        warn(`${place()} cannot be decoded: ${error.message}`)
       return undefined
-    })
-    return {
-      ...record,
-      key: key === undefined ? record.key : Buffer.from(key.text),
-      value: value === undefined ? record.value : Buffer.from(value.text),
-      subjects: { key: await this.#subject(key, topic, 'key'), value: await this.#subject(value, topic, 'value') },
     }
   }
 
-  /**
-   * Returns the registry subject of a decoded key or value, which `produce --json` needs to encode the record again.
-   */
-  async #subject(decoded: Decoded | undefined, topic: string, part: RecordPart): Promise<RecordSubject | undefined> {
-    if (decoded === undefined || !this.#withSubjects) return undefined
-    const { id, guid, message } = decoded
-    const subjects = (await this.#client.subjectsOf(id === undefined ? { guid: guid! } : { id })) ?? []
-    const subject = subjects.find((each) => each === `${topic}-${part}`) ?? subjects[0]
-    return subject === undefined ? undefined : { subject, message }
-  }
-
-  /** Reports decoding failures when consuming ends: throws a CommandError if any value was printed undecoded. */
+  /** Reports decoding failures when consuming ends: throws a CommandError if anything was printed undecoded. */
   finish(): void {
-    if (this.#failures > 0) throw new CommandError(`Values that were printed without decoding: ${this.#failures}.`)
+    const lines = Object.entries({ Keys: this.#failures.key, Values: this.#failures.value }).flatMap(
+      ([parts, count]) => (count > 0 ? `${parts} that were printed without decoding: ${count}.` : []),
+    )
+    if (lines.length > 0) throw new CommandError(lines.join(' '))
   }
 }

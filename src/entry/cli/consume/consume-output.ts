@@ -1,5 +1,5 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
-import { toRecordJson } from '../../../base/json/record-json.ts'
+import { toRecordJson } from '../../../tools/records/record-json.ts'
 import { CommandError } from '../common/command-error.ts'
 import { unescapedBytes } from '../escapes.ts'
 

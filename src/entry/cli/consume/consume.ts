@@ -1,9 +1,11 @@
 import type { Argv } from 'yargs'
+import { Serdes } from '../../../tools/records/serdes.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer } from '../common/options.ts'
 import { progress } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
+import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
 import { RecordDecoder } from './consume-decode.ts'
 import { consume, consumeInGroup } from './consume-loops.ts'
@@ -82,13 +84,15 @@ const consumeOptions = (yargs: Argv) =>
     .option('decode', {
       type: 'boolean',
       default: false,
-      describe: 'print Avro, Protobuf and JSON Schema as JSON, by the schema registry; --schema-registry implies it',
+      describe:
+        'print keys and values as JSON, by their formats or schema ids; --formats and --schema-registry imply it',
     })
     .option('times-as-text', {
       type: 'boolean',
       default: false,
       describe: 'print the dates, times and timestamps of Avro as ISO 8601 text and not as numbers; implies --decode',
     })
+    .options(formatsOption)
     .options(registryOptions)
 
 /** `odradek consume TOPIC...`: prints records to standard output, one per line. */
@@ -100,8 +104,10 @@ async function printRecords(args: ConsumeArguments): Promise<void> {
   const { topics, partition, group } = options
   if (group !== undefined && (partition !== undefined || topics.some((topic) => topic.includes(':'))))
     throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
-  const decodes = options.decode || options.timesAsText || options.schemaRegistry !== undefined
-  const decoder = decodes ? new RecordDecoder(registryClient(options), options) : undefined
+  const decodes = options.decode || options.timesAsText || (options.schemaRegistry ?? options.formats) !== undefined
+  const decoder = decodes
+    ? new RecordDecoder(new Serdes(await statedFormatsOf(options), registryClient(options), options), options)
+    : undefined
   const printer = new Printer({
     format: recordFormat(options),
     decoder,

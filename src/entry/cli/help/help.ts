@@ -9,7 +9,7 @@ type Groups<Name = string> = Readonly<Record<string, readonly Name[]>>
 const BROKER_GROUPS: Groups<keyof typeof START_OPTIONS> = {
   'Broker:': ['port', 'data-dir', 'topic', 'console', 'schema-registry', 'brokers', 'host'],
   'Configuration:': ['set', 'config', 'profile', 'as-version'],
-  'Tests and debugging:': ['seed', 'schema', 'controls', 'breakpoints', 'owned'],
+  'Tests and debugging:': ['seed', 'schema', 'formats', 'controls', 'breakpoints', 'owned'],
   'Security:': ['tls', 'sasl', 'client-dir'],
   'Cluster:': ['controllers', 'processes', 'node-id'],
   'Backups and tiered storage:': ['load', 'tiered-storage', 'restore', 'rehearse', 'accept-loss'],

@@ -1,4 +1,4 @@
-import type { NewRecord } from '../../../base/json/record-json.ts'
+import type { NewRecord } from '../../../tools/records/record-json.ts'
 import { CommandError } from '../common/command-error.ts'
 import type { Properties } from './connection.ts'
 import { isTrue } from './console-options.ts'

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { type PlacedRecord, parseRecordLine } from '../../../base/json/record-file.ts'
+import { type PlacedRecord, parseRecordLine } from '../../../tools/records/record-file.ts'
 import { CommandError } from '../common/command-error.ts'
 import { warn } from '../common/progress.ts'
 import { unescapedBytes } from '../escapes.ts'
@@ -38,14 +38,24 @@ const TAB = 0x09
 const CR = 0x0d
 const SPACE = 0x20
 
+export interface TextOptions {
+  readonly keySeparator?: string | undefined
+  /** The key of every record. */
+  readonly key?: string | undefined
+  /** Whether an empty value becomes a tombstone. */
+  readonly hasTombstones?: boolean
+  /** Whether lines that contain only white space are skipped instead of becoming records. */
+  readonly skipsBlankLines?: boolean
+}
+
 /**
  * Parses lines that hold either a value alone, or a key and a value. Empty lines at the end of the input do not become
  * records, because text editors often add such lines.
  */
 export class TextLines implements LineParser {
-  readonly #separatorText: string | undefined
+  readonly #options: TextOptions
   readonly #separator: Buffer | undefined
-  readonly #skipsBlankLines: boolean
+  readonly #key: Buffer | null
   #lineNumber = 0
   /**
    * The number of the last input line that has been fully processed. Any lines read since then are empty. They are held
@@ -55,19 +65,16 @@ export class TextLines implements LineParser {
   #withoutKey = 0
   #firstHasCarriageReturn = false
 
-  /**
-   * Creates a parser. If `skipsBlankLines` is true, lines that contain only white space are skipped instead of becoming
-   * records.
-   */
-  constructor(keySeparator: string | undefined, skipsBlankLines = false) {
-    this.#skipsBlankLines = skipsBlankLines
-    this.#separatorText = keySeparator
+  constructor(options: TextOptions) {
+    const { keySeparator, key } = options
+    this.#options = options
     this.#separator = keySeparator === undefined ? undefined : unescapedBytes(keySeparator)
+    this.#key = key === undefined ? null : Buffer.from(key)
   }
 
   parse(line: Buffer): readonly PlacedRecord[] {
-    if (++this.#lineNumber === 1) this.#firstHasCarriageReturn = line.includes(CR)
-    if (this.#skipsBlankLines && line.every((byte) => byte === SPACE || byte === TAB)) {
+    if (++this.#lineNumber === 1) this.#lookAtFirst(line)
+    if (this.#options.skipsBlankLines && line.every((byte) => byte === SPACE || byte === TAB)) {
       this.#lastRecord = this.#lineNumber
       return []
     }
@@ -86,13 +93,22 @@ export class TextLines implements LineParser {
     return this.#lastRecord === 0 ? [this.#record(EMPTY)] : []
   }
 
+  #lookAtFirst(line: Buffer): void {
+    this.#firstHasCarriageReturn = line.includes(CR)
+    if (/^\s*[{[]\s*$/.test(line.toString('latin1', 0, 100)))
+      warn(
+        'the input begins like indented JSON, and each line becomes a record; for one record, pipe it through jq -c.',
+      )
+  }
+
   #record(line: Buffer): PlacedRecord {
     const place = placeOf(++this.#lastRecord)
     const at = this.#separator === undefined ? -1 : line.indexOf(this.#separator)
     if (this.#separator !== undefined && at < 0 && this.#withoutKey++ === 0)
-      warn(`${place} lacks the key separator "${this.#separatorText}", so its record has no key.`)
-    const key = at < 0 ? null : line.subarray(0, at)
-    const value = at < 0 ? line : line.subarray(at + this.#separator!.length)
+      warn(`${place} lacks the key separator "${this.#options.keySeparator}", so its record has no key.`)
+    const key = at < 0 ? this.#key : line.subarray(0, at)
+    const rest = at < 0 ? line : line.subarray(at + this.#separator!.length)
+    const value = rest.length === 0 && this.#options.hasTombstones ? null : rest
     return { topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place }
   }
 }

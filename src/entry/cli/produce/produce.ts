@@ -1,18 +1,20 @@
 import type { Argv } from 'yargs'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import type { PlacedRecord } from '../../../base/json/record-file.ts'
-import { RecordCodec } from '../../../registry/records/codec.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
 import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
 import { parseTopicPartitions } from '../../../tools/client/topic-partitions.ts'
+import type { PlacedRecord } from '../../../tools/records/record-file.ts'
+import { partitionOf, statedOf } from '../../../tools/records/stated-formats.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { allowInternalOption, bootstrapServer, keyValue } from '../common/options.ts'
 import { progress, warn } from '../common/progress.ts'
 import { messageOf, withClient } from '../common/with-client.ts'
-import { registryClient, registryOptions } from '../registry-options.ts'
+import { formatsOption, statedFormatsOf } from '../formats-option.ts'
+import { registryOptions } from '../registry-options.ts'
 import { linesOf } from './lines.ts'
+import { RecordEncoder } from './produce-encode.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 
 /**
@@ -21,7 +23,7 @@ import { JsonLines, type LineParser, TextLines, withPauses } from './produce-inp
  */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
 /**
- * With --json or --value-subject, records are buffered up to this many bytes, so that invalid input is found before
+ * With --json, a subject or a format, records are buffered up to this many bytes, so that invalid input is found before
  * anything is sent. If input arrives slowly, records are sent sooner (see LINGER_MS).
  */
 const HELD_JSON_BYTES = 64 * 1024 * 1024
@@ -59,6 +61,13 @@ const produceOptions = (yargs: Argv) =>
       type: 'string',
       describe: 'text between key and value in each line, such as : or \\t',
     })
+    .option('key', { alias: 'k', type: 'string', nargs: 1, describe: 'the key of every record' })
+    .option('tombstones', {
+      alias: 'Z',
+      type: 'boolean',
+      default: false,
+      describe: 'write an empty value as a tombstone, which deletes its key from a compacted topic',
+    })
     .option('partition', { type: 'number', describe: 'write only to this partition' })
     .option('codec', {
       alias: 'z',
@@ -88,12 +97,23 @@ const produceOptions = (yargs: Argv) =>
       describe: 'encode each value, which is JSON, by the latest schema of this subject of the schema registry',
     })
     .option('key-subject', { type: 'string', nargs: 1, describe: 'encode each key by this subject' })
+    .option('value-version', {
+      type: 'number',
+      implies: 'value-subject',
+      describe: 'the version of that subject; by default the latest',
+    })
+    .option('key-version', {
+      type: 'number',
+      implies: 'key-subject',
+      describe: 'the version of the subject of the keys',
+    })
     .option('value-message', {
       type: 'string',
       nargs: 1,
       implies: 'value-subject',
       describe: 'the Protobuf message of the values; by default the first of the schema',
     })
+    .options(formatsOption)
     .options(allowInternalOption)
     .options(registryOptions)
 
@@ -106,26 +126,37 @@ export const produceCommand = command(
 )
 
 async function produceLines(options: ProduceArguments): Promise<void> {
-  if (options.json && options.keySeparator !== undefined)
-    throw new CommandError('--key-separator cannot be combined with --json: leave out one of them.')
-  const parser = options.json ? new JsonLines() : new TextLines(options.keySeparator, await refusesEmptyValue(options))
-  await withClient(options.bootstrapServer, (client) => produce(client, parser, options))
+  const ofKeys = {
+    'key-separator': options.keySeparator !== undefined,
+    key: options.key !== undefined,
+    json: options.json,
+  }
+  const [one, other] = Object.entries(ofKeys).flatMap(([name, isGiven]) => (isGiven ? name : []))
+  if (other !== undefined) throw new CommandError(`--${one} cannot be combined with --${other}: leave out one of them.`)
+  if (options.json && options.tombstones)
+    throw new CommandError('--tombstones is for lines; with --json, write "value":null.')
+  const encoder = new RecordEncoder(await statedFormatsOf(options), options)
+  const { topic = '' } = targetOf(options)
+  const parser = options.json
+    ? new JsonLines()
+    : new TextLines({
+        keySeparator: options.keySeparator,
+        key: options.key,
+        hasTombstones: options.tombstones,
+        skipsBlankLines: !(options.tombstones && options.key !== undefined) && (await encoder.refusesEmptyValue(topic)),
+      })
+  await withClient(options.bootstrapServer, async (client) => {
+    await encoder.warnOfSubject(topic, options.bootstrapServer.servers)
+    await produce(client, parser, encoder, options)
+  })
 }
 
-/**
- * Returns whether the value schema rejects an empty input line. Some schemas, such as a plain string schema, accept
- * empty lines.
- */
-async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
-  if (options.valueSubject === undefined) return false
-  // A missing registry or subject is ignored here. It is reported later, when the first record is encoded.
-  return new RecordCodec(registryClient(options)).encode(options.valueSubject, '', options.valueMessage).then(
-    () => false,
-    () => true,
-  )
-}
-
-async function produce(client: Client, parser: LineParser, options: ProduceArguments): Promise<void> {
+async function produce(
+  client: Client,
+  parser: LineParser,
+  encoder: RecordEncoder,
+  options: ProduceArguments,
+): Promise<void> {
   const producer = new RecordProducer(client, {
     acks: ACKS_BY_NAME[options.acks],
     codec: CODECS[options.codec],
@@ -133,8 +164,8 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
     onSent: (sent) => progress(`${sent} records`),
     onUnconfirmed: warn,
   })
-  const add = await recordRouter(producer, options)
-  const maxHeldBytes = options.json || options.valueSubject !== undefined ? HELD_JSON_BYTES : HELD_TEXT_BYTES
+  const add = await recordRouter(producer, encoder, options)
+  const maxHeldBytes = options.json || encoder.encodes(targetOf(options).topic!) ? HELD_JSON_BYTES : HELD_TEXT_BYTES
   try {
     for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
       await add((lines ?? []).flatMap((line) => parser.parse(line)))
@@ -154,13 +185,12 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
 }
 
 /** Returns a function that gives records their topic, partition and headers, and adds them to the producer. */
-async function recordRouter(producer: RecordProducer, options: ProduceArguments) {
+async function recordRouter(producer: RecordProducer, encoder: RecordEncoder, options: ProduceArguments) {
   const target = targetOf(options)
   const headers = options.header.map((pair) => {
     const [key, value] = keyValue('header', pair)
     return { key, value: Buffer.from(value) }
   })
-  const encoded = recordEncoder(options)
   const open = async (name: string): Promise<number> => {
     await producer.open(name)
     const count = producer.partitionCount(name)!
@@ -170,11 +200,13 @@ async function recordRouter(producer: RecordProducer, options: ProduceArguments)
   }
   if (target.topic !== undefined) await open(target.topic)
   return async (records: readonly PlacedRecord[]): Promise<void> => {
-    for (const record of await encoded(records)) {
+    for (const record of await encoder.encode(records, target.topic)) {
       const name = target.topic ?? record.topic
       if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
       const count = producer.partitionCount(name) ?? (await open(name))
-      const partition = target.partition ?? (options.repartition ? undefined : record.partition)
+      const named = target.partition ?? (options.repartition ? undefined : record.partition)
+      const partition =
+        named ?? (record.key ? partitionOf(statedOf(encoder.formats, name), record.key, count) : undefined)
       if (partition !== undefined && partition >= count)
         throw new CommandError(
           `${record.place}: topic ${name} has no partition ${partition}; it has ${count}. ` +
@@ -182,24 +214,6 @@ async function recordRouter(producer: RecordProducer, options: ProduceArguments)
         )
       producer.add(name, { ...record, partition, headers: [...record.headers, ...headers] })
     }
-  }
-}
-
-/**
- * Returns a function that serializes keys and values with schemas from the registry. A subject given on the command
- * line overrides a record's own `subjects` field.
- */
-function recordEncoder(options: ProduceArguments) {
-  const { keySubject, valueSubject, valueMessage: message } = options
-  const given = {
-    ...(keySubject !== undefined && { key: { subject: keySubject } }),
-    ...(valueSubject !== undefined && { value: { subject: valueSubject, message } }),
-  }
-  let codec: RecordCodec | undefined
-  return async (records: readonly PlacedRecord[]): Promise<readonly PlacedRecord[]> => {
-    if (!given.key && !given.value && records.every(({ subjects }) => subjects === undefined)) return records
-    codec ??= new RecordCodec(registryClient(options))
-    return codec.encodeRecords(records.map((record) => ({ ...record, subjects: { ...record.subjects, ...given } })))
   }
 }
 

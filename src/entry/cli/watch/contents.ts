@@ -1,11 +1,11 @@
 // How `watch` and `trace` show the start of a record's key and value.
 import { StringDecoder } from 'node:string_decoder'
-import { bytesJson } from '../../../base/json/record-json.ts'
 import { count } from '../../../base/words.ts'
 import type { ShownRecord } from '../../../tools/console/answers.ts'
 import { hex } from '../../../tools/console/binary.ts'
 import { isBinary, shownInteger } from '../../../tools/console/records/filter/contents.ts'
 import type { Registry } from '../../../tools/console/registry.ts'
+import { bytesJson } from '../../../tools/records/record-json.ts'
 import type { ArgumentsOf } from '../common/command.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
 

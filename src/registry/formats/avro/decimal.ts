@@ -5,7 +5,7 @@ import type { AvroType } from './types.ts'
 /**
  * A decimal whose precision exceeds this limit is treated as plain bytes, since printing a BigInt takes quadratic time.
  */
-const MAX_PRECISION = 1000
+export const MAX_PRECISION = 1000
 export const MAX_DECIMAL_BYTES = 416
 
 export interface Decimal {
@@ -25,7 +25,19 @@ export function decimalOf(type: AvroType): Decimal | undefined {
   return within(precision, 1, MAX_PRECISION) && within(scale, 0, precision) ? { precision, scale } : undefined
 }
 
-export function decimalText(bytes: Buffer, { scale }: Decimal): string {
+/** Each value of this type has a scale of its own. */
+export const isBigDecimal = (type: AvroType): boolean =>
+  type.kind === 'bytes' && type.properties.logicalType === 'big-decimal'
+
+/** Returns the unscaled bytes and the scale of a number as Java's BigDecimal has them, or undefined for other text. */
+export function bigDecimalOf(text: string): { unscaled: Buffer; scale: number } | undefined {
+  const [, fraction = '', exponent = '0'] = /^-?\d+(?:\.(\d+))?(?:e([+-]?\d+))?$/i.exec(text) ?? []
+  const scale = fraction.length - Number(exponent)
+  const unscaled = Math.abs(scale) > MAX_PRECISION ? undefined : decimalBytes(text, { precision: MAX_PRECISION, scale })
+  return unscaled && { unscaled, scale }
+}
+
+export function decimalText(bytes: Buffer, { scale }: Pick<Decimal, 'scale'>): string {
   const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`))
   const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0')
   const point = digits.length - scale

@@ -2,6 +2,7 @@ import { isList, isObject, type Json, type JsonObject, parseJson } from '../json
 import { SchemaError } from '../schema.ts'
 import { fullName, namespaceOf } from './types.ts'
 
+const PRIMITIVE = /^(?:null|boolean|int|long|float|double|bytes|string)$/
 const NAMED_TYPES: readonly unknown[] = ['record', 'error', 'enum', 'fixed']
 /**
  * The maximum length of an Avro name or namespace. A huge namespace would be copied into the full name of every type
@@ -23,20 +24,26 @@ export const parseAvroJson = (text: string, lines?: Map<Json, number>): Json =>
   parseJson(text, (problem) => new SchemaError(`the schema ${problem}`), { allowsComments: true, lines })
 
 /**
- * Finds the type names in a schema. `used` holds the names that the schema uses, as they are written. `declared` maps
+ * Finds the type names in a schema. `used` holds the names that the schema uses, as they are written, and `fullNames` those of
+ * them that are no primitive types, with their namespaces. `declared` maps
  * the full name of each declared type to its declaration. Invalid parts of the schema are skipped.
  */
-export function typeNamesIn(schema: Json): { used: Set<string>; declared: Map<string, Declaration> } {
-  const [used, declared] = [new Set<string>(), new Map<string, Declaration>()]
+export function typeNamesIn(schema: Json): {
+  used: Set<string>
+  fullNames: Set<string>
+  declared: Map<string, Declaration>
+} {
+  const [used, fullNames, declared] = [new Set<string>(), new Set<string>(), new Map<string, Declaration>()]
   const visit = (json: Json | undefined, outer: string): void => {
     if (typeof json === 'string') used.add(json)
+    if (typeof json === 'string' && !PRIMITIVE.test(json)) fullNames.add(fullName(json, outer))
     const name = declaredName(json, outer)
     if (name !== undefined && !declared.has(name)) declared.set(name, { json: json as JsonObject, namespace: outer })
     const namespace = name === undefined ? outer : namespaceOf(name)
     for (const inner of innerTypes(json)) visit(inner, namespace)
   }
   visit(schema, '')
-  return { used, declared }
+  return { used, fullNames, declared }
 }
 
 function declaredName(json: Json | undefined, outer: string): string | undefined {

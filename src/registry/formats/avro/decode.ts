@@ -3,10 +3,11 @@ import { type Json, objectOf, shortened } from '../json.ts'
 import { narrowed, shortestFloat } from '../numbers.ts'
 import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
-import { decimalOf, decimalText, MAX_DECIMAL_BYTES } from './decimal.ts'
+import { decimalOf, decimalText, isBigDecimal, MAX_DECIMAL_BYTES, MAX_PRECISION } from './decimal.ts'
 import { timeText, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
 import { needsName } from './unions.ts'
+import { isFixedUuid, uuidText } from './uuid.ts'
 
 const MAX_VARINT_BYTES = 10
 
@@ -122,11 +123,24 @@ class Decoder {
   }
 
   #bytesJson(type: AvroType, bytes: Buffer): string {
+    if (isFixedUuid(type)) return uuidText(bytes)
+    if (isBigDecimal(type)) return this.#bigDecimal(bytes)
     const decimal = decimalOf(type)
     if (decimal === undefined) return bytes.toString('latin1')
     if (bytes.length > MAX_DECIMAL_BYTES) throw this.#error(`a decimal has ${bytes.length} bytes`)
     this.#budget.spend(4 + bytes.length + (decimal.scale >> 3))
     return decimalText(bytes, decimal)
+  }
+
+  /** The bytes hold the unscaled number as Avro's `bytes`, and then the scale as an `int`. */
+  #bigDecimal(bytes: Buffer): string {
+    const inner = new Decoder(bytes, this.#path.join(''), false)
+    const unscaled = inner.#take(inner.#int())
+    const scale = inner.#int()
+    if (unscaled.length > MAX_DECIMAL_BYTES || Math.abs(scale) > MAX_PRECISION || inner.#at < bytes.length)
+      throw this.#error(`a decimal has ${bytes.length} bytes and the scale ${scale}`)
+    this.#budget.spend(4 + bytes.length + (Math.abs(scale) >> 3))
+    return scale < 0 ? `${decimalText(unscaled, { scale: 0 })}E+${-scale}` : decimalText(unscaled, { scale })
   }
 
   #string(): string {

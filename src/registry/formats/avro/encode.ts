@@ -1,13 +1,25 @@
 import { nearestName } from '../../../base/nearest-name.ts'
-import { entriesOf, isList, isNumber, isObject, type Json, type JsonObject, own, shortened, shown } from '../json.ts'
+import {
+  bufferOf,
+  entriesOf,
+  isList,
+  isNumber,
+  isObject,
+  type Json,
+  type JsonObject,
+  own,
+  shortened,
+  shown,
+} from '../json.ts'
 import { MAX_JSON_LENGTH } from '../limits.ts'
 import { fitsDouble, wholeOf } from '../numbers.ts'
 import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
-import { decimalBytes, decimalOf } from './decimal.ts'
-import { TIME_EXAMPLES, timeCount, timeTypeOf } from './times.ts'
+import { bigDecimalOf, decimalBytes, decimalOf, isBigDecimal } from './decimal.ts'
+import { TIME_EXAMPLES, type TimeType, timeCount, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
 import { FLOAT_WORDS, isFloat, isWrapped, jsonKindOf } from './unions.ts'
+import { isFixedUuid, uuidBytes } from './uuid.ts'
 
 /**
  * Encodes a JSON value in Avro's binary format. Fields that have a default may be omitted. A union value may be given
@@ -97,7 +109,7 @@ class Encoder {
   #integer(type: AvroType, value: Json): Misfit | undefined {
     const time = timeTypeOf(type)
     if (typeof value !== 'number') this.#budget.spend(8)
-    const whole = time !== undefined && typeof value === 'string' ? timeCount(value, time) : wholeOf(value)
+    const whole = typeof value === 'string' ? wholeOfText(value, time) : wholeOf(value)
     // Reject a JavaScript number beyond 2^53, because it may already have been rounded.
     const isExact = whole !== undefined && (typeof value !== 'number' || Number.isSafeInteger(value))
     if (isExact && BigInt.asIntN(type.kind === 'int' ? 32 : 64, BigInt(whole)) === BigInt(whole))
@@ -128,19 +140,36 @@ class Encoder {
   #bytes(type: AvroType, value: Json, isDefault: boolean, withLength: boolean): Misfit | undefined {
     const size = type.kind === 'fixed' ? type.size : undefined
     const decimal = isDefault ? undefined : decimalOf(type)
-    let bytes: Buffer | undefined
-    if (decimal !== undefined) {
-      this.#budget.spend(4 + (decimal.precision >> 1))
-      if (isNumber(value) || typeof value === 'string') bytes = decimalBytes(String(value), decimal, size)
-      const { precision, scale } = decimal
-      if (bytes === undefined)
-        return expected(`a decimal of up to ${precision} digits, ${scale} after the point`, value)
-    } else if (typeof value === 'string' && value.length === (size ?? value.length)) {
-      this.#budget.spend(value.length >> 6)
-      if (!/[\u0100-\uffff]/.test(value)) bytes = Buffer.from(value, 'latin1')
+    if (decimal === undefined) {
+      const bytes = (isDefault ? undefined : this.#otherBytes(type, value)) ?? this.#latin1(value)
+      if (bytes === undefined || bytes.length !== (size ?? bytes.length))
+        return expected(`a string of ${size ?? 'any number of'} characters up to \\u00ff`, value)
+      return withLength ? this.#sized(bytes) : this.#put(bytes)
     }
-    if (bytes === undefined) return expected(`a string of ${size ?? 'any number of'} characters up to \\u00ff`, value)
+    const { precision, scale } = decimal
+    this.#budget.spend(4 + (precision >> 1))
+    const bytes = isNumber(value) || typeof value === 'string' ? decimalBytes(String(value), decimal, size) : undefined
+    if (bytes === undefined) return expected(`a decimal of up to ${precision} digits, ${scale} after the point`, value)
     return withLength ? this.#sized(bytes) : this.#put(bytes)
+  }
+
+  #latin1(value: Json): Buffer | undefined {
+    if (typeof value !== 'string') return undefined
+    this.#budget.spend(value.length >> 6)
+    return /[\u0100-\uffff]/.test(value) ? undefined : Buffer.from(value, 'latin1')
+  }
+
+  /** Returns the bytes of a Buffer, of a UUID, or of a number with a scale of its own. */
+  #otherBytes(type: AvroType, value: Json): Buffer | undefined {
+    if (typeof value === 'string' && isFixedUuid(type)) return uuidBytes(value)
+    if (!isBigDecimal(type) || !(isNumber(value) || typeof value === 'string')) return bufferOf(value)
+    this.#budget.spend(8 + (String(value).length >> 1))
+    const decimal = bigDecimalOf(String(value))
+    if (decimal === undefined) return undefined
+    const inner = new Encoder()
+    inner.#sized(decimal.unscaled)
+    inner.#long(decimal.scale)
+    return inner.bytes()
   }
 
   #items(kind: 'array' | 'map', type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
@@ -178,9 +207,9 @@ class Encoder {
   #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.spend(union.branches.length >> 2)
     const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
-    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Try the date, time and float
+    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Try the date, time and number
     // branches last, so that a plain string branch is preferred.
-    const rank = (type: AvroType) => Number(isTime(type) || (isFloat(type) && !isDefault))
+    const rank = (type: AvroType) => Number(isTime(type) || type.kind === 'long' || (isFloat(type) && !isDefault))
     if (typeof value === 'string') plain.sort((a, b) => rank(a.type) - rank(b.type))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
     this.#budget.spend(others.length)
@@ -223,6 +252,13 @@ class Encoder {
     this.#length = end
     return undefined
   }
+}
+
+/** The HTTP controls give a long beyond 2^53 as a string, so such a string is taken too. */
+function wholeOfText(text: string, time: TimeType | undefined): bigint | undefined {
+  if (/^-?[1-9]\d{15,18}$/.test(text) && !Number.isSafeInteger(Number(text))) return BigInt(text)
+  // JSON.stringify prints a Date with its time.
+  return time && timeCount(time.form === 'date' ? text.replace(/T00:00:00(?:\.0+)?Z$/, '') : text, time)
 }
 
 const isTime = (type: AvroType): boolean => timeTypeOf(type) !== undefined

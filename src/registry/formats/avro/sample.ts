@@ -1,9 +1,10 @@
 import { type Json, objectOf } from '../json.ts'
 import { MAX_SAMPLE_DEPTH, sampleBudget } from '../tasks.ts'
-import { decimalOf } from './decimal.ts'
+import { decimalOf, isBigDecimal } from './decimal.ts'
 import { TIME_EXAMPLES, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf } from './types.ts'
 import { isAmbiguous, jsonKindOf } from './unions.ts'
+import { isFixedUuid, uuidText } from './uuid.ts'
 
 const EMPTY_VALUES: Readonly<Record<string, Json>> = { boolean: false, number: 0, string: '', object: {} }
 
@@ -40,7 +41,8 @@ export function avroSample(root: AvroType): Json {
 function simpleSample(type: AvroType): Json {
   const time = timeTypeOf(type)
   if (time) return TIME_EXAMPLES[time.form]
-  if (decimalOf(type)) return '0'
+  if (decimalOf(type) || isBigDecimal(type)) return '0'
+  if (isFixedUuid(type)) return uuidText(Buffer.alloc(16))
   if (type.kind === 'enum') return type.symbols[0] ?? ''
   if (type.kind === 'fixed') return '0'.repeat(type.size)
   return EMPTY_VALUES[jsonKindOf(type)] ?? null

@@ -1,5 +1,6 @@
 import type { DescExtension, DescField, DescMessage, Registry } from '@bufbuild/protobuf'
 import {
+  bufferOf,
   isList,
   isNumber,
   isObject,
@@ -35,7 +36,7 @@ const fieldsByName = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>()
 
 /**
  * Takes a message in Protobuf's JSON form, and returns a copy in which each number is replaced with the result of
- * `replace`. `replace` receives the number and the scalar type of the number's field.
+ * `replace`. `replace` receives the number and the scalar type of the number's field. A Buffer in a field of bytes becomes Base64.
  */
 export function withFieldNumbers(json: Json, type: DescMessage, registry: Registry, replace: Replace): Json {
   const untyped = (value: Json, scalar: string) => withNumbers(value, (number) => replace(number, scalar))
@@ -62,6 +63,7 @@ export function withFieldNumbers(json: Json, type: DescMessage, registry: Regist
     const ofItem = (item: Json): Json => {
       if (field?.message !== undefined) return ofMessage(item, field.message)
       const scalar = SCALAR_NAMES.get(field?.scalar ?? 0) ?? ''
+      if (scalar === 'bytes') return bufferOf(item)?.toString('base64') ?? untyped(item, '')
       const number =
         (scalar === 'float' || scalar === 'double') && isQuotedNumber(item) ? new SpelledNumber(item) : item
       return isNumber(number) ? replace(number, scalar) : untyped(item, '')

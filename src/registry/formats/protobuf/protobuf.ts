@@ -2,6 +2,7 @@ import type { DescFile } from '@bufbuild/protobuf'
 import type { DescriptorProto } from '@bufbuild/protobuf/wkt'
 import { type Json, shortened } from '../json.ts'
 import {
+  type DecodeOptions,
   type Dependency,
   type EncodeOptions,
   type Incompatibility,
@@ -18,7 +19,7 @@ import { type LinkedFile, printProto } from './printer.ts'
 import { protocObjection } from './protoc-rules.ts'
 import { updateProblems } from './rules.ts'
 import { protobufSample } from './sample.ts'
-import { checkPayload, decodePayload, encodePayload, messageOfPayload } from './values.ts'
+import { checkPayload, decodePayload, encodePayload, messageNamed, messageOfPayload, messagesOf } from './values.ts'
 
 export class ProtobufSchema implements Schema {
   readonly type = 'PROTOBUF'
@@ -70,21 +71,30 @@ export class ProtobufSchema implements Schema {
     checkPayload(this.#file, this.#linked.registry, payload)
   }
 
-  decode(payload: Buffer, options: PayloadOptions = {}): Json {
+  decode(payload: Buffer, options: DecodeOptions = {}): Json {
     return decodePayload(this.#file, this.#linked.registry, payload, options)
   }
 
-  messageOf(payload: Buffer, options: PayloadOptions = {}): string | undefined {
-    const { type } = messageOfPayload(this.#file, this.#linked.registry, payload, options)
-    return type === this.#file.messages[0] ? undefined : type.typeName
+  messageOf(payload: Buffer, options: PayloadOptions = {}) {
+    const { type, bytes } = messageOfPayload(this.#file, this.#linked.registry, payload, options)
+    return { message: type === this.#file.messages[0] ? undefined : type.typeName, hasNoIndexes: bytes === payload }
+  }
+
+  messages(): string[] {
+    return messagesOf(this.#file).map(({ typeName }) => typeName)
+  }
+
+  messageNamed(name: string): string {
+    return messageNamed(this.#file, this.#linked.registry, name, true).typeName
   }
 
   encode(value: Json, options: EncodeOptions = {}): Buffer {
     return encodePayload(this.#file, this.#linked.registry, value, options)
   }
 
-  sample(): Json {
-    return protobufSample(this.#file.messages[0])
+  sample(message?: string): Json {
+    if (message === undefined) return protobufSample(this.#file.messages[0])
+    return protobufSample(messageNamed(this.#file, this.#linked.registry, message, true))
   }
 }
 

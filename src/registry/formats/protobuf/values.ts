@@ -1,12 +1,15 @@
 import type { DescFile, DescMessage, JsonValue, Registry } from '@bufbuild/protobuf'
+import { nearestName } from '../../../base/nearest-name.ts'
 import { isList, isObject, type Json, type JsonNumber, shortened, shown } from '../json.ts'
 import type { Budget } from '../limits.ts'
-import { fitsDouble, shortestFloat, wholeOf } from '../numbers.ts'
-import { type EncodeOptions, type PayloadOptions, ValueError } from '../schema.ts'
+import { fitsDouble, wholeOf } from '../numbers.ts'
+import { type DecodeOptions, type EncodeOptions, type PayloadOptions, ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
+import { asValueError, decodeMessage } from './decode.ts'
 import { indexesOf, messagesAt, readIndexes, writeIndexes } from './indexes.ts'
 import { withFieldNumbers } from './json-numbers.ts'
 import { pb } from './library.ts'
+import { fromJsonWithUnknownAny } from './unknown-any.ts'
 import { checkWire } from './wire.ts'
 
 /**
@@ -36,7 +39,7 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
  * checked against each.
  * @throws ValueError if no candidate fits, or if there is no way to choose between those that do
  */
-export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
+function indexedMessage(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
   const { indexes, bytes, fitting } = checkPayload(file, registry, payload)
   const exact = fitting.filter(({ isExact }) => isExact)
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
@@ -53,36 +56,70 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   )
 }
 
+/** Returns the first message if a payload begins with the fields of that, and not with indexes. */
+function withoutIndexes(file: DescFile, registry: Registry, payload: Buffer): DescMessage | undefined {
+  const [type] = file.messages
+  // The first byte is the tag of a field, or else a small count of indexes.
+  if (type === undefined || payload.length === 0 || payload[0]! < 8) return undefined
+  try {
+    return checkWire(type, payload, valueBudget(), registry) ? type : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Like `indexedMessage`, but also takes a payload that lacks the indexes. */
+export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, options: DecodeOptions) {
+  if (options.bare !== undefined) {
+    const type = messageNamed(file, registry, options.bare.message, true)
+    if (!checkWire(type, payload, valueBudget(), registry))
+      options.onNote?.(`it has fields that ${type.typeName} lacks, which are left out`)
+    return { type, bytes: payload }
+  }
+  try {
+    return indexedMessage(file, registry, payload, options)
+  } catch (error) {
+    const type = error instanceof ValueError ? withoutIndexes(file, registry, payload) : undefined
+    if (type === undefined) throw error
+    return { type, bytes: payload }
+  }
+}
+
 /**
  * Decodes a payload to Protobuf's JSON form. The keys are the field names as the schema declares them, and fields that
  * have their default value are included.
  */
-export function decodePayload(file: DescFile, registry: Registry, payload: Buffer, given: PayloadOptions): Json {
+export function decodePayload(file: DescFile, registry: Registry, payload: Buffer, given: DecodeOptions): Json {
   const { type, bytes } = messageOfPayload(file, registry, payload, given)
-  const options = { registry, useProtoFieldName: true, alwaysEmitImplicit: true }
-  const json = asValueError(() => pb().toJson(type, pb().fromBinary(type, bytes), options) as Json)
-  return withFieldNumbers(json, type, registry, (number, scalar) =>
-    scalar === 'float' ? shortestFloat(Number(number)) : number,
-  )
+  return decodeMessage(type, registry, bytes)
 }
 
 export function encodePayload(file: DescFile, registry: Registry, value: Json, options: EncodeOptions): Buffer {
-  const { message, counting = 'withoutMapEntries' } = options
-  const type = message === undefined ? file.messages[0] : messageNamed(file, registry, message)
-  if (type === undefined)
-    throw new ValueError(`the schema has no message${message === undefined ? '' : ` ${shown(message)}`}`)
+  const { bare, counting = 'withoutMapEntries' } = options
+  const type = messageNamed(file, registry, (bare ?? options).message, bare !== undefined)
   let widest = 0
   for (const each of registry) if (each.kind === 'message') widest = Math.max(widest, each.fields.length)
   checkValue(value, valueBudget(), 4 + (widest >> 2))
   const json = withFieldNumbers(value, type, registry, forLibrary) as JsonValue
-  return Buffer.concat([
-    writeIndexes(indexesOf(type, counting)),
-    asValueError(() => pb().toBinary(type, pb().fromJson(type, json, { registry }))),
-  ])
+  const bytes = asValueError(() => pb().toBinary(type, fromJsonWithUnknownAny(type, json, registry)))
+  return Buffer.concat(bare ? [bytes] : [writeIndexes(indexesOf(type, counting)), bytes])
 }
 
-const messageNamed = (file: DescFile, registry: Registry, name: string): DescMessage | undefined =>
-  [name, `${file.proto.package}.${name}`].map((each) => registry.getMessage(each)).find((type) => type?.file === file)
+/** Indexes can name only a message of the file itself. Without them, one of an import is allowed too. */
+export function messageNamed(file: DescFile, registry: Registry, name: string | undefined, mayBeImported = false) {
+  const named = [name, `${file.proto.package}.${name}`].map((each) => registry.getMessage(each ?? ''))
+  const type = name === undefined ? file.messages[0] : named.find((one) => one && (mayBeImported || one.file === file))
+  if (type !== undefined) return type
+  if (name === undefined) throw new ValueError('the schema has no message')
+  const known = messagesOf(file).flatMap((one) => [one.typeName.slice(file.proto.package.length).replace(/^\./, '')])
+  const meant = known.length < 500 ? nearestName(known, shortened(name)) : undefined
+  throw new ValueError(
+    `the schema has no message ${shown(name)}${meant === undefined ? '' : `; did you mean "${meant}"?`}`,
+  )
+}
+
+export const messagesOf = (parent: DescFile | DescMessage): DescMessage[] =>
+  (parent.kind === 'file' ? parent.messages : parent.nestedMessages).flatMap((type) => [type, ...messagesOf(type)])
 
 /**
  * Checks that a value is within the size limit, and that its strings can be encoded as UTF-8. The library Protobuf-ES
@@ -107,12 +144,4 @@ function forLibrary(number: JsonNumber, scalar: string): string | number {
   throw new ValueError(
     `the number ${shown(number)} would lose digits in a field of the type ${scalar || 'that it has'}`,
   )
-}
-
-function asValueError<T>(convert: () => T): T {
-  try {
-    return convert()
-  } catch (cause) {
-    throw new ValueError(shortened((cause as Error).message, 300), { cause })
-  }
 }

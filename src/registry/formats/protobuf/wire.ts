@@ -5,7 +5,7 @@ import type { Budget } from '../limits.ts'
 import { ValueError } from '../schema.ts'
 import { SCALAR_NAMES } from './descriptors.ts'
 
-const Wire = { VARINT: 0, BITS_64: 1, LENGTH: 2, START_GROUP: 3, END_GROUP: 4, BITS_32: 5 } as const
+export const Wire = { VARINT: 0, BITS_64: 1, LENGTH: 2, START_GROUP: 3, END_GROUP: 4, BITS_32: 5 } as const
 /** The value of Protobuf's enum constant `FeatureSet.FieldPresence.LEGACY_REQUIRED`, which marks a required field. */
 export const REQUIRED = 3
 /** The deepest nesting of messages in a value, which is the same limit as in Protobuf's own parsers. */
@@ -75,13 +75,17 @@ function slotOf(field: DescField): Slot {
   return { ...own, wire: Wire.LENGTH, isText: false, layout: () => ({ typeName: '', slots, required: [] }) }
 }
 
-function wireOf(scalar: string): number {
+export function wireOf(scalar: string): number {
   if (scalar === 'string' || scalar === 'bytes') return Wire.LENGTH
   if (scalar === 'double' || scalar.endsWith('fixed64')) return Wire.BITS_64
   return scalar === 'float' || scalar.endsWith('fixed32') ? Wire.BITS_32 : Wire.VARINT
 }
 
 const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
+
+/** Returns a map for the positions of a message's fields, if they must be looked at again. */
+const startsFor = ({ typeName, required }: Layout): Map<number, number> | undefined =>
+  required.length > 0 || typeName === 'google.protobuf.Any' ? new Map() : undefined
 
 class Walk {
   /**
@@ -116,7 +120,7 @@ class Walk {
     // Charge the work budget for every field that the message type declares. Even fields that are absent from the
     // message take time, because the decoder creates a property for each.
     this.#budget.spend(4 + layout.slots.size)
-    const starts = new Map<number, number>()
+    const starts = startsFor(layout)
     while (this.#at < end || group !== undefined) {
       const tag = this.#varint(end)
       const [number, wire] = [Math.floor(tag / 8), tag % 8]
@@ -127,14 +131,14 @@ class Walk {
       // extensions.
       if (slot === undefined && !layout.isExtensible) this.isExact = false
       if (slot?.isBool && wire === Wire.VARINT && this.#bytes[this.#at]! > 1) this.isExact = false
-      if (wire === slot?.wire) starts.set(number, this.#at)
+      if (wire === slot?.wire) starts?.set(number, this.#at)
       this.#path.push(slot?.name ?? String(number))
       this.#field(slot, number, wire, end)
       this.#path.pop()
     }
-    const missing = layout.required.find((number) => !starts.has(number))
+    const missing = layout.required.find((number) => !starts!.has(number))
     if (missing !== undefined) throw this.#error(`the required field ${layout.slots.get(missing)!.name} is missing`)
-    if (layout.typeName === 'google.protobuf.Any') this.#any(starts.get(1), starts.get(2), end)
+    if (layout.typeName === 'google.protobuf.Any') this.#any(starts!.get(1), starts!.get(2), end)
   }
 
   #field(slot: Slot | undefined, number: number, wire: number, end: number): void {
@@ -149,12 +153,19 @@ class Walk {
 
   #delimited(slot: Slot | undefined, end: number): void {
     if (slot?.layout !== undefined) this.message(slot.layout(), end)
-    else if (slot?.isText && !isUtf8(this.#bytes.subarray(this.#at, end))) throw this.#error('a string is not UTF-8')
+    else if (slot?.isText && !this.#isText(end)) throw this.#error('a string is not UTF-8')
     while (slot !== undefined && slot.wire !== Wire.LENGTH && this.#at < end) {
       this.#budget.spend()
       this.#number(slot.wire, end)
     }
     this.#at = end
+  }
+
+  /** Short ASCII is checked here, since a call of `isUtf8` costs more than that. */
+  #isText(end: number): boolean {
+    let at = this.#at
+    if (end - at < 100) while (at < end && this.#bytes[at]! < 0x80) at++
+    return at === end || isUtf8(this.#bytes.subarray(at, end))
   }
 
   #any(urlAt: number | undefined, valueAt: number | undefined, end: number): void {

@@ -3,7 +3,7 @@ import { batches } from '../../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../../protocol/records/record.ts'
 import { parseExactJson } from '../../../base/json/parse.ts'
 import { isList, isObject, type Json, own, printJson } from '../../../base/json/value.ts'
-import { isFramed, KeptSchemas } from '../../controls/kept-schemas.ts'
+import { KeptSchemas } from '../../controls/kept-schemas.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import type { Match, RecordPart } from '../verdicts/verdict.ts'
 import { Column } from './column.ts'
@@ -68,13 +68,14 @@ export class Identities {
       // A dead letter is usually a copy of its input, and so lacks the part that other outputs have.
       this.asOutput.set(number, asOutput || this.asInput.get(number))
     }
-    if (!isFramed(needed, 'key') && !isFramed(needed, 'value')) set(needed)
+    if (!this.#schemas.mayDecode(topic, needed)) set(needed)
     else if (this.#waitingBytes > MAX_WAITING_BYTES) this.unreadable.add(topic)
     else {
       const bytes = RECORD_OVERHEAD + (record.key?.length ?? 0) + (record.value?.length ?? 0)
       this.#waitingBytes += bytes
       this.#decoding = this.#decoding.then(async () => {
-        if (!this.unreadable.has(topic)) await this.#schemas.decode(needed).then(set, () => this.unreadable.add(topic))
+        if (!this.unreadable.has(topic))
+          await this.#schemas.decode(topic, needed).then(set, () => this.unreadable.add(topic))
         this.#waitingBytes -= bytes
       })
     }

@@ -1,8 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { partitionOfKey } from '../../../../protocol/records/partitioner.ts'
-import { parseWithRecords } from '../../../base/json/record-file.ts'
-import { fromRecordJson, type NewRecord, type RecordJson, toRecordJson } from '../../../base/json/record-json.ts'
 import { ownLoopTurn } from '../../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../../http/body.ts'
 import { oneOfTexts, optional, required } from '../../../http/fields.ts'
@@ -13,6 +11,10 @@ import { check, type TopicMetadata } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { ACKS, produceBatch } from '../../client/produce.ts'
 import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
+import { parseWithRecords } from '../../records/record-file.ts'
+import { AS_TEXT, fromRecordJson, type NewRecord, type RecordJson, toRecordJson } from '../../records/record-json.ts'
+import { Serdes } from '../../records/serdes.ts'
+import { NO_FORMATS } from '../../records/stated-formats.ts'
 import { Found, ShownRecord, Written } from '../answers.ts'
 import { type Call, endpoint, registryOf } from '../endpoint.ts'
 import { BatchReader } from '../records/batch-reader.ts'
@@ -82,14 +84,16 @@ function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
 }
 
 /**
- * Encodes a record's key and value with schemas from the schema registry. `record.subjects` says which subject to use
+ * Encodes a record's key and value with schemas from the schema registry. `record.given` says which subject to use
  * for the key and which for the value.
  */
 async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
-  const parts = (['key', 'value'] as const).filter((part) => record.subjects?.[part] && record[part])
+  const parts = (['key', 'value'] as const).filter((part) => record.given?.[part]?.subject && record[part])
   if (parts.length === 0) return record
   for (const part of parts) await checkEmbeddedJson(`a ${part} with a subject`, record[part]!)
-  return (await registryOf(call).codec.encodeRecords([{ ...record, place: 'Nothing was written' }]))[0]!
+  return (
+    await new Serdes(NO_FORMATS, registryOf(call).lookup).encodeRecords([{ ...record, place: 'Nothing was written' }])
+  )[0]!
 }
 
 async function write(
@@ -193,8 +197,8 @@ export const RECORDS = [
       await ownLoopTurn()
       const level = oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER
       const given = fromRecordJson(record)
-      const subjects = { ...given.subjects, ...(subject && { value: { subject } }) }
-      return write(call, call.topic, await encoded(call, { ...given, subjects }), level)
+      const value = subject ? { ...(given.given?.value ?? AS_TEXT), subject } : given.given?.value
+      return write(call, call.topic, await encoded(call, { ...given, given: { ...given.given, value } }), level)
     },
   }),
   endpoint({

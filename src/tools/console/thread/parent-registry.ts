@@ -22,6 +22,7 @@ export function parentRegistry(): Registry {
     byGuid: asking('byGuid'),
     byVersion: asking('byVersion'),
     subjectsOf: asking('subjectsOf'),
+    versionsOf: asking('versionsOf'),
   }
   return registryWith(lookup, () => Promise.reject(new HttpError(501, "The console's thread only looks up schemas.")))
 }

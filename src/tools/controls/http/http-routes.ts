@@ -1,5 +1,4 @@
 import type { Fault } from '../../../api/faults/fault.ts'
-import { parseWithRecords } from '../../../base/json/record-file.ts'
 import { ownLoopTurn } from '../../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../../http/body.ts'
 import { type Endpoint, endpointsOf } from '../../../http/endpoint.ts'
@@ -8,19 +7,22 @@ import { PagedList } from '../../../http/long-reply.ts'
 import { list } from '../../../http/shape.ts'
 import type { FindingKind } from '../../findings/finding.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../local-cluster/waits.ts'
+import type { Decoding } from '../../records/decode-parts.ts'
+import type { ReadParts } from '../../records/read-parts.ts'
+import { parseWithRecords } from '../../records/record-file.ts'
+import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } from '../../records/stated-formats.ts'
 import type { ChaosTimeline } from '../chaos-timeline.ts'
 import type {
   EventSelection,
   MessageWaitOptions,
-  RecordFields,
   RecordToProduce,
   RunningNode,
   StoredMessage,
   TestControls,
 } from '../controls.ts'
 import { memberOf } from '../members.ts'
-import { exactJsonOf, recordJsonOf } from '../remote/exact-records.ts'
-import type { Decoding, MessagePages } from '../waits/message-waits.ts'
+import { bigintJsonOf, decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf } from '../remote/message-json.ts'
+import type { MessagePages } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
 import { TEST_ROUTES, type WithTests } from './test-routes.ts'
@@ -29,8 +31,12 @@ import { TEST_ROUTES, type WithTests } from './test-routes.ts'
 export interface Controlled extends WithTests {
   readonly controls: TestControls
   readonly waitTimeoutMs?: number | undefined
+  readonly formats?: StatedFormats
   /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
-  readonly messagePages?: (topic: string, options: MessageWaitOptions & { decode: Decoding }) => Promise<MessagePages>
+  readonly messagePages?: (
+    topic: string,
+    options: MessageWaitOptions & { decode: Decoding | undefined },
+  ) => Promise<MessagePages>
   /**
    * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
    * process.
@@ -88,19 +94,21 @@ const MESSAGES_FIELDS = {
   timeoutMs: TIMEOUT,
   format: optional(
     'string',
-    'text (the default); records for all headers, and bytes as base64; decoded for JSON, by the schema registry if there is one. connect() uses decoded-records and typed-records.',
+    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use parts, decoded-parts and typed-parts; decoded-records and typed-records serve their earlier releases.",
   ),
 }
 
-const plainJsonOf = (message: StoredMessage): unknown =>
-  JSON.parse(JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+type MessageFormat = readonly [Decoding | undefined, (message: StoredMessage, parts: ReadParts) => unknown]
 
-const MESSAGE_FORMATS: Readonly<Record<string, readonly [Decoding, (message: StoredMessage) => unknown]>> = {
-  text: [false, (message) => message],
-  records: [false, recordJsonOf],
-  decoded: ['schemas-or-json', plainJsonOf],
-  'decoded-records': ['schemas', exactJsonOf],
-  'typed-records': ['typed', exactJsonOf],
+const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
+  text: [undefined, (message) => message],
+  records: [undefined, recordJsonOf],
+  decoded: ['schemas-or-json', decodedJsonOf],
+  parts: ['schemas-or-json', httpPartsJsonOf],
+  'decoded-parts': ['schemas', partsJsonOf],
+  'typed-parts': ['typed', partsJsonOf],
+  'decoded-records': ['schemas', bigintJsonOf],
+  'typed-records': ['typed', bigintJsonOf],
 }
 
 async function readMessages(
@@ -115,21 +123,27 @@ async function readMessages(
   // A record that cannot be decoded must be found before the status is sent.
   if (decode) for await (const _ of pages()) await ownLoopTurn()
   return new PagedList(async function* () {
-    for await (const page of pages()) yield page.map(jsonOf)
+    for await (const page of pages()) yield page.map(([message, parts]) => jsonOf(message, parts))
   })
 }
 
 /**
- * Rejects record keys and values that are strings containing too many JSON values. Only strings that will be encoded
- * with a schema are checked, since only those strings are parsed as JSON. The limits on the request body do not cover
+ * Rejects record keys and values that are strings containing too many JSON values. Only strings that a format or a
+ * schema may encode are checked, since only those strings are parsed as JSON. The limits on the request body do not cover
  * this case, because those limits count each string as a single value.
  */
-async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
-  for (const record of records as readonly (RecordFields | null)[]) {
-    if (record?.keySubject && typeof record.key === 'string')
-      await checkEmbeddedJson('a key with a subject', record.key)
-    if (record?.valueSubject && typeof record.value === 'string')
-      await checkEmbeddedJson('a value with a subject', record.value)
+async function checkTextsToEncode(records: readonly unknown[], stated: StatedTopic): Promise<void> {
+  for (const record of records as readonly (Record<string, unknown> | null)[]) {
+    for (const part of PARTS) {
+      const [text, encoding, original] = ['', 'Encoding', 'Original'].map((name) => record?.[part + name])
+      const subject = record?.[`${part}Subject`]
+      const isParsed = subject || record?.[`${part}Format`] || encoding === 'json' || (stated[part] && !encoding)
+      if (isParsed && typeof text === 'string')
+        await checkEmbeddedJson(`a ${part} with a ${subject ? 'subject' : 'format'}`, text)
+      const { base64 } = (original ?? {}) as { base64?: unknown }
+      if (typeof base64 === 'string')
+        await checkEmbeddedJson(`the original of a ${part}`, Buffer.from(base64, 'base64'))
+    }
   }
 }
 
@@ -498,8 +512,8 @@ export const ALL_ROUTES: readonly ControlEndpoint[] = [
     maxBodyBytes: MAX_RECORDS_BYTES,
     parse: parseWithRecords,
     returns: list(ref('ProducedRecord')),
-    run: async ({ controls }, { records }, { topic }) => {
-      await checkTextsToEncode(records)
+    run: async ({ controls, formats = NO_FORMATS }, { records }, { topic }) => {
+      await checkTextsToEncode(records, statedOf(formats, topic))
       return controls.produce(topic, records as RecordToProduce[])
     },
   }),

@@ -15,6 +15,7 @@ import {
   text,
 } from '../../../http/shape.ts'
 import { FINDING_KINDS } from '../../findings/finding.ts'
+import { PLAIN_FORMATS } from '../../records/stated-formats.ts'
 
 /** The schema of a date, which JSON represents as an ISO 8601 string. */
 const TIME: Shape<Date> = { type: 'string', format: 'date-time' }
@@ -22,6 +23,16 @@ const NULLABLE_TEXT: Shape<string | null> = { type: ['string', 'null'] }
 const NULLABLE_INTEGER: Shape<number | null> = { type: ['integer', 'null'] }
 const ENCODING = { const: 'base64', description: 'Marks a field that has base64 instead of text.' }
 const SUBJECT = doc(text, 'Encodes JSON by the latest schema of this subject.')
+const VERSION = doc(integer, 'The version of the subject; by default the latest.')
+const FORMAT = doc(
+  oneOf(...PLAIN_FORMATS, 'file'),
+  'Encodes JSON in this format; file stands for the file of the topic.',
+)
+const ORIGINAL = doc(
+  object({ topic: text, base64: text, isChanged: boolean }),
+  'For a copy of a record: what was stored, so that the copy keeps its bytes or its schema.',
+)
+const NEW_ENCODING = { enum: ['base64', 'json'], description: 'Marks a string that has base64, or finished JSON.' }
 const MESSAGE = doc(text, 'The Protobuf message; by default the first of the schema.')
 
 const PLACE = { topic: text, partition: integer, offset: integer }
@@ -72,9 +83,10 @@ export const SCHEMAS = {
     { ...PLACE, timestamp: integer, key: NULLABLE_TEXT, value: NULLABLE_TEXT, headers: HEADERS },
     {
       ...ENCODINGS,
+      parts: doc({ type: 'object' }, 'In the formats with parts: the JSON text of a decoded key and value.'),
       decoded: doc(
         text,
-        'In the formats of connect(): key and value as a JSON list, with {"$bigint":"DIGITS"} for a large integer.',
+        'In the formats that end with -records: key and value as a JSON list, with {"$bigint":"DIGITS"} for a large integer.',
       ),
     },
   ),
@@ -85,9 +97,16 @@ export const SCHEMAS = {
       headers: { oneOf: [HEADERS, { type: 'object' }] },
       timestamp: { oneOf: [integer, TIME] },
       partition: integer,
-      ...ENCODINGS,
+      keyEncoding: NEW_ENCODING,
+      valueEncoding: NEW_ENCODING,
       keySubject: SUBJECT,
       valueSubject: SUBJECT,
+      keyVersion: VERSION,
+      valueVersion: VERSION,
+      keyFormat: FORMAT,
+      valueFormat: FORMAT,
+      keyOriginal: ORIGINAL,
+      valueOriginal: ORIGINAL,
       keyMessage: MESSAGE,
       valueMessage: MESSAGE,
       typed: doc(

@@ -1,37 +1,28 @@
 // Writes and reads the records of a broker in another process.
-import type { RecordJson } from '../../../base/json/record-json.ts'
-import { isObject } from '../../../base/json/value.ts'
+
 import { systemClock, systemTimers } from '../../../base/system/time.ts'
 import { pause } from '../../../base/time.ts'
-import { listOfRecords, recordAsJson, recordsToWrite } from '../../local-cluster/given-records.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import { recordsToSend } from '../../records/given-records.ts'
+import type { RecordJson } from '../../records/record-json.ts'
 import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from '../controls.ts'
 import type { Convert } from '../typed-topic.ts'
 import { countOf, passes } from '../waits/message-waits.ts'
 import { type ControlsAddress, callRoute } from './call-route.ts'
-import { messageFromJson } from './exact-records.ts'
+import { messageFromJson } from './message-json.ts'
 
 const POLL_MS = 50
 
 export interface RemoteTopic {
   readonly address: ControlsAddress
   readonly topic: string
-  readonly format: 'records' | 'decoded-records' | 'typed-records'
+  readonly format: 'records' | 'decoded-parts' | 'typed-parts'
   readonly convert?: Convert
 }
 
 export function produce(address: ControlsAddress, topic: string, given: unknown): Promise<ProducedRecord[]> {
-  const records = listOfRecords(given, 'produce')
-  // What JSON would drop must be refused before it is sent.
-  const untyped = (record: unknown): unknown => {
-    if (!isObject(record) || !('typed' in record)) return record
-    const { typed: _, ...fields } = record
-    return fields
-  }
-  recordsToWrite(records.map(untyped), 'produce')
-  return callRoute(address, 'POST /topics/{topic}/messages', [topic, records.map(recordAsJson)]) as Promise<
-    ProducedRecord[]
-  >
+  const records = recordsToSend(given, 'produce')
+  return callRoute(address, 'POST /topics/{topic}/messages', [topic, records]) as Promise<ProducedRecord[]>
 }
 
 export async function messages(of: RemoteTopic, wait: MessageWaitOptions = {}): Promise<StoredMessage[]> {

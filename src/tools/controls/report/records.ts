@@ -3,10 +3,11 @@ import { readRecords } from '../../../../protocol/records/record.ts'
 import { count, listed, withCommas } from '../../../base/words.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { isInternal } from '../../client/internal-topics.ts'
+import { canDecode, decodedParts } from '../../local-cluster/cluster-records.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
-import { decodedMessages, lookupOf } from '../../local-cluster/framed-records.ts'
+import { messageOf } from '../../records/messages.ts'
 import type { StoredMessage } from '../controls.ts'
-import { committedBatches, countCommitted, messageOf } from '../messages.ts'
+import { committedBatches, countCommitted } from '../messages.ts'
 import { safeLine, shownData } from './lines.ts'
 
 const MAX_TOPICS = 6
@@ -74,14 +75,13 @@ async function lastMessages(partitions: readonly Partition[], wanted: number): P
 }
 
 async function messageLine(view: ClusterView, message: StoredMessage): Promise<string> {
-  const [decoded] = lookupOf(view) ? await decodedMessages(view, [message]).catch(() => []) : []
-  const shown = (part: 'key' | 'value', maxLength: number): string =>
-    decoded === undefined || decoded[part] === message[part]
+  const [parts] = canDecode(view, message.topic) ? await decodedParts(view, 'schemas', [message]).catch(() => []) : []
+  const shown = (part: 'key' | 'value', maxLength: number): string => {
+    const read = parts?.[part]
+    return read === undefined || read.by === 'bytes'
       ? shownData(message.bytes[part], maxLength)
-      : safeLine(
-          JSON.stringify(decoded[part], (_, value) => (typeof value === 'bigint' ? String(value) : value)),
-          maxLength,
-        )
+      : safeLine(read.json, maxLength)
+  }
   const { topic, partition, offset } = message
   return `${topic}-${partition} offset ${offset}  key ${shown('key', KEY_LENGTH)}  value ${shown('value', VALUE_LENGTH)}`
 }

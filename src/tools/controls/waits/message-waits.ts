@@ -1,10 +1,12 @@
 import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../../api/activity/request-log.ts'
 import type { Partition } from '../../../replica/partition.ts'
+import { canDecode, decodedParts } from '../../local-cluster/cluster-records.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
-import { decodedMessages, lookupOf } from '../../local-cluster/framed-records.ts'
-import { parsedMessages } from '../../local-cluster/topic-values.ts'
 import { checkOptionNames } from '../../local-cluster/waits.ts'
+import type { Decoding } from '../../records/decode-parts.ts'
+import { decodedMessage } from '../../records/messages.ts'
+import type { ReadParts } from '../../records/read-parts.ts'
 import type { KnownGroups } from '../application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from '../application/misdirected.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from '../controls.ts'
@@ -37,19 +39,20 @@ export async function messagesOf(
   return read(await currentPartitions(view, topic), decoderOf(view, topic, options.decode && 'schemas'))
 }
 
-/** `schemas` decodes what has a schema id. `schemas-or-json` parses JSON if there is no registry. `typed` gives the values of `topic()`. */
-export type Decoding = 'schemas' | 'schemas-or-json' | 'typed' | false | undefined
-
-function decoderOf(view: ClusterView, topic: string, decoding: Decoding): Convert {
-  if (!decoding) return async (messages) => messages
-  if (decoding === 'schemas' && lookupOf(view) === undefined)
+function ensureDecodable(view: ClusterView, topic: string, decoding: Decoding | undefined): void {
+  if (decoding === 'schemas' && !canDecode(view, topic))
     throw new RangeError(
-      'decoding needs a schema registry: start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()',
+      "decoding needs a schema registry or the topic's formats: start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()",
     )
-  return (messages) =>
-    (decoding === 'typed' || lookupOf(view) === undefined
-      ? parsedMessages(view, topic, messages)
-      : decodedMessages(view, messages)) as ReturnType<Convert>
+}
+
+function decoderOf(view: ClusterView, topic: string, decoding: Decoding | false | undefined): Convert {
+  if (!decoding) return async (messages) => messages
+  ensureDecodable(view, topic, decoding)
+  return async (messages) =>
+    (await decodedParts(view, decoding, messages)).map(
+      (parts, at) => decodedMessage(messages[at]!, parts) as StoredMessage,
+    )
 }
 
 /** The reads of `topic()`. */
@@ -76,7 +79,7 @@ async function currentPartitions(view: ClusterView, topic: string): Promise<Part
 }
 
 /** Reads a topic's committed records from the start, each time that it is called. */
-export type MessagePages = () => AsyncIterable<readonly StoredMessage[]>
+export type MessagePages = () => AsyncIterable<readonly (readonly [StoredMessage, ReadParts])[]>
 
 /**
  * Like `messagesOf`, or like `waitForMessages` if `count` is given, but keeps only one page of records in memory at a
@@ -85,15 +88,18 @@ export type MessagePages = () => AsyncIterable<readonly StoredMessage[]>
 export async function messagePages(
   sources: MessageSources,
   topic: string,
-  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: Decoding },
+  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: Decoding | undefined },
 ): Promise<MessagePages> {
   const { view } = sources
-  const convert = decoderOf(view, topic, decode)
+  ensureDecodable(view, topic, decode)
   const partitions = await (count === undefined
     ? currentPartitions(view, topic)
     : waitForCount(sources, topic, count, wait))
   return async function* () {
-    for await (const page of committedPages(partitions)) yield await convert(page)
+    for await (const page of committedPages(partitions)) {
+      const parts = decode && (await decodedParts(view, decode, page))
+      yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
+    }
   }
 }
 

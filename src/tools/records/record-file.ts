@@ -1,9 +1,9 @@
-import { decodeTextFile } from '../text-file.ts'
-import { parseExactJson } from './parse.ts'
-import { fromRecordJson, type NewRecord, RecordJsonError } from './record-json.ts'
-import { isList, isObject, type Json, printJson, withNumbers } from './value.ts'
+import { parseExactJson } from '../../base/json/parse.ts'
+import { isList, isNumber, isObject, type Json, type JsonObject, JsonText, printJson } from '../../base/json/value.ts'
+import { decodeTextFile } from '../../base/text-file.ts'
+import { RecordJsonError } from './json-text.ts'
+import { fromRecordJson, MAX_JSON_DEPTH, type NewRecord } from './record-json.ts'
 
-const MAX_DEPTH = 1000
 /**
  * Finds the parts of a JSON text that JSON.parse might not preserve exactly. These are numbers with a fraction or an
  * exponent, numbers that are at least 16 digits long, the number -0, and integer-like keys such as "404".
@@ -54,7 +54,7 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 
 /**
  * Parses Kafka records from JSON of the form `[...]`, `{"records": [...]}` or `{"record": {...}}`. Numbers in keys,
- * values and headers are kept as written: `{"value": 1.0}` gives the string "1.0".
+ * values and headers are kept as written: `{"value": 1.0}` gives the JsonText `1.0`.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
@@ -71,11 +71,18 @@ function parseRecords(text: string, place: string, hint = '', convert = withText
   const fail = (problem: string) => new RecordJsonError(`${place} ${problem}${hint}`)
   // A number in a record's key, value or headers keeps its original text. Other numbers, such as a timestamp, become
   // JavaScript numbers.
-  return withNumbers(convert(parseExactJson(text, { maxDepth: MAX_DEPTH, fail })), Number)
+  return withDoubles(convert(parseExactJson(text, { maxDepth: MAX_JSON_DEPTH, fail })))
 }
 
-function withTextsInRecords(json: Json): Json {
-  const convert = (records: Json): Json => (isList(records) ? records.map(withTexts) : withTexts(records))
+function withDoubles(json: unknown): unknown {
+  if (isNumber(json)) return Number(json)
+  if (isList(json)) return json.map(withDoubles)
+  if (!isObject(json) || json instanceof JsonText) return json
+  return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, withDoubles(item)]))
+}
+
+function withTextsInRecords(json: Json): unknown {
+  const convert = (records: Json): unknown => (isList(records) ? records.map(withTexts) : withTexts(records))
   if (!isObject(json)) return convert(json)
   return Object.fromEntries(
     Object.entries(json).map(([name, given]) => [name, /^records?$/.test(name) ? convert(given) : given]),
@@ -86,16 +93,15 @@ function withTextsInRecords(json: Json): Json {
  * Returns a copy of a record with its key, value and header values serialized as JSON. Strings and nulls stay as they
  * are.
  */
-function withTexts(record: Json): Json {
+function withTexts(record: Json): unknown {
   if (!isObject(record)) return record
-  const textOf = (json: Json): Json => (json === null || typeof json === 'string' ? json : printJson(json))
-  const withText = (object: Json, field: string): Json =>
-    isObject(object) && object[field] !== undefined && !object[`${field}Encoding`]
-      ? { ...object, [field]: textOf(object[field]) }
-      : object
-  const fields = withText(withText(record, 'key'), 'value') as typeof record
+  const textOf = (json: Json) => (json === null || typeof json === 'string' ? json : new JsonText(printJson(json)))
+  const text = (object: JsonObject, field: string) =>
+    object[field] !== undefined && !object[`${field}Encoding`] && { [field]: textOf(object[field]) }
+  const fields = { ...record, ...text(record, 'key'), ...text(record, 'value') }
   const { headers } = record
-  if (isList(headers)) return { ...fields, headers: headers.map((header) => withText(header, 'value')) }
+  if (isList(headers))
+    return { ...fields, headers: headers.map((one) => (isObject(one) ? { ...one, ...text(one, 'value') } : one)) }
   if (!isObject(headers)) return fields
   const texts = Object.entries(headers).map(([key, values]) => [key, (isList(values) ? values : [values]).map(textOf)])
   return { ...fields, headers: Object.fromEntries(texts) }

@@ -1,8 +1,8 @@
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import { parseRecordFile } from '../../../src/base/json/record-file.ts'
-import { fromRecordJson, toRecordJson } from '../../../src/base/json/record-json.ts'
+import { parseRecordFile } from '../../../src/tools/records/record-file.ts'
+import { fromRecordJson, toRecordJson } from '../../../src/tools/records/record-json.ts'
 
 const read = (content: string | Buffer) => parseRecordFile(Buffer.from(content), 'seed.jsonl')
 
@@ -34,6 +34,7 @@ t.test(
       timestamp: '1970-01-01T01:00:02+01:00',
     }
     t.strictSame(fromRecordJson(json), {
+      given: { key: { form: 'json' }, value: { form: 'json' } },
       topic: undefined,
       partition: undefined,
       timestamp: 2000,
@@ -59,7 +60,7 @@ t.test(
 t.test(
   'a record is refused if JSON cannot represent the value of the record, and the error names the field "value"',
   async (t) => {
-    for (const value of [{ id: 1n }, () => {}, Symbol(), [Number.NaN]])
+    for (const value of [{ id: Number.POSITIVE_INFINITY }, () => {}, Symbol(), [Number.NaN]])
       t.throws(() => fromRecordJson({ value }), { name: 'RecordJsonError', message: /^"value" .*JSON cannot hold/ })
   },
 )

@@ -1,0 +1,66 @@
+// Decides which keys and values a test gets decoded, and refuses those that cannot be.
+import type { DecodedRecord } from '../../../protocol/records/record.ts'
+import type { RecordPart } from '../../registry/records/framing.ts'
+import type { StoredMessage } from './message-types.ts'
+import { placeOf } from './messages.ts'
+import type { ReadPart, ReadParts } from './read-parts.ts'
+import type { Serdes } from './serdes.ts'
+
+/**
+ * All three decode by the topic's formats, or else by schema ids. They differ in a value that has neither: `schemas` leaves
+ * it as text, `typed` demands JSON, and `schemas-or-json` demands JSON unless there is a registry.
+ */
+export type Decoding = 'schemas' | 'schemas-or-json' | 'typed'
+
+/**
+ * @param serdes undefined if the topic has no formats, and there is no registry
+ * @throws RangeError that names the first record that does not fit
+ */
+export async function decodeParts(
+  serdes: Serdes | undefined,
+  decoding: Decoding,
+  messages: readonly StoredMessage[],
+): Promise<ReadParts[]> {
+  const subject =
+    decoding === 'typed' && messages[0] ? await serdes?.usualSubject(messages[0].topic, 'value') : undefined
+  const decoded: ReadParts[] = []
+  for (const message of messages) {
+    const key = serdes && (await partOf(serdes, message, 'key'))
+    const value = serdes && (await partOf(serdes, message, 'value'))
+    const isPlain = value === undefined && message.value !== null && decoding !== 'schemas'
+    if (isPlain && subject)
+      throw new RangeError(
+        `${placeOf(message, 'value')} has no schema id, although the registry has the subject ${subject.subject}`,
+      )
+    decoded.push({
+      key,
+      value: isPlain ? guessed(message, decoding === 'schemas-or-json' && serdes?.lookup !== undefined) : value,
+    })
+  }
+  return decoded
+}
+
+function partOf(serdes: Serdes, message: StoredMessage, part: RecordPart): Promise<ReadPart | undefined> {
+  const bytes = message.bytes as Pick<DecodedRecord, 'key' | 'value' | 'headers'>
+  return serdes
+    .readPart(message.topic, part, bytes[part], bytes.headers)
+    .catch(asRangeError(`${placeOf(message, part)} cannot be decoded: `))
+}
+
+export const asRangeError = (prefix: string) => (cause: Error) =>
+  Promise.reject(cause.name === 'ValueError' ? new RangeError(prefix + cause.message, { cause }) : cause)
+
+/** @param mayBeText whether only an object or a list counts as JSON, and any other value stays text */
+function guessed(message: StoredMessage, mayBeText: boolean): ReadPart | undefined {
+  const text = message.value!
+  try {
+    const data = JSON.parse(text)
+    return mayBeText && (typeof data !== 'object' || data === null) ? undefined : { json: text, by: 'guess' }
+  } catch {
+    if (mayBeText) return undefined
+    const problem = text.startsWith('\0')
+      ? "is not JSON, and may have a schema id or be a number: start with a schema registry, or state the topic's format"
+      : `is not JSON: ${JSON.stringify(text.slice(0, 40))}${text.length > 40 ? '…' : ''}`
+    throw new RangeError(`${placeOf(message, 'value')} ${problem}`)
+  }
+}

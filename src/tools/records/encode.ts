@@ -1,0 +1,198 @@
+// Chooses the format of a key or value that is given as text or JSON, and encodes it.
+import { isUtf8 } from 'node:buffer'
+import { entriesOf, isList, isNumber, isObject, type Json, objectOf, own } from '../../base/json/value.ts'
+import { compareNumbers, fitsDouble } from '../../registry/formats/numbers.ts'
+import { ValueError } from '../../registry/formats/schema.ts'
+import { encodeText } from '../../registry/records/codec.ts'
+import { frame, type RecordPart, schemaHeader, unframe } from '../../registry/records/framing.ts'
+import type { RegisteredSchema, StoredSchema } from '../../registry/records/lookup.ts'
+import type { PlainFormat } from './format-types.ts'
+import { PLAIN, parseValue } from './plain-formats.ts'
+import type { PlacedRecord } from './record-file.ts'
+import type { Given, Original } from './record-json.ts'
+import { type Reading, type Serdes, schemaOfFile } from './serdes.ts'
+import { formatName, isFile, isSubject, type LoadedFile, type StatedFormat } from './stated-formats.ts'
+
+/** Calls `encode` with the JSON of the key or value, and a second time if text may also be a string without quotes. */
+type Input = (encode: (json: Json) => Buffer) => Buffer
+
+/** Returns the record with one part encoded. @throws ValueError that names the record */
+export const encodePart = (serdes: Serdes, topic: string, part: RecordPart, given: Given, record: PlacedRecord) =>
+  new PartEncoder(serdes, topic, part, given, record).encode()
+
+class PartEncoder {
+  readonly #serdes: Serdes
+  readonly #topic: string
+  readonly #part: RecordPart
+  readonly #given: Given
+  readonly #record: PlacedRecord
+  /** The format or schema that is being tried, for messages. */
+  #tried: string | undefined
+
+  constructor(serdes: Serdes, topic: string, part: RecordPart, given: Given, record: PlacedRecord) {
+    this.#serdes = serdes
+    this.#topic = topic
+    this.#part = part
+    this.#given = given
+    this.#record = record
+  }
+
+  async encode(): Promise<PlacedRecord> {
+    const { original, subject, format, version, message } = this.#given
+    try {
+      const target = await this.#target()
+      const isCopy = original !== undefined && (subject ?? format ?? version ?? message) === undefined
+      return await (isCopy ? this.#copy(original, target) : this.#by(target, this.#input()))
+    } catch (cause) {
+      if (!(cause instanceof ValueError)) throw cause
+      const what = this.#tried === undefined ? '' : `the ${this.#part} cannot be encoded by ${this.#tried}: `
+      throw new ValueError(`${this.#record.place}: ${what}${cause.message}`, { cause })
+    }
+  }
+
+  async #target(): Promise<StatedFormat | undefined> {
+    const { subject, format, version, message, isTyped, original } = this.#given
+    const [topic, part] = [this.#topic, this.#part]
+    if (subject !== undefined) return { subject, version, message }
+    const stated = this.#serdes.formatOf(topic, part)
+    if (format === 'file' && !isFile(stated))
+      throw new ValueError(`"${part}Format" is "file", but the formats name no file for the ${part}s of ${topic}`)
+    const named = format === 'file' ? undefined : format
+    const target = named ?? stated ?? (isTyped || original ? await this.#serdes.usualSubject(topic, part) : undefined)
+    if (isSubject(target)) return { ...target, version: version ?? target.version, message: message ?? target.message }
+    if (version === undefined && message === undefined) return target
+    if (version === undefined && isFile(target)) return { ...target, message }
+    throw new ValueError(`"${part}${version === undefined ? 'Message' : 'Version'}" needs "${part}Subject"`)
+  }
+
+  #text(): string {
+    const bytes = this.#record[this.#part]!
+    if (!isUtf8(bytes)) throw new ValueError('it is not UTF-8; save the input as UTF-8')
+    return bytes.toString()
+  }
+
+  #input(): Input {
+    const { form } = this.#given
+    return (encode) =>
+      form === 'text'
+        ? encodeText(this.#text(), encode)
+        : encode(form === 'json' ? parseValue(this.#text()) : this.#text())
+  }
+
+  #with(bytes: Buffer): PlacedRecord {
+    return { ...this.#record, [this.#part]: bytes }
+  }
+
+  async #by(format: StatedFormat | undefined, input: Input): Promise<PlacedRecord> {
+    if (format === undefined) return this.#record
+    if (isSubject(format)) {
+      const { codec } = this.#serdes
+      this.#tried = format.subject
+      return this.#byId(await codec.version(format), format.message, input)
+    }
+    this.#tried = typeof format === 'string' ? `the format ${format}` : formatName(format)
+    const bytes = typeof format === 'string' ? this.#plain(format, input) : input(fileEncoder(format))
+    return this.#withoutHeader(bytes)
+  }
+
+  #plain(format: PlainFormat, input: Input): Buffer {
+    const { form } = this.#given
+    const bytes = this.#record[this.#part]!
+    if (form === 'text' && (format === 'text' || format === 'bytes')) return bytes
+    // Finished JSON keeps its blanks and escapes.
+    if (format === 'json' && form === 'text' && /^\s*["[{]/.test(this.#text())) return input(() => bytes)
+    return input(PLAIN[format].encode)
+  }
+
+  /** A consumer that saw a header with a schema id would misread bytes that were not written for it. */
+  #withoutHeader(bytes: Buffer): PlacedRecord {
+    const name = schemaHeader(this.#part)
+    return { ...this.#with(bytes), headers: this.#record.headers.filter(({ key }) => key !== name) }
+  }
+
+  async #byId(source: RegisteredSchema, message: string | undefined, input: Input): Promise<PlacedRecord> {
+    const payload = await this.#payload(source, message, input)
+    return (await this.#afterHeader(source, payload)) ?? this.#withoutHeader(frame(source.id, payload))
+  }
+
+  async #payload(source: StoredSchema, message: string | undefined, input: Input, isBare = false): Promise<Buffer> {
+    const schema = await this.#serdes.codec.parse(source)
+    const options = { message, counting: source.messageIndexes, bare: isBare ? { message } : undefined }
+    return input((json) => schema.encode(json, options))
+  }
+
+  /** Leaves the schema id in the record's header, if that names this schema and, for Protobuf, this message. */
+  async #afterHeader(source: StoredSchema, payload: Buffer): Promise<PlacedRecord | undefined> {
+    const { headers } = this.#record
+    if (!headers.some(({ key }) => key === schemaHeader(this.#part))) return undefined
+    const inHeader = await orUndefined(async () => {
+      const framed = unframe(Buffer.alloc(0), headers, this.#part)
+      return framed && { indexes: framed.payload, source: await this.#serdes.codec.source(framed.name) }
+    })
+    const sameness = ({ schema, references = [] }: StoredSchema) => JSON.stringify([schema, references])
+    if (inHeader === undefined || sameness(inHeader.source) !== sameness(source)) return undefined
+    const { indexes } = inHeader
+    const fits = indexes.length > 0 === (source.schemaType === 'PROTOBUF')
+    return fits && indexes.equals(payload.subarray(0, indexes.length))
+      ? this.#with(payload.subarray(indexes.length))
+      : undefined
+  }
+
+  /** A copy stays in the format and schema of its original, unless the topic is known to hold something else. */
+  async #copy(original: Original, target: StatedFormat | undefined): Promise<PlacedRecord> {
+    const { topic, bytes, isChanged } = original
+    const reading = await orUndefined(() => this.#serdes.read(topic, this.#part, bytes, this.#record.headers))
+    const stays = target === undefined || topic === this.#topic || (await this.#isLike(reading, target))
+    if (stays && !isChanged) return this.#with(bytes)
+    const before = reading?.json ?? (await orUndefined(async () => PLAIN.json.decode(bytes)))
+    const input: Input = (encode) => this.#input()((json) => encode(withSpellings(json, before)))
+    if (!stays) return this.#by(target, input)
+    if (reading === undefined) return this.#by(target ?? (this.#given.form === 'json' ? 'json' : undefined), input)
+    try {
+      return await this.#like(reading, bytes, input)
+    } catch (error) {
+      // The change may need a newer version, or make the record one of another topic's kind.
+      if (!(error instanceof ValueError) || (target === undefined && topic === this.#topic)) throw error
+      return this.#by(target, input)
+    }
+  }
+
+  async #isLike(reading: Reading | undefined, target: StatedFormat): Promise<boolean> {
+    const format = reading === undefined ? 'json' : reading.format
+    if (isFile(target))
+      return isFile(format) && format.message === target.message && format.texts.text === target.texts.text
+    if (!isSubject(target)) return format === target
+    if (reading?.schema === undefined) return false
+    return (await this.#serdes.lookup!.subjectsOf(reading.schema))?.includes(target.subject) ?? false
+  }
+
+  async #like({ format, schema, message, hasNoIndexes }: Reading, bytes: Buffer, input: Input): Promise<PlacedRecord> {
+    if (schema === undefined) return this.#by(format, input)
+    this.#tried = 'the schema of its original'
+    const source = await this.#serdes.codec.source(schema)
+    const payload = await this.#payload(source, message, input, hasNoIndexes)
+    const { payload: before } = unframe(bytes, this.#record.headers, this.#part)!
+    const inFront = bytes.length - before.length
+    // With the id in a header nothing is in front, and the indexes of Protobuf are in that header.
+    return this.#with(inFront > 0 ? Buffer.concat([bytes.subarray(0, inFront), payload]) : payload.subarray(-inFront))
+  }
+}
+
+const fileEncoder = (format: LoadedFile) => (json: Json) =>
+  schemaOfFile(format).encode(json, { bare: { message: format.message } })
+
+const orUndefined = <T>(read: () => Promise<T>): Promise<T | undefined> =>
+  read().catch((error) => (error instanceof ValueError ? undefined : Promise.reject(error)))
+
+/**
+ * Gives each number that has its value from the original the original's spelling, such as `10.0`. A test has read a
+ * number that no double holds as a string, which becomes that number again.
+ */
+function withSpellings(json: Json, before: Json | undefined): Json {
+  if (isList(json) && isList(before)) return json.map((item, at) => withSpellings(item, before[at]))
+  if (isObject(json) && isObject(before))
+    return objectOf(entriesOf(json).map(([key, item]) => [key, withSpellings(item, own(before, key))]))
+  if (!isNumber(before)) return json
+  if (isNumber(json)) return compareNumbers(json, before) === 0 ? before : json
+  return json === String(before) && (typeof before === 'bigint' || !fitsDouble(before)) ? before : json
+}

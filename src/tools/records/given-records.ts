@@ -1,0 +1,130 @@
+// Validates the records that a test wants to produce, and converts them to bytes. The test passes the records as
+// JavaScript objects or as JSON.
+
+import { types } from 'node:util'
+import { isObject, JsonText } from '../../base/json/value.ts'
+import { warnOnce } from '../../base/system/warn-once.ts'
+import { withOriginals } from './copies.ts'
+import { jsonText, RecordJsonError, refuseOpaque, type Warn } from './json-text.ts'
+import type { PlacedRecord } from './record-file.ts'
+import { fromRecordJson } from './record-json.ts'
+
+/**
+ * Record conversion yields to the event loop after this many units of work, which takes a few milliseconds. A record
+ * costs 1 unit, plus 1 per header, plus 1 per 64 bytes of data.
+ */
+const STEP_WEIGHT = 2000
+/**
+ * This many bytes of data count as one unit of work, and so does each record or header. Record conversion adds up these
+ * units to decide when to yield to the event loop.
+ */
+const BYTES_PER_WEIGHT = 64
+
+/** Returns `records` if it is an array, and otherwise throws a TypeError. */
+export function listOfRecords(records: unknown, source: string): readonly unknown[] {
+  if (Array.isArray(records)) return records
+  const hint = types.isPromise(records) ? ', and got a promise: await it first' : ''
+  throw new TypeError(`${source} needs a list of records, such as [{ key: 'a', value: 'b' }]${hint}`)
+}
+
+/**
+ * Validates and yields the records one by one. If a record is invalid, throws a TypeError that gives the record's
+ * position.
+ */
+export function* checkedRecords(records: readonly unknown[], source: string, from = 0): Generator<PlacedRecord> {
+  for (let index = from; index < records.length; index++)
+    yield checkedRecord(records[index], `${source}, record ${index + 1}`)
+}
+
+/**
+ * Validates all records and returns them. Throws a TypeError if a record is invalid, and gives that record's position
+ * in the error message.
+ */
+export const recordsToWrite = (records: unknown, source: string): PlacedRecord[] => [
+  ...checkedRecords(listOfRecords(records, source), source),
+]
+
+/** Divides records into lists, each small enough to be processed without blocking the event loop for long. */
+export function* inSteps(records: Iterable<PlacedRecord>): Generator<PlacedRecord[]> {
+  let step: PlacedRecord[] = []
+  let weight = 0
+  for (const record of records) {
+    step.push(record)
+    for (const { key, value } of [record, ...record.headers])
+      weight += 1 + ((key?.length ?? 0) + (value?.length ?? 0)) / BYTES_PER_WEIGHT
+    if (weight < STEP_WEIGHT) continue
+    yield step
+    step = []
+    weight = 0
+  }
+  if (step.length > 0) yield step
+}
+
+/** Calls `convert` for one record, and names the record in its errors and warnings. */
+function inPlace<T>(place: string, convert: (warn: Warn) => T): T {
+  try {
+    return convert((problem) => warnOnce(problem, `${place}: ${problem}`))
+  } catch (error) {
+    throw error instanceof RecordJsonError ? new TypeError(`${place}: ${error.message}`) : error
+  }
+}
+
+const checkedRecord = (record: unknown, place: string): PlacedRecord =>
+  inPlace(place, (warn) => ({ ...fromRecordJson(recordAsJson(record, warn), warn), place }))
+
+/** Validates records, and returns them as the JSON from which another process makes the same bytes. */
+export const recordsToSend = (records: unknown, source: string): unknown[] =>
+  listOfRecords(records, source).map((record, index) =>
+    inPlace(`${source}, record ${index + 1}`, (warn) => {
+      const json = recordAsJson(record, warn)
+      fromRecordJson(json)
+      return json
+    }),
+  )
+
+/**
+ * Converts a record to its JSON form, in which keys, values and headers are strings. A plain string or byte array is
+ * taken as the record's value, so `'a'` becomes `{ value: 'a' }`.
+ */
+function recordAsJson(record: unknown, warn: Warn): unknown {
+  if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record, warn)
+  if (!isObject(record)) return record
+  refuseOpaque(record, 'record')
+  const { bytes: _, ...fields } = withOriginals(record, warn)
+  const { headers, timestamp } = fields
+  refuseOpaque(headers, 'headers')
+  const part = (name: 'key' | 'value') => {
+    refuseOpaque(types.isAnyArrayBuffer(fields[name]) || ArrayBuffer.isView(fields[name]) ? null : fields[name], name)
+    return fields[`${name}Encoding`] ? {} : encoded(name, fields[name], warn)
+  }
+  return {
+    ...fields,
+    ...part('key'),
+    ...part('value'),
+    headers: headersAsJson(headers, warn),
+    timestamp: types.isDate(timestamp) ? timestamp.getTime() : timestamp,
+  }
+}
+
+function headersAsJson(headers: unknown, warn: Warn): unknown {
+  const listed = isObject(headers)
+    ? Object.entries(headers).flatMap(([name, values]) => [values].flat().map((one) => ({ key: name, value: one })))
+    : headers
+  if (!Array.isArray(listed)) return listed
+  return listed.map((header, index) => {
+    if (!isObject(header) || header.valueEncoding) return header
+    const { value, valueEncoding } = encoded('value', header.value, warn, `headers[${index}].value`)
+    return { ...header, value, ...(valueEncoding === 'base64' && { valueEncoding }) }
+  })
+}
+
+function encoded(name: string, data: unknown, warn: Warn, field = name): Record<string, unknown> {
+  if (typeof data === 'string' && field !== 'value' && data.includes('\ufffd'))
+    warn(`"${field}" has U+FFFD, as binary data has that was read as text; give the bytes from message.bytes`)
+  if (data === undefined || data === null || typeof data === 'string') return { [name]: data }
+  const view = types.isAnyArrayBuffer(data) ? new Uint8Array(data) : data
+  if (!ArrayBuffer.isView(view))
+    return { [name]: data instanceof JsonText ? data.text : jsonText(data, field, warn), [`${name}Encoding`]: 'json' }
+  const bytes = Buffer.from(view.buffer, view.byteOffset, view.byteLength)
+  return { [name]: bytes.toString('base64'), [`${name}Encoding`]: 'base64' }
+}

@@ -1,0 +1,116 @@
+// Prints the JavaScript data that a test wants to write as JSON, and refuses what would lose its content.
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { isNumber, type Json } from '../../base/json/value.ts'
+
+/** The error for JSON that does not describe a valid record. */
+export class RecordJsonError extends ExpectedError {
+  override name = 'RecordJsonError'
+}
+
+export type Warn = (problem: string) => void
+
+/** From here on JavaScript prints a number with an exponent, and no 64-bit integer can be meant. */
+const LEAST_EXPONENTIAL = 1e21
+
+export const shown = (json: unknown): string => String(JSON.stringify(json)).replace(/^(.{40}).+/s, '$1...')
+
+/**
+ * Returns the JSON text of a key, a value or a header. A bigint is written as its digits.
+ *
+ * @param warn gets each field that is written as `{}` although it has content
+ * @param original what the data was read from. A number that reading has rounded gets its digits back.
+ */
+export function jsonText(json: unknown, field: string, warn?: Warn, original?: Json): string {
+  // Booleans and integers take a fast path. A record may have 100,000 headers with such values, and JSON.stringify with
+  // a replacer is slow.
+  if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
+  const refuse = (what: string) => refusal(field, what)
+  if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
+  const checked = (name: string, value: unknown, before: Json | undefined): unknown => {
+    if (typeof value === 'bigint') return new Digits(value)
+    if (typeof value === 'number') return checkedNumber(value, before, field)
+    const loss = warn && lossOf(value)
+    if (loss) warn(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
+    return value
+  }
+  try {
+    return stringify(json, original, checked)
+  } catch (error) {
+    if (/circular/.test((error as Error)?.message)) throw refuse('a circular reference')
+    throw error instanceof RangeError ? new RecordJsonError(`"${field}" is nested too deeply`) : error
+  }
+}
+
+const refusal = (field: string, what: string) =>
+  new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
+
+function checkedNumber(value: number, before: Json | undefined, field: string): number | Digits {
+  if (isNumber(before) && Number(before) === value) return typeof before === 'number' ? value : new Digits(before)
+  if (!Number.isFinite(value)) throw refusal(field, String(value))
+  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER || Math.abs(value) >= LEAST_EXPONENTIAL) return value
+  throw new RecordJsonError(`"${field}" has a number above 2^53, which would lose digits; write it as a bigint`)
+}
+
+/** A number that JSON.stringify cannot print. */
+class Digits {
+  readonly text: string
+
+  constructor(number: unknown) {
+    this.text = String(number)
+  }
+}
+
+type Replace = (name: string, value: unknown, before: Json | undefined) => unknown
+
+/** Node 20 lacks JSON.rawJSON. So `Digits` are printed as strings, after a mark that the rest of the text lacks. */
+function stringify(json: unknown, original: Json | undefined, replace: Replace): string {
+  let hasDigits = false
+  const print = (mark: string): string => {
+    const originals = new Map<unknown, Json | undefined>()
+    return JSON.stringify(json, function (this: unknown, name: string, value: unknown) {
+      const before = originals.size === 0 ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
+      if (original !== undefined && typeof value === 'object') originals.set(value, before)
+      const replaced = replace(name, value, before)
+      if (!(replaced instanceof Digits)) return replaced
+      hasDigits = true
+      return mark && mark + replaced.text
+    })
+  }
+  const text = print('')
+  if (!hasDigits) return text
+  const taken = new Set(text.match(/"#\d+#/g))
+  let number = 0
+  while (taken.has(`"#${number}#`)) number++
+  return print(`#${number}#`).replace(new RegExp(`"#${number}#([^"]+)"`, 'g'), '$1')
+}
+
+/** Beside these, whatever can be iterated, such as a Map, has its content outside its properties. */
+const OPAQUE = [
+  'ArrayBuffer',
+  'Blob',
+  'DataView',
+  'Error',
+  'File',
+  'RegExp',
+  'Response',
+  'WeakMap',
+  'WeakRef',
+  'WeakSet',
+]
+
+/** Refuses an object of which JSON would keep nothing. */
+export function refuseOpaque(value: unknown, field: string): void {
+  const loss = typeof (value as { toJSON?: unknown })?.toJSON === 'function' ? undefined : lossOf(value)
+  if (loss) throw new RecordJsonError(`"${field}" has ${loss}`)
+}
+
+/** Describes an object whose content is not in its properties. */
+function lossOf(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined
+  if (typeof (value as PromiseLike<unknown>).then === 'function') return 'a promise: await it first'
+  // Unlike `instanceof`, the tag is the same in each context of node:vm, as under Jest.
+  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const hasHiddenContent = Symbol.iterator in value || Symbol.asyncIterator in value || OPAQUE.includes(kind)
+  if (!hasHiddenContent || kind === 'String' || Object.keys(value).length > 0) return undefined
+  return `${/^[AEIO]/.test(kind) ? 'an' : 'a'} ${kind}, of which JSON keeps nothing: convert it first`
+}

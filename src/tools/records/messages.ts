@@ -1,0 +1,59 @@
+// Makes the messages that a test in Node gets, in this process and through `connect`.
+import type { DecodedRecord } from '../../../protocol/records/record.ts'
+import { warnOnce } from '../../base/system/warn-once.ts'
+import { keepOrigin, originOf, printOf } from './copies.ts'
+import type { DecodedMessage, Message, StoredMessage } from './message-types.ts'
+import { dataOf, type ReadParts, roundedNumberOf } from './read-parts.ts'
+import { PARTS } from './stated-formats.ts'
+
+const textOf = (bytes: Buffer | null): string | null => bytes?.toString() ?? null
+
+/** The property `bytes` is not enumerable, so that tests can compare and print a whole message without its raw bytes. */
+const withBytes = <T extends object>(message: T, bytes: StoredMessage['bytes']) =>
+  Object.defineProperty(message, 'bytes', { value: bytes }) as T & Pick<StoredMessage, 'bytes'>
+
+export function messageOf(
+  { topic, index }: { readonly topic: string; readonly index: number },
+  { offset, timestamp, key, value, headers }: DecodedRecord,
+): StoredMessage {
+  const message: Message = {
+    offset,
+    timestamp: new Date(timestamp),
+    key: textOf(key),
+    value: textOf(value),
+    headers: Object.fromEntries(headers.map((header) => [header.key, textOf(header.value)])),
+    topic,
+    partition: index,
+  }
+  const stored = withBytes(message, { key, value, headers })
+  keepOrigin(stored)
+  return stored
+}
+
+export const placeOf = ({ topic, partition, offset }: Pick<Message, 'topic' | 'partition' | 'offset'>, part: string) =>
+  `the ${part} at offset ${offset} of ${topic}-${partition}`
+
+/** Returns a message with the parts that have been decoded. */
+export function decodedMessage(message: StoredMessage, parts: ReadParts): DecodedMessage {
+  for (const part of PARTS) {
+    const read = parts[part]
+    if (read === undefined) continue
+    const rounded = roundedNumberOf(read)
+    const advice = `state its format for exact numbers: formats: { '${message.topic}': { value: 'json' } }`
+    if (rounded)
+      warnOnce(
+        `rounded ${message.topic}`,
+        `${placeOf(message, part)} has ${rounded}, which is read as ${Number(rounded)}; ${advice}`,
+      )
+    if (read.note) warnOnce(`${message.topic} ${read.note}`, `${placeOf(message, part)}: ${read.note}`)
+  }
+  originOf(message)!.parts = parts
+  const [key, value] = PARTS.map((part) => (parts[part] ? dataOf(parts[part]) : message[part]))
+  return withBytes({ ...message, key, value }, message.bytes)
+}
+
+/** Returns a message whose value a Standard Schema has converted. */
+export function convertedMessage(message: DecodedMessage, value: unknown): DecodedMessage {
+  originOf(message)!.converted = { print: printOf(value) }
+  return withBytes({ ...message, value }, message.bytes)
+}

@@ -1,0 +1,228 @@
+// Decides what the bytes of a key or value mean. The console, the commands, seeds and the controls all ask here.
+import type { RecordHeader } from '../../../protocol/records/record.ts'
+import { type Json, printJson } from '../../base/json/value.ts'
+import { printBounded } from '../../registry/formats/json.ts'
+import { parseTexts, type SchemaTexts } from '../../registry/formats/parse.ts'
+import { type Schema, type SchemaType, ValueError } from '../../registry/formats/schema.ts'
+import { RecordCodec } from '../../registry/records/codec.ts'
+import { type RecordPart, type SchemaName, unframe } from '../../registry/records/framing.ts'
+import type { SchemaLookup } from '../../registry/records/lookup.ts'
+import { encodePart } from './encode.ts'
+import type { PlainFormat, SubjectFormat } from './format-types.ts'
+import { PLAIN } from './plain-formats.ts'
+import { type ReadPart, withLargeDoubles } from './read-parts.ts'
+import type { PlacedRecord } from './record-file.ts'
+import type { Encoding } from './record-json.ts'
+import {
+  formatName,
+  isFile,
+  isSubject,
+  type LoadedFile,
+  PARTS,
+  partitionOf,
+  type StatedFormat,
+  type StatedFormats,
+  statedOf,
+} from './stated-formats.ts'
+
+/** A key or value that has been decoded. */
+export interface Reading {
+  /** Every number is exact. The format `bytes` gives Base64. */
+  readonly json: Json
+  /** The format that has decoded it. Undefined if none is stated, and a schema id has led to the schema. */
+  readonly format: StatedFormat | undefined
+  /** The schema in the registry, if the bytes or a header name one. */
+  readonly schema?: SchemaName | undefined
+  readonly type?: SchemaType | undefined
+  /** The full name of the Protobuf message. With a schema id, undefined stands for the first of the schema. */
+  readonly message?: string | undefined
+  /** What a reader should know although the bytes were decoded, as a sentence about "it". */
+  readonly note?: string | undefined
+  /** True for Protobuf whose schema id is not followed by the indexes of its message. */
+  readonly hasNoIndexes?: boolean | undefined
+}
+
+export interface SerdesOptions {
+  /** Decodes Avro's dates and times to ISO 8601 text. */
+  readonly timesAsText?: boolean | undefined
+  /** Tells how to get a registry, in the error for a subject without one. */
+  readonly registryHint?: string | undefined
+}
+
+const parsedFiles = new WeakMap<SchemaTexts, Schema>()
+
+export function schemaOfFile({ texts }: LoadedFile): Schema {
+  if (!parsedFiles.has(texts)) parsedFiles.set(texts, parseTexts(texts))
+  return parsedFiles.get(texts)!
+}
+
+/** Returns the JSON text of a reading. @throws ValueError if it is too long */
+export const jsonTextOf = ({ json }: Pick<Reading, 'json'>): string =>
+  printBounded(json, (problem) => new ValueError(`the value ${problem}`))
+
+/** Returns a reading as a person sees it and types it: JSON, but text, a UUID and NaN without quotes. */
+export function shownTextOf(reading: Pick<Reading, 'json' | 'format'>): string {
+  const { json, format } = reading
+  const isBare = format === 'text' || format === 'uuid' || format === 'double'
+  return isBare && typeof json === 'string' ? json : jsonTextOf(reading)
+}
+
+/** The methods throw a ValueError for a key or value that does not fit. Its message does not name the record. */
+export class Serdes {
+  readonly formats: StatedFormats
+  readonly lookup: SchemaLookup | undefined
+  readonly #codec: RecordCodec | undefined
+  readonly #options: SerdesOptions
+
+  constructor(formats: StatedFormats, lookup: SchemaLookup | undefined, options: SerdesOptions = {}) {
+    this.formats = formats
+    this.lookup = lookup
+    this.#codec = lookup && new RecordCodec(lookup, options)
+    this.#options = options
+  }
+
+  /** Decodes and encodes by schema ids. @throws ValueError if there is no registry */
+  get codec(): RecordCodec {
+    const { registryHint = 'start with --schema-registry' } = this.#options
+    if (this.#codec === undefined) throw new ValueError(`a subject needs a schema registry: ${registryHint}`)
+    return this.#codec
+  }
+
+  formatOf(topic: string, part: RecordPart): StatedFormat | undefined {
+    return statedOf(this.formats, topic)[part]
+  }
+
+  partitionOf(topic: string, key: Buffer, count: number): number {
+    return partitionOf(statedOf(this.formats, topic), key, count)
+  }
+
+  /**
+   * Decodes a key or value by a format, usually that of `formatOf`, or without one by its schema id. Returns undefined
+   * for null, and if there is neither a format nor a schema id with a registry.
+   */
+  async decode(
+    format: StatedFormat | undefined,
+    part: RecordPart,
+    bytes: Buffer | null,
+    headers: readonly RecordHeader[],
+  ): Promise<Reading | undefined> {
+    if (bytes === null || (format === undefined && this.#codec === undefined)) return undefined
+    if (typeof format === 'string') return { json: this.decoderOf(format)(bytes), format }
+    if (isFile(format)) {
+      let note: string | undefined
+      const json = this.decoderOf(format, (said) => (note = said))(bytes)
+      return { json, format, type: format.texts.type, message: format.message, note }
+    }
+    const framed = unframe(bytes, headers, part)
+    if (framed !== undefined)
+      return { ...(await this.codec.read(framed.name, framed.payload)), format, schema: framed.name }
+    if (format === undefined) return undefined
+    throw new ValueError(
+      `it has no schema id, although its format is the subject ${format.subject}; for such records, state a file`,
+    )
+  }
+
+  /**
+   * Decodes the key or value of a topic's record. A key without a stated format is undefined if it cannot be decoded,
+   * since a small Long begins with the same zero byte as a schema id.
+   */
+  async read(topic: string, part: RecordPart, bytes: Buffer | null, headers: readonly RecordHeader[]) {
+    const format = this.formatOf(topic, part)
+    try {
+      return await this.decode(format, part, bytes, headers)
+    } catch (error) {
+      if (!(error instanceof ValueError) || format !== undefined) throw error
+      if (part === 'key') return undefined
+      if (bytes!.length !== 4 && bytes!.length !== 8) throw error
+      throw new ValueError(`${error.message}; if it is a number, state the topic's format`, { cause: error })
+    }
+  }
+
+  /** Like `read`, in the form in which a test gets the result. */
+  async readPart(...args: Parameters<Serdes['read']>): Promise<ReadPart | undefined> {
+    const reading = await this.read(...args)
+    if (reading === undefined) return undefined
+    const { json, format, note } = reading
+    const text = jsonTextOf(reading)
+    return {
+      json: /\d{16}/.test(text) ? jsonTextOf({ json: withLargeDoubles(json) }) : text,
+      by: format === undefined ? 'schema' : format === 'bytes' ? 'bytes' : 'format',
+      note,
+    }
+  }
+
+  /** Returns a function that decodes many keys or values. For those with a schema id, `codec.decoderOf` gives it. */
+  decoderOf(format: PlainFormat | LoadedFile, onNote?: (note: string) => void): (bytes: Buffer) => Json {
+    const schema = isFile(format) ? schemaOfFile(format) : undefined
+    const bare = isFile(format) ? { message: format.message } : undefined
+    const options = { bare, timesAsText: this.#options.timesAsText, onNote }
+    const { decode } = schema
+      ? { decode: (bytes: Buffer) => schema.decode(bytes, options) }
+      : PLAIN[format as PlainFormat]
+    return (bytes) => {
+      try {
+        return decode(bytes)
+      } catch (cause) {
+        if (!(cause instanceof ValueError)) throw cause
+        const hint = schema && bytes[0] === 0 && bytes[1] === 0 ? '; if it has a schema id, state a subject' : ''
+        throw new ValueError(`it does not fit the format ${formatName(format)}: ${cause.message}${hint}`, { cause })
+      }
+    }
+  }
+
+  /**
+   * Returns the fields by which a record's JSON is encoded as the reading was. The version is left out if it is the
+   * latest. Returns undefined if no subject has the schema any more.
+   */
+  async encodingOf(topic: string, part: RecordPart, reading: Reading): Promise<Encoding | undefined> {
+    const { format, schema, message } = reading
+    if (schema === undefined) return typeof format === 'string' ? { format } : { format: 'file', message }
+    const uses = (await this.lookup!.versionsOf(schema)) ?? []
+    const usual = isSubject(format) ? format.subject : `${topic}-${part}`
+    const subject = uses.some((use) => use.subject === usual) ? usual : uses[0]?.subject
+    if (subject === undefined) return undefined
+    const version = Math.max(...uses.filter((use) => use.subject === subject).map((use) => use.version))
+    const latest = await this.lookup!.byVersion(subject, 'latest')
+    return { subject, version: latest?.version === version ? undefined : version, message }
+  }
+
+  /** Returns the subject `TOPIC-key` or `TOPIC-value`, which serializers use by default, if the registry has it. */
+  async usualSubject(topic: string, part: RecordPart): Promise<SubjectFormat | undefined> {
+    const subject = `${topic}-${part}`
+    return (await this.lookup?.byVersion(subject, 'latest')) && { subject }
+  }
+
+  /**
+   * Encodes the keys and values that are given as text or JSON: as the record says, or else by the format of its topic.
+   * The message of an error begins with the place of the record.
+   *
+   * @param topic by default that of each record
+   */
+  async encodeRecords(records: readonly PlacedRecord[], topic?: string): Promise<PlacedRecord[]> {
+    const encoded: PlacedRecord[] = []
+    for (const { given, ...plain } of records) {
+      let record: PlacedRecord = plain
+      for (const part of PARTS) {
+        if (given?.[part] === undefined || record[part] === null) continue
+        record = await encodePart(this, topic ?? record.topic ?? '', part, given[part], record)
+      }
+      encoded.push(record)
+    }
+    return encoded
+  }
+
+  /** Returns the JSON text of an example. */
+  async sample(format: StatedFormat): Promise<string> {
+    if (typeof format === 'string') return printJson(PLAIN[format].sample)
+    return jsonTextOf({ json: (await this.#schemaOf(format)).sample(format.message) })
+  }
+
+  /** Returns the full names of a Protobuf schema's messages, and none for any other format. */
+  async messagesOf(format: StatedFormat): Promise<readonly string[]> {
+    return typeof format === 'string' ? [] : ((await this.#schemaOf(format)).messages?.() ?? [])
+  }
+
+  async #schemaOf(format: SubjectFormat | LoadedFile): Promise<Schema> {
+    return isFile(format) ? schemaOfFile(format) : this.codec.parse(await this.codec.version(format))
+  }
+}
