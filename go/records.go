@@ -3,7 +3,9 @@ package odradektest
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 	"unicode/utf8"
@@ -17,14 +19,22 @@ type Header struct {
 
 // A Record is a record for Produce. A Value that is nil makes a tombstone.
 type Record struct {
+	// Key and Value are written as they are, unless the record names a subject.
 	Key, Value []byte
 	Headers    []Header
 	// Timestamp is the broker's time if it is zero.
 	Timestamp time.Time
-	// Partition is chosen by the key if it is nil, as Kafka's Java client chooses it.
+	// Partition is chosen by the key if it is nil, with the topic's partitioner.
 	Partition *int
 	// With a subject, the key or value must be JSON, and is encoded by the latest schema of that subject.
 	KeySubject, ValueSubject string
+	// KeyVersion and ValueVersion choose another version of the subject.
+	KeyVersion, ValueVersion int
+	// KeyMessage and ValueMessage choose the Protobuf message. The default is the first of the schema.
+	KeyMessage, ValueMessage string
+	// KeyJSON and ValueJSON take the place of Key and Value. They are marshalled as JSON, which the subject or the
+	// topic's format encodes. The Key and Value of a DecodedMessage fit here.
+	KeyJSON, ValueJSON any
 }
 
 // An Offset is the position of a record in a partition, or the offset that a group has committed.
@@ -52,7 +62,8 @@ func (m Message) JSON(t testing.TB, target any) {
 	}
 }
 
-// A DecodedMessage has the key and the value as JSON, decoded by their schemas. Without a schema they are JSON strings.
+// A DecodedMessage has the key and the value as JSON, decoded by their formats or schemas. Other text is a JSON
+// string, unless it is a value that is JSON itself.
 type DecodedMessage struct {
 	Topic      string
 	Partition  int
@@ -71,6 +82,9 @@ func (b *Broker) Produce(t testing.TB, topic string, records ...Record) []Offset
 			t.Fatalf("odradek: produce, record %d: a subject encodes JSON, but the data is not UTF-8", i+1)
 		}
 		encoded[i] = record.fields()
+		if err := errors.Join(encoded[i].setJSON("key", record.KeyJSON), encoded[i].setJSON("value", record.ValueJSON)); err != nil {
+			t.Fatalf("odradek: produce, record %d: %v", i+1, err)
+		}
 	}
 	written := call[[]Offset](t, b, "POST /topics/{topic}/messages", fields{"topic": topic, "records": encoded})
 	for i := range written {
@@ -112,7 +126,7 @@ func (b *Broker) WaitForMatches(t testing.TB, topic string, count int, matches f
 	}
 }
 
-// WaitForDecodedMessages is like WaitForMessages, but the schema registry decodes keys and values.
+// WaitForDecodedMessages is like WaitForMessages, but keys and values are decoded.
 func (b *Broker) WaitForDecodedMessages(t testing.TB, topic string, count int) []DecodedMessage {
 	t.Helper()
 	return read[DecodedMessage](t, b, topic, count, "decoded")
@@ -133,6 +147,14 @@ func (r Record) fields() fields {
 		headers[i] = fields{"key": header.Key}.withBytes("value", header.Value, "")
 	}
 	result := fields{"headers": headers}.withBytes("key", r.Key, r.KeySubject).withBytes("value", r.Value, r.ValueSubject)
+	for name, value := range (fields{
+		"keySubject": r.KeySubject, "keyVersion": r.KeyVersion, "keyMessage": r.KeyMessage,
+		"valueSubject": r.ValueSubject, "valueVersion": r.ValueVersion, "valueMessage": r.ValueMessage,
+	}) {
+		if value != "" && value != 0 {
+			result[name] = value
+		}
+	}
 	if r.Partition != nil {
 		result["partition"] = *r.Partition
 	}
@@ -148,11 +170,31 @@ func (f fields) withBytes(name string, value []byte, subject string) fields {
 	case value == nil:
 		f[name] = nil
 	case subject != "":
-		f[name], f[name+"Subject"] = string(value), subject
+		f[name] = string(value)
 	default:
 		f[name], f[name+"Encoding"] = value, "base64"
 	}
 	return f
+}
+
+// setJSON sets a key or value to the JSON of data. JSON's null stands for no key or value.
+func (f fields) setJSON(name string, data any) error {
+	if data == nil {
+		return nil
+	}
+	if f[name] != nil {
+		return errors.New("the " + name + " is given both as bytes and as JSON")
+	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(data); err != nil {
+		return err
+	}
+	if line := strings.TrimSpace(text.String()); line != "null" {
+		f[name], f[name+"Encoding"] = line, "json"
+	}
+	return nil
 }
 
 // A storedRecord is a record or a header in the JSON of `odradek consume --json`.

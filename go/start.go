@@ -55,6 +55,10 @@ func Config(key string, value any) Option { return Flags(fmt.Sprintf("--set=%s=%
 // Seed fills a topic with the records of a file in the format of `odradek consume --json`.
 func Seed(topic, file string) Option { return Flags("--seed=" + topic + "=" + file) }
 
+// Formats says what the keys and values of topics hold. It takes the path of a JSON file, or that JSON, such as
+// `{"orders": {"key": "long", "value": "json"}}`.
+func Formats(fileOrJSON string) Option { return Flags("--formats=" + fileOrJSON) }
+
 // Load starts the broker with the records, groups and schemas in a directory that `odradek dump` has written.
 func Load(directory string) Option { return Flags("--load=" + directory) }
 

@@ -10,7 +10,7 @@ from ._aio import AsyncControls
 from ._current_test import warn_on_event_loop
 from ._errors import WaitTimeout
 from ._http import Http
-from ._records import DecodedMessage, Message, decoded_message_of, message_of, records_json
+from ._records import DecodedMessage, Message, NewRecord, decoded_message_of, message_of, records_json, warn_of_notes
 from ._use import Use
 
 Fields = dict[str, Any]
@@ -180,13 +180,13 @@ class Controls:
             timeout_ms=_ms(timeout),
         )
 
-    def produce(self, topic: str, records: Iterable[str | bytes | Mapping[str, Any]]) -> list[Fields]:
+    def produce(self, topic: str, records: Iterable[NewRecord]) -> list[Fields]:
         """Writes records, and returns their partitions and offsets.
 
-        A record is a value, or a dict of value, key, headers, partition and timestamp. With value_subject or
-        key_subject, the latest schema of that subject encodes the value or key.
+        A record is a value, a message that was read, or a dict of value, key, headers, partition and timestamp. The
+        topic's format encodes what is not bytes, unless value_subject or key_subject names a schema.
         """
-        if isinstance(records, str | bytes | Mapping):
+        if isinstance(records, str | bytes | Mapping | Message):
             raise TypeError("records must be a list: put a single record in brackets")
         return self._http.post("topics", topic, "messages", records=records_json(records))
 
@@ -195,7 +195,7 @@ class Controls:
     @overload
     def messages(self, topic: str, *, decode: bool = False) -> list[Message]: ...
     def messages(self, topic: str, *, decode: bool = False) -> list[Any]:
-        """Returns the committed records of a topic. `decode` uses the schema registry, or else parses JSON."""
+        """Returns the committed records of a topic. `decode` uses its formats or the registry, or else parses JSON."""
         return self._messages(topic, decode)
 
     @overload
@@ -378,12 +378,8 @@ class Controls:
         self._http.post("snapshots", name, "restore")
 
     def _messages(self, topic: str, decode: bool, **wait: object) -> list[Message]:
-        records = self._http.get("topics", topic, "messages", format="records", **wait)
-        messages = [message_of(record) for record in records]
+        records = self._http.get("topics", topic, "messages", format="parts" if decode else "records", **wait)
         if not decode:
-            return messages
-        # The decoded format lacks repeated and binary headers, so the two formats are joined.
-        records = self._http.get_unchanged("topics", topic, "messages", format="decoded")
-        decoded = {(record["partition"], record["offset"]): record for record in records}
-        pairs = ((message, decoded.get((message.partition, message.offset))) for message in messages)
-        return [decoded_message_of(message, fields) for message, fields in pairs if fields is not None]
+            return [message_of(record) for record in records]
+        warn_of_notes(records)
+        return [decoded_message_of(record) for record in records]

@@ -24,11 +24,7 @@ class Http:
         return Http(self._url, self._token, seconds)
 
     def get(self, *path: object, **query: object) -> Any:
-        return _snake_case(self.get_unchanged(*path, **query))
-
-    def get_unchanged(self, *path: object, **query: object) -> Any:
-        """Like `get`, for a result that contains the user's own data, whose names must stay as they are."""
-        return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}")
+        return _snake_case(self._call("GET", f"{_path(path)}?{urlencode(_given(query))}"))
 
     def post(self, *path: object, **body: object) -> Any:
         return _snake_case(self._call("POST", _path(path), json.dumps(_given(body), allow_nan=False).encode()))

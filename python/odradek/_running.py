@@ -1,9 +1,10 @@
 """Starts a broker or a cluster that this process owns."""
 
+import json
 from collections.abc import Iterable, Mapping
 from functools import cached_property
 from os import PathLike, fspath
-from typing import TYPE_CHECKING, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
 
 from . import _current_test as current
 from ._aio import AsyncBroker, AsyncCluster
@@ -23,6 +24,7 @@ class BrokerOptions(TypedDict, total=False):
 
     topics: str | Iterable[str] | Mapping[str, int]
     seeds: Mapping[str, str | PathLike[str]] | None
+    formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str] | None
     load: str | PathLike[str] | None
     schema_registry: bool
     schemas: Mapping[str, str | PathLike[str]] | None
@@ -160,6 +162,7 @@ def _start(
     *,
     topics: str | Iterable[str] | Mapping[str, int] = (),
     seeds: Mapping[str, str | PathLike[str]] | None = None,
+    formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str] | None = None,
     load: str | PathLike[str] | None = None,
     schema_registry: bool = False,
     schemas: Mapping[str, str | PathLike[str]] | None = None,
@@ -185,6 +188,7 @@ def _start(
         ("schema-registry", 0 if needs_registry_port else None),
         ("data-dir", data_dir and fspath(data_dir)),
         ("load", None if load is None else fspath(load)),
+        ("formats", None if formats is None else _formats_text(formats)),
         ("as-version", as_version),
         ("log-level", log_level),
         *(("topic", topic) for topic in topics),
@@ -194,6 +198,10 @@ def _start(
     ]
     process = OwnedProcess([*(f"--{name}={value}" for name, value in pairs if value is not None), *flags])
     return process, settings.get("odradek.controls.token")
+
+
+def _formats_text(formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str]) -> str:
+    return json.dumps(dict(formats), default=fspath) if isinstance(formats, Mapping) else fspath(formats)
 
 
 def _config_text(value: object) -> str:

@@ -107,7 +107,7 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    /** Like {@link #waitForMessages(String, int)}, but the schema registry decodes each {@code key} and {@code value}. */
+    /** Like {@link #waitForMessages(String, int)}, but its format or schema decodes each {@code key} and {@code value}. */
     public List<Map<String, Object>> waitForDecodedMessages(String topic, int count) {
         return read(topic, "decoded", count).list(Json::fields);
     }

@@ -50,6 +50,7 @@ final class Flags {
         for (var seed : annotation.seeds()) flags.add("--seed=" + resolve.apply(seed));
         for (var schema : annotation.schemas()) flags.add("--schema=" + resolve.apply(schema));
         if (annotation.schemaRegistry() || annotation.schemas().length > 0) flags.add("--schema-registry=0");
+        if (!annotation.formats().isEmpty()) flags.add("--formats=" + resolve.apply(annotation.formats()));
         if (!annotation.load().isEmpty()) flags.add("--load=" + resolve.apply(annotation.load()));
         for (var flag : annotation.flags()) flags.add(resolve.apply(flag));
         return flags;

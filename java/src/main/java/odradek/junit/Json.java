@@ -3,10 +3,14 @@ package odradek.junit;
 import static java.util.stream.Collectors.joining;
 
 import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.temporal.Temporal;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Function;
 
 /**
@@ -22,10 +26,15 @@ record Json(Object value) {
     static String write(Object value) {
         if (value instanceof Map<?, ?> map)
             return map.entrySet().stream()
-                    .map(entry -> write(entry.getKey()) + ":" + write(entry.getValue()))
+                    .map(entry -> write(String.valueOf(entry.getKey())) + ":" + write(entry.getValue()))
                     .collect(joining(",", "{", "}"));
         if (value instanceof List<?> list) return list.stream().map(Json::write).collect(joining(",", "[", "]"));
-        if (!(value instanceof String text)) return String.valueOf(value);
+        if (value instanceof byte[] bytes) return write(Base64.getEncoder().encodeToString(bytes));
+        if (value instanceof UUID || value instanceof Temporal) return write(value.toString());
+        if (value == null || value instanceof Boolean || value instanceof Number number && Double.isFinite(number.doubleValue()))
+            return String.valueOf(value);
+        if (!(value instanceof String text))
+            throw new OdradekException("JSON cannot hold the " + value.getClass().getSimpleName() + " " + value + ": convert it first");
         var quoted = new StringBuilder("\"");
         // UTF-8 would turn half of a surrogate pair into a question mark. Escaped, it reaches the broker, which refuses it.
         for (var c : text.toCharArray())
@@ -92,8 +101,13 @@ record Json(Object value) {
             return switch (word) {
                 case "null" -> null;
                 case "true", "false" -> Boolean.valueOf(word);
-                default -> word.matches("-?\\d{1,18}") ? Long.valueOf(word) : new BigDecimal(word);
+                default -> number(word);
             };
+        }
+
+        private static Number number(String word) {
+            var isLong = word.matches("-?\\d{1,19}") && new BigInteger(word).bitLength() < Long.SIZE;
+            return isLong ? Long.valueOf(word) : new BigDecimal(word);
         }
 
         private String string() {

@@ -24,13 +24,26 @@ public final class NewRecord {
         return of(Base64.getEncoder().encodeToString(value)).with("valueEncoding", "base64");
     }
 
+    /**
+     * Returns a record whose value is the JSON of a Map, List, String, Number or Boolean, as {@link Broker#waitForDecodedMessages}
+     * gives them. A subject or the topic's format encodes it. Null makes a tombstone.
+     */
+    public static NewRecord json(Object value) {
+        return new NewRecord().withJson("value", value);
+    }
+
     /** Returns a record without a value, which deletes the key from a compacted topic. */
     public static NewRecord tombstone(String key) {
         return new NewRecord().with("value", null).key(key);
     }
 
     public NewRecord key(String key) {
-        return with("key", key);
+        return with("key", key).with("keyEncoding", null);
+    }
+
+    /** Sets the key as {@link #json} sets the value. */
+    public NewRecord keyJson(Object key) {
+        return withJson("key", key);
     }
 
     public NewRecord key(byte[] key) {
@@ -62,6 +75,30 @@ public final class NewRecord {
     /** Encodes the value, which must be JSON, by the latest schema of a subject. */
     public NewRecord valueSubject(String subject) {
         return with("valueSubject", subject);
+    }
+
+    /** Chooses another version of the key's subject than the latest. */
+    public NewRecord keyVersion(int version) {
+        return with("keyVersion", version);
+    }
+
+    /** Chooses another version of the value's subject than the latest. */
+    public NewRecord valueVersion(int version) {
+        return with("valueVersion", version);
+    }
+
+    /** Chooses another Protobuf message for the key than the first of the schema. */
+    public NewRecord keyMessage(String message) {
+        return with("keyMessage", message);
+    }
+
+    /** Chooses another Protobuf message for the value than the first of the schema. */
+    public NewRecord valueMessage(String message) {
+        return with("valueMessage", message);
+    }
+
+    private NewRecord withJson(String name, Object data) {
+        return with(name, data == null ? null : Json.write(data)).with(name + "Encoding", "json");
     }
 
     private NewRecord with(String name, Object value) {

@@ -54,6 +54,9 @@ public @interface Odradek {
     /** Records for the topics, each as {@code topic=file}, in the format of {@code odradek consume --json}. */
     String[] seeds() default {};
 
+    /** A JSON file that says what the keys and values of topics hold, or that JSON. */
+    String formats() default "";
+
     /** A directory that {@code odradek dump} has written, whose records, groups and schemas the broker starts with. */
     String load() default "";
 
