@@ -1,7 +1,7 @@
 import t from 'tap'
 import { bugsIn, draw, withSwitches } from './draw.ts'
 import { catchingTest } from './drawn-run.ts'
-import { comparison, condition, strikes, switches } from './switches.ts'
+import { comparison, condition, side, strikes, switches } from './switches.ts'
 
 const SOURCE = `function clamp(value) { // größer
   let result = value
@@ -28,6 +28,24 @@ t.test('each drawn bug changes only its own place, and only while it is switched
   switches.reached.clear()
   clamp(1)
   t.strictSame([...switches.reached], ['a.ts:3:7:true'], 'the other bugs make no difference for this value')
+})
+
+t.test('a drawn bug drops one side of && or ||, and without it the sides keep their values', async (t) => {
+  const source = 'function decide(a, b, c, d) {\nreturn (a && b && c) || d }'
+  const bugs = bugsIn('a.ts', source)
+  const decide = new Function('planted', `return ${withSwitches(source, bugs)}`)({ side })
+  const resultsWith = (bug?: string) => {
+    switches.active = bug
+    return [decide(0, 1, 2, 0), decide(1, 0, 2, 0), decide(1, 1, 0, 0), decide(1, 1, 2, 0), decide(0, 0, 0, 3)]
+  }
+  t.strictSame(Object.fromEntries(bugs.map(({ name }) => [name, resultsWith(name)])), {
+    'a.ts:2:8:dropped-from-or': [0, 0, 0, 0, 3],
+    'a.ts:2:9:dropped-from-and': [2, 0, 0, 2, 3],
+    'a.ts:2:14:dropped-from-and': [0, 2, 0, 2, 3],
+    'a.ts:2:19:dropped-from-and': [0, 0, true, 2, 3],
+    'a.ts:2:25:dropped-from-or': [0, 0, 0, 2, false],
+  })
+  t.strictSame(resultsWith(), [0, 0, 0, 2, 3])
 })
 
 t.test('a seed determines which bugs are drawn', async (t) => {

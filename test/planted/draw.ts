@@ -6,7 +6,7 @@ export interface DrawnBug {
   /** File, line, column and change, such as `src/log/log.ts:20:5:removed`. */
   readonly name: string
   readonly file: string
-  readonly change: 'removed' | 'true' | 'false' | 'boundary'
+  readonly change: 'removed' | 'true' | 'false' | 'boundary' | 'dropped-from-and' | 'dropped-from-or'
   readonly node: Node
   /** The beginning of the changed code. */
   readonly code: string
@@ -35,11 +35,20 @@ export function bugsIn(file: string, source: string): DrawnBug[] {
       add(node.test, 'true')
       add(node.test, 'false')
     } else if (node.type === 'BinaryExpression' && COMPARISONS.includes(node.operator)) add(node, 'boundary')
+    for (const [side, change] of sidesOf(node)) add(side, change)
     const isConstructor = node.type === 'MethodDefinition' && node.kind === 'constructor'
     for (const child of childrenOf(node)) visit(child, isInConstructor || isConstructor)
   }
   visit(parseSync(file, source).program, false)
   return bugs
+}
+
+/** Returns the sides of `&&` or `||`. In `a && b && c`, each of the three is one, and `a && b` is none. */
+function sidesOf(node: Node): [Node, DrawnBug['change']][] {
+  if (node.type !== 'LogicalExpression' || node.operator === '??') return []
+  return [node.left, node.right]
+    .filter((side) => side.type !== 'LogicalExpression' || side.operator !== node.operator)
+    .map((side) => [side, node.operator === '&&' ? 'dropped-from-and' : 'dropped-from-or'])
 }
 
 const childrenOf = (node: Node): Node[] =>
@@ -66,6 +75,7 @@ export function withSwitches(source: string, bugs: readonly DrawnBug[]): string 
       { start: node.end, end: node.end, text: after, rank: -1 - index },
     ]
     if (change === 'removed') return wrap(`{ if (!planted.strikes('${name}')) `, ' }')
+    if (change.startsWith('dropped')) return wrap(`planted.side('${name}', `, `, ${change === 'dropped-from-and'})`)
     if (change !== 'boundary' || node.type !== 'BinaryExpression')
       return wrap(`planted.condition('${name}', `, `, ${change})`)
     const operator = { start: node.left.end, end: node.right.start, text: `, '${node.operator}', `, rank: index }

@@ -16,6 +16,11 @@ export function condition(bug: string, value: unknown, fixed: boolean): boolean 
   return Boolean(value) === fixed || strikes(bug) ? fixed : !fixed
 }
 
+/** The bug replaces a side of `&&` or `||` by the value that leaves the decision to the other side. */
+export function side(bug: string, value: unknown, neutral: boolean): unknown {
+  return Boolean(value) !== neutral && strikes(bug) ? neutral : value
+}
+
 /** The bug turns `<` into `<=`, `>=` into `>`, and so on. */
 export function comparison(bug: string, left: number, operator: string, right: number): boolean {
   if (left <= right && left >= right) return operator.endsWith('=') !== strikes(bug)
