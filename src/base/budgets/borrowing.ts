@@ -4,11 +4,13 @@ import {
   BUDGETS,
   type Budget,
   copiesOf,
+  FEW_REPLICAS,
   type HeapRow,
   type Household,
   heapBesideReplicas,
   LEAST_HEAP_BYTES,
   leastOf,
+  lendableBytes,
   type OutsideRow,
   partOfHeap,
   type Split,
@@ -24,6 +26,11 @@ const BUFFER_COST = 2
 const PART_OF_EMPTY = 1 / 4
 /** An empty budget on the heap keeps this part of its share. */
 const KEPT_PART = 1 / 4
+/**
+ * The stored state of a node borrows from the features only up to this size, which holds a usual application. So a
+ * flood of groups is refused before it has displaced the console that would show it.
+ */
+const USUAL_STORED_BYTES = 24 * MIB
 
 const namesIn = (place: string): Budget[] =>
   (Object.keys(BUDGETS) as Budget[]).filter((name) => BUDGETS[name].place === place)
@@ -54,6 +61,19 @@ export class Borrowing {
     return this.#inProcess(names, (name) => this.#heldOf(name))
   }
 
+  /** Whether replicas or stored state have taken memory of the features. */
+  get hasBorrowedFromFeatures(): boolean {
+    const lendable = lendableBytes(this.#home)
+    const byReplicas = this.#split.unlentBytes < lendable && this.#home.replicas > FEW_REPLICAS
+    return byReplicas || (lendable > 0 && this.heldBy(STORED) > this.#ownStoredBytes)
+  }
+
+  /** What stored state may hold without memory of the features. */
+  get #ownStoredBytes(): number {
+    const { heapBytes, spareBytes } = this.#split
+    return Math.max(heapBytes, LEAST_HEAP_BYTES + spareBytes / STORED_COST)
+  }
+
   #compute(name: Budget): number {
     const row = BUDGETS[name]
     const share = shareOf(name, this.#home, this.#split)
@@ -64,10 +84,11 @@ export class Borrowing {
   /** Stored state may take what other stored state does not claim, whatever the buffers hold. */
   #ofStored(name: Budget, row: HeapRow, share: number): number {
     const home = this.#home
-    const { heapBytes, spareBytes } = this.#split
+    const { heapBytes, unlentBytes } = this.#split
     // The shares divide V8's whole heap, so there is nothing to borrow.
     if (Math.min(heapBytes, heapBesideReplicas(home)) >= home.v8Bytes()) return share
-    const inMemory = Math.max(heapBytes, LEAST_HEAP_BYTES + spareBytes / STORED_COST)
+    const own = this.#ownStoredBytes
+    const inMemory = Math.max(own, Math.min(own + unlentBytes / STORED_COST, home.nodes * USUAL_STORED_BYTES))
     const all = Math.min(inMemory, heapBesideReplicas(home) / STORED_COST)
     const claimed = this.#inProcess(STORED, (other) => (other === name ? 0 : this.#claimOf(other)))
     const most = row.keepsToShare ? share : partOfHeap(row, home, home.v8Bytes())

@@ -18,6 +18,7 @@ import {
 export const MEMORY_KEY = 'odradek.memory.max.bytes'
 /** A lower value of the key is a mistake of the unit. */
 export const LEAST_MEMORY_BYTES: number = 64 * MIB
+const MEMORY_REMEDY = `give it more memory, and raise ${MEMORY_KEY} if that is set`
 const HEAP_REMEDY = 'set --max-old-space-size in NODE_OPTIONS'
 /** What the budgets hold is counted at most this often. Memory is ample where all buffers have their full size. */
 const RECOUNT_MS = { usual: 100, ample: 1000 }
@@ -25,6 +26,8 @@ const RECOUNT_MS = { usual: 100, ample: 1000 }
 const LASTING: readonly Budget[] = ['schemas', 'groups', 'transactionalIds', 'producerIds']
 /** That state lowers the limit of replicas in steps of this part of the memory, since each step is a metadata record. */
 const REPLICA_STEP = 1 / 64
+/** What the kernel keeps for the files of a replica. A cgroup counts it, and the process does not. */
+const REPLICA_KERNEL_BYTES = 6 * 1024
 
 export interface NodeMemoryOptions
   extends Pick<Household, 'bytes' | 'v8Bytes'>,
@@ -102,6 +105,29 @@ export class NodeMemory {
     return this.shareOf(name) + (this.#home.featureBytes ?? 0) / STORED_COST / this.#home.nodes
   }
 
+  get hasBorrowedFromFeatures(): boolean {
+    return this.#maybeCount().hasBorrowedFromFeatures
+  }
+
+  /**
+   * Returns whether a feature that only looks must do without `bytes`: stored data has taken memory of the features,
+   * and the process really has no room for that much more.
+   * @param usedBytes returns the memory of the process, or undefined if that is unknown
+   */
+  displaces(bytes: number, usedBytes: () => number | undefined): boolean {
+    const used = this.hasBorrowedFromFeatures ? usedBytes() : undefined
+    const { brokers, replicas, bytes: allBytes } = this.#home
+    return used !== undefined && used + brokers * replicas * REPLICA_KERNEL_BYTES + bytes > allBytes
+  }
+
+  /** Says why something has given way, and what to do. */
+  displacementOf(what: string): string {
+    return (
+      `This node has no memory for ${what}, because partitions, groups, producers and schemas come first in its ` +
+      `${Math.floor(this.#home.bytes / MIB)} MiB. Clients are not affected. To end this, ${MEMORY_REMEDY}.`
+    )
+  }
+
   #maybeCount(): Borrowing {
     const home = this.household
     const nowMs = this.#clock?.monotonicMs() ?? 0
@@ -143,7 +169,7 @@ export class NodeMemory {
       needs > has
         ? `at least ${needs} MiB of memory, but its process has ${has} MiB`
         : `a heap of at least ${Math.ceil(neededHeapBytes(this.#home, replicas) / MIB)} MiB`
-    const remedy = needs > has ? `give it more memory, and raise ${MEMORY_KEY} if that is set` : HEAP_REMEDY
+    const remedy = needs > has ? MEMORY_REMEDY : HEAP_REMEDY
     logger.warn(
       `the ${replicas} replicas of this broker need ${lack}. It loads them, and may run out of memory: ${remedy}`,
     )

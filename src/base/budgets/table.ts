@@ -6,12 +6,17 @@ const MIB = 1024 * 1024
 export const PROGRAM_BYTES: number = 42 * MIB
 /** What each of these adds to the program while it is turned on: its code, its thread and its work. */
 export const FEATURE_BYTES = { console: 30 * MIB, registry: 10 * MIB, metrics: 8 * MIB } as const
+/**
+ * The features lend a part of that. Console and metrics then give way if the memory runs short. Replicas get less than
+ * stored state, because pages and scrapes grow with them.
+ */
+const LENT_PART = { inAll: 1 / 2, toReplicas: 1 / 4 }
 /** A replica that has records, with its metadata. `npm run soak -- small full` measures it. */
 export const REPLICA_BYTES: number = 17 * 1024
 /** The part of that on the heap. */
 const REPLICA_HEAP_BYTES = 13 * 1024
 /** A broker accepts this many replicas in any memory. */
-const FEW_REPLICAS = 500
+export const FEW_REPLICAS = 500
 /** The budgets on the heap always divide at least this much. */
 export const LEAST_HEAP_BYTES: number = 8 * MIB
 /** The part of the spare memory that goes to the budgets outside the heap, until they have their full size. */
@@ -130,7 +135,9 @@ export interface Household {
 
 type Layout = Pick<Household, 'nodes' | 'brokers' | 'isTiered' | 'featureBytes'>
 
-const programBytes = ({ featureBytes = 0 }: Layout): number => PROGRAM_BYTES + featureBytes
+const programBytes = ({ featureBytes = 0 }: Layout, lentPart: number): number =>
+  PROGRAM_BYTES + (1 - lentPart) * featureBytes
+export const lendableBytes = ({ featureBytes = 0 }: Layout): number => LENT_PART.inAll * featureBytes
 
 /** Returns the budgets that a node has. */
 export const budgetsOf = ({ isTiered }: Layout): Budget[] =>
@@ -153,8 +160,11 @@ function outsideRange(layout: Layout): { least: number; full: number } {
 }
 
 /** Returns the least memory for a process whose brokers have this many replicas each. */
-export const neededBytes = (layout: Layout, replicas: number): number =>
-  programBytes(layout) + layout.brokers * replicas * REPLICA_BYTES + outsideRange(layout).least + LEAST_HEAP_BYTES
+export const neededBytes = (layout: Layout, replicas: number, lentPart = LENT_PART.toReplicas): number =>
+  programBytes(layout, lentPart) +
+  layout.brokers * replicas * REPLICA_BYTES +
+  outsideRange(layout).least +
+  LEAST_HEAP_BYTES
 
 export const neededHeapBytes = ({ brokers }: Layout, replicas: number): number =>
   (8 / 7) * brokers * replicas * REPLICA_HEAP_BYTES
@@ -172,7 +182,9 @@ export function maxReplicasOf(home: Household, storedBytes = 0): number {
 
 /** How the memory is split that the program and the replicas leave. */
 export interface Split {
-  /** What is left when each budget has its least size. */
+  /** What the replicas leave of the memory that the features lend. */
+  readonly unlentBytes: number
+  /** What is left when the features have that, and each budget has its least size. */
   readonly spareBytes: number
   /** The part of that for the budgets outside the heap. */
   readonly outsideBytes: number
@@ -183,10 +195,12 @@ export interface Split {
 
 export function splitOf(home: Household): Split {
   const { least, full } = outsideRange(home)
-  const spareBytes = Math.max(0, home.bytes - neededBytes(home, home.replicas))
+  const freeBytes = Math.max(0, home.bytes - neededBytes(home, home.replicas, LENT_PART.inAll))
+  const unlentBytes = Math.min(freeBytes, lendableBytes(home))
+  const spareBytes = freeBytes - unlentBytes
   const outsideBytes = Math.min(full - least, OUTSIDE_SHARE * spareBytes)
   const heapBytes = LEAST_HEAP_BYTES + spareBytes - outsideBytes
-  return { spareBytes, outsideBytes, growth: outsideBytes / (full - least), heapBytes }
+  return { unlentBytes, spareBytes, outsideBytes, growth: outsideBytes / (full - least), heapBytes }
 }
 
 /** The shares leave a sixteenth of V8's heap, which the first replicas take. */
@@ -211,7 +225,9 @@ export function shareOf(name: Budget, home: Household, split: Split = splitOf(ho
     return partOfHeap(row, home, Math.min(split.heapBytes, home.v8Bytes(), heapBesideReplicas(home)))
   if (name === 'replicas') return maxReplicasOf(home) * REPLICA_BYTES
   // By default, Linux writes all dirty pages out at a tenth of the available memory, and blocks writers from 15% on.
-  return name === 'program' ? programBytes(home) : Math.floor(home.bytes / 20 / home.nodes)
+  return name === 'program'
+    ? programBytes(home, LENT_PART.inAll) + split.unlentBytes
+    : Math.floor(home.bytes / 20 / home.nodes)
 }
 
 /** The parts of `unsentResponses` above which a remedy begins. */

@@ -30,6 +30,12 @@ export function containerBytes(read: ReadText): number {
   return memoryCgroup(read) ? cgroupLimitBytes(read) : process.constrainedMemory?.() || Infinity
 }
 
+/** Returns the resident memory without the pages of files, which the kernel can drop. Only Linux tells it. */
+export function anonymousBytes(): number | undefined {
+  const kib = /^RssAnon:\s+(\d+)/m.exec(readOrNothing('/proc/self/status'))?.[1]
+  return kib === undefined ? undefined : 1024 * Number(kib)
+}
+
 let ofProcess: NodeMemory | undefined
 
 /** Returns the budgets for what all nodes of this thread share, and for code that runs without a node. */

@@ -1,14 +1,14 @@
 import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { BUDGETS, type Budget, budgetsOf, REPLICA_BYTES } from '../../base/budgets/table.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
-import { readOrNothing } from '../../base/system/cgroup.ts'
+import { anonymousBytes } from '../../base/system/memory.ts'
 
 export function memoryMetrics(memory: NodeMemory): Metric[] {
   const { household } = memory
   const names = budgetsOf(household)
   const copiesOf = (name: Budget) => (BUDGETS[name].per === 'node' ? household.nodes : 1)
   const used = new Map(names.map((name) => [name, memory.useOf(name)]))
-  const ownBytes = anonymousBytes()
+  const ownBytes = anonymousBytes() ?? process.memoryUsage.rss()
   used.set('program', Math.min(memory.limitOf('program'), ownBytes))
   used.set('replicas', household.replicas * REPLICA_BYTES)
   const counted = names.filter((name) => BUDGETS[name].place !== 'page cache')
@@ -28,10 +28,4 @@ export function memoryMetrics(memory: NodeMemory): Metric[] {
       samples((name) => memory.limitOf(name)),
     ),
   ]
-}
-
-/** Returns the resident memory, on Linux without the pages of files. */
-function anonymousBytes(): number {
-  const kib = /^RssAnon:\s+(\d+)/m.exec(readOrNothing('/proc/self/status'))?.[1]
-  return kib === undefined ? process.memoryUsage.rss() : 1024 * Number(kib)
 }

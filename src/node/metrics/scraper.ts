@@ -1,10 +1,12 @@
-import type { Household } from '../../base/budgets/table.ts'
+import { FEATURE_BYTES, type Household } from '../../base/budgets/table.ts'
 import { MIB } from '../../base/byte-size.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
+import { anonymousBytes } from '../../base/system/memory.ts'
 import { systemTimers } from '../../base/system/time.ts'
+import { HttpError } from '../../http/routes.ts'
 import type { AdminOptions } from './admin-server.ts'
 import { EventLoopIdle } from './event-loop.ts'
 import { exporterMetrics } from './exporter/exporter.ts'
@@ -60,7 +62,10 @@ export class Scraper {
       { value: Math.round(performance.timeOrigin / 1000), labels: { node_id: String(config['node.id']) } },
     ])
     if (open === undefined) return [ready, started]
-    const maxSeries = config['odradek.metrics.max.series'] ?? defaultMaxSeries(open.logs.environment.memory.household)
+    const { memory } = open.logs.environment
+    if (memory.displaces(FEATURE_BYTES.metrics, anonymousBytes))
+      throw new HttpError(503, memory.displacementOf('a scrape'))
+    const maxSeries = config['odradek.metrics.max.series'] ?? defaultMaxSeries(memory.household)
     const partitions = config['odradek.metrics.partitions']
     return [
       ready,

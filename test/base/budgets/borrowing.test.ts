@@ -5,12 +5,13 @@ import {
   type Budget,
   budgetsOf,
   copiesOf,
+  FEATURE_BYTES,
   PROGRAM_BYTES,
   REPLICA_BYTES,
 } from '../../../src/base/budgets/table.ts'
 import { MIB } from '../../../src/base/byte-size.ts'
 
-function nodeWith(mib: number, nodes = 1) {
+function nodeWith(mib: number, nodes = 1, featureBytes = 0) {
   const heapBytes = Math.max(256, mib / 2) * MIB
   const held = new Map<Budget, number>()
   let nowMs = 0
@@ -21,6 +22,7 @@ function nodeWith(mib: number, nodes = 1) {
     expectedV8Bytes: heapBytes,
     nodes,
     brokers: nodes,
+    featureBytes,
     clock,
   })
   memory.followReplicas(() => (held.get('replicas') ?? 0) / REPLICA_BYTES)
@@ -119,6 +121,35 @@ t.test('stored state leaves room for features, and what it has stored without th
     (mib) => new NodeMemory({ bytes: 128 * MIB, v8Bytes: () => 256 * MIB, featureBytes: mib * MIB }),
   )
   t.ok(watched!.limitOf('groups') < plain!.limitOf('groups') / 2)
-  t.ok(watched!.maxReplicas < plain!.maxReplicas / 2)
+  t.ok(watched!.maxReplicas < 0.6 * plain!.maxReplicas)
   t.ok(plain!.limitOf('groups') - watched!.inheritableOf('groups') < 0.84 * watched!.limitOf('groups'))
+})
+
+const ALL_FEATURES = FEATURE_BYTES.console + FEATURE_BYTES.registry + FEATURE_BYTES.metrics
+
+t.test('128 MiB with all features hold the producers, schemas and groups of a usual application', async (t) => {
+  const { memory, fill, mibOf } = nodeWith(128, 1, ALL_FEATURES)
+  fill('replicas', 650 * REPLICA_BYTES)
+  const usualMib = { producerIds: 5.3, schemas: 5, groups: 2 } as const
+  const names = Object.keys(usualMib) as (keyof typeof usualMib)[]
+  for (const name of names) fill(name, usualMib[name] * MIB)
+  for (const name of names) t.ok(usualMib[name] < mibOf(name) / 2, name)
+  t.ok(memory.maxReplicas > 1000)
+})
+
+t.test('features give way only to what has borrowed from them, and only if the memory is really short', async (t) => {
+  const { memory, fill } = nodeWith(128, 1, ALL_FEATURES)
+  const answers = (one = memory) => [90 * MIB, 122 * MIB, undefined].map((used) => one.displaces(8 * MIB, () => used))
+  fill('replicas', 650 * REPLICA_BYTES)
+  t.same(answers(), [false, false, false], 'nothing has borrowed')
+  fill('groups')
+  t.same(answers(), [false, true, false], 'groups have')
+  fill('groups', 0)
+  fill('replicas')
+  t.same(answers(), [false, true, false], 'replicas have')
+  const [tiny, plain] = [nodeWith(64, 1, ALL_FEATURES), nodeWith(128)]
+  tiny.fill('replicas')
+  t.same(answers(tiny.memory), [false, false, false], 'the replicas that any memory accepts borrow nothing')
+  for (const name of ['replicas', 'groups', 'producerIds'] as const) plain.fill(name)
+  t.same(answers(plain.memory), [false, false, false], 'there are no features')
 })

@@ -1,7 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { expect } from '../content.ts'
-import type { Outcome } from '../outcome.ts'
+import { type Outcome, say } from '../outcome.ts'
 import { until } from '../waiting.ts'
 import { Container } from './container.ts'
 import { coordinatorOf, createUntilRefused, recordOf } from './one-node.ts'
@@ -102,11 +102,15 @@ export const fillInOrder = (
           (code) => code === ErrorCode.NONE,
         )
       await commitAsService()
+      const look = async () => {
+        const refused = await onlooker.look()
+        if (refused.length > 0) say(`# refused for lack of memory: ${refused.join(', ')}`)
+      }
       let groups = 1
       for (const name of order) {
         const count = await FILLERS[name](node)
         if (name === 'groups') groups += count
-        if (watched === 'from the start') await onlooker.look()
+        if (watched === 'from the start') await look()
         node.container.check(checks, `${count} ${name}`)
       }
       checks.check(
@@ -124,12 +128,45 @@ export const fillInOrder = (
       )
       if (order.includes('transactional ids')) await initProducer(node, 0)
       await commitAsService()
-      if (watched) await onlooker.look()
+      if (watched) await look()
       if (watched === 'after the restart')
         checks.check('a known group gets a member', (await join(node, 'service')) === ErrorCode.NONE)
       checks.check('no record is lost', (await node.recordsIn('jobs', PARTITIONS)) === stored)
       await FILLERS['megabytes written and read'](node)
       node.container.check(checks, 'a start after kill -9, and more work')
+    },
+  )
+
+/** A usual application is refused nothing. Only pages of the console may have to give way to it. */
+export const usual = (): Promise<Outcome> =>
+  withSmallNode(
+    'a usual application beside console, registry and metrics',
+    new Container(128),
+    async (node, checks) => {
+      const onlooker = await Onlooker.create()
+      node.args = [...node.args, ...onlooker.flags]
+      await node.start()
+      await node.create('jobs', PARTITIONS.length)
+      await node.create('large', 200)
+      await coordinatorOf(node)
+      for (const _ of upTo(1200)) await onlooker.register(40)
+      for (const producerId of upTo(14))
+        await node.produce('jobs', PARTITIONS, { records, producerId, producerEpoch: 0, baseSequence: 0 })
+      for (const job of upTo(11))
+        await until(
+          60_000,
+          'a group could not commit',
+          () => commit(node, `job-${job}`),
+          (code) => code === ErrorCode.NONE,
+        )
+      for (const when of ['before', 'after']) {
+        if (when === 'after') await node.killAndStart()
+        const refused = await onlooker.look()
+        checks.check(`${when} kill -9, scrapes work`, !refused.includes('metrics'))
+        if (refused.length > 0) say(`# refused for lack of memory: ${refused.join(', ')}`)
+        checks.check('no producer is forgotten', !node.program.stderr.includes('forget their oldest'))
+        node.container.check(checks, '1,200 schemas, 14 producers and 11 groups of 500 partitions')
+      }
     },
   )
 

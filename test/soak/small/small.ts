@@ -1,6 +1,6 @@
 import { shuffle } from '../../../src/controller/replica-placement.ts'
 import { chosen, type Outcome, type SoakRun, say, total } from '../outcome.ts'
-import { ALL_FILLERS, fillInOrder } from './budgets.ts'
+import { ALL_FILLERS, fillInOrder, usual } from './budgets.ts'
 import { Container } from './container.ts'
 import { compaction, full, health, recovery, refusal, released } from './one-node.ts'
 import { threeNodes } from './three-nodes.ts'
@@ -27,6 +27,7 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     refusal,
     full: () => full(128),
     health,
+    usual,
     jobs: () => fillInOrder(['groups', 'producers'], 'from the start'),
     budgets: () => fillAll(),
     watched: () => fillAll('from the start'),
@@ -37,9 +38,9 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     'full-512': () => full(512),
     tiered: () => threeNodes(run, 256, true),
   }
-  const usual = isShort ? SHORT : Object.keys(cases).filter((name) => !LONG.includes(name))
+  const unnamed = isShort ? SHORT : Object.keys(cases).filter((name) => !LONG.includes(name))
   say(`Node ${process.versions.node}`)
   const outcomes: Outcome[] = []
-  for (const name of chosen(Object.keys(cases), named.length > 0 ? named : usual)) outcomes.push(await cases[name]!())
+  for (const name of chosen(Object.keys(cases), named.length > 0 ? named : unnamed)) outcomes.push(await cases[name]!())
   return total(outcomes)
 }

@@ -3,7 +3,11 @@ import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:tls'
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { NodeMemory } from '../../../src/base/budgets/node-memory.ts'
+import { FEATURE_BYTES } from '../../../src/base/budgets/table.ts'
+import { MIB } from '../../../src/base/byte-size.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
+import { anonymousBytes, processMemory, setProcessMemory } from '../../../src/base/system/memory.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { clientTls } from '../../../src/node/tls.ts'
 import type { Cluster, Groups, TopicSummary } from '../../../src/tools/console/answers.ts'
@@ -67,6 +71,29 @@ t.test(
     t.match(await thread.run(TOPICS), { status: 503 })
     await Promise.all([t.rejects(thread.run(TOPICS), /has closed/), thread.close()])
     await t.rejects(thread.run(TOPICS), /has closed/)
+  },
+)
+
+t.test(
+  "the console's worker thread gives way while the node needs its memory, and comes back",
+  { skip: anonymousBytes() === undefined },
+  async (t) => {
+    const broker = await startBroker()
+    const address = { host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }
+    const listener = { nodes: [{ advertised: address, local: address }], mechanisms: [] }
+    const thread = new RouteThread({ listener, tls: undefined, metadataVersion: () => 0 })
+    const ample = processMemory()
+    const full = new NodeMemory({ bytes: 32 * MIB, v8Bytes: () => 256 * MIB, featureBytes: FEATURE_BYTES.console })
+    full.followReplicas(() => 1000)
+    t.teardown(() => setProcessMemory(ample))
+    const running = thread.run(TOPICS)
+    setProcessMemory(full)
+    const refusal = { status: 503, message: /no memory for this page.*give it more memory/ }
+    await Promise.all([t.rejects(running, refusal), t.rejects(thread.run(TOPICS), refusal)])
+    setProcessMemory(ample)
+    t.equal(new TextDecoder().decode((await thread.run(TOPICS)).body as Uint8Array), '[]\n')
+    await thread.close()
+    await broker.stop()
   },
 )
 

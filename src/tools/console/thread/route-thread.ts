@@ -1,10 +1,17 @@
+import { MIB } from '../../../base/byte-size.ts'
 import type { TlsClient } from '../../../base/network.ts'
-import { processMemory } from '../../../base/system/memory.ts'
+import { anonymousBytes, processMemory } from '../../../base/system/memory.ts'
 import { Thread } from '../../../base/system/thread.ts'
+import { systemTimers } from '../../../base/system/time.ts'
+import type { Timer } from '../../../base/time.ts'
 import { HttpError, type Reply } from '../../../http/routes.ts'
 import type { SchemaLookup } from '../../../registry/records/lookup.ts'
 import type { OwnListener } from '../own-target.ts'
 import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messages.ts'
+
+/** The free memory that the thread must leave to the broker, and what it needs besides for its start. */
+const ROOM_BYTES = { running: 8 * MIB, start: 16 * MIB }
+const ROOM_CHECK_MS = { usual: 1000, lending: 25 }
 
 export interface RouteThreadOptions {
   readonly listener: OwnListener
@@ -17,12 +24,14 @@ export interface RouteThreadOptions {
 /**
  * Runs the console's expensive routes on a worker thread, so that listing thousands of topics or searching records does
  * not delay a broker's clients. The thread starts at once, so that the first page need not wait for it. If the thread
- * fails, the next request starts a new thread.
+ * fails, the next request starts a new thread. It also ends when the node needs its memory (ADR 37).
  */
 export class RouteThread {
   readonly #options: RouteThreadOptions
   readonly #thread: Thread<ToThread, Reply>
+  #check: Timer | undefined
   #isClosed = false
+  #hasGivenWay = false
 
   /** Starts the worker thread. Throws an ExpectedError if the thread's script has not been built. */
   constructor(options: RouteThreadOptions) {
@@ -40,6 +49,7 @@ export class RouteThread {
     }
     this.#thread = new Thread({ name: 'console', unbundled: 'tools/console/thread/main.js', data, answer })
     this.#thread.start()
+    this.#watchRoom()
   }
 
   /**
@@ -48,6 +58,9 @@ export class RouteThread {
    */
   async run(request: RouteRequest): Promise<Reply> {
     if (this.#isClosed) throw closed()
+    this.#maybeGiveWay()
+    if (this.#hasGivenWay) throw displaced()
+    this.#watchRoom()
     const { tls, metadataVersion } = this.#options
     return this.#thread.call({
       ...request,
@@ -58,8 +71,23 @@ export class RouteThread {
 
   close(): Promise<void> {
     this.#isClosed = true
+    this.#check?.cancel()
     return this.#thread.end(closed())
+  }
+
+  #watchRoom(): void {
+    this.#check?.cancel()
+    const isLending = !this.#hasGivenWay && processMemory().hasBorrowedFromFeatures
+    if (isLending) this.#maybeGiveWay()
+    this.#check = systemTimers.after(ROOM_CHECK_MS[isLending ? 'lending' : 'usual'], () => this.#watchRoom())
+  }
+
+  #maybeGiveWay(): void {
+    const neededBytes = ROOM_BYTES.running + (this.#hasGivenWay ? ROOM_BYTES.start : 0)
+    this.#hasGivenWay = processMemory().displaces(neededBytes, anonymousBytes)
+    if (this.#hasGivenWay) void this.#thread.end(displaced())
   }
 }
 
 const closed = (): HttpError => new HttpError(503, 'The console has closed.')
+const displaced = (): HttpError => new HttpError(503, processMemory().displacementOf('this page'))
