@@ -80,10 +80,23 @@ t.test(
   'at the limit of series the sums stay, a group is whole or absent, and a huge id counts many times',
   async (t) => {
     const { scrape } = await withCommits({ ['x'.repeat(30_000)]: [0], a: [1, 2, 3], b: [0, 0, 0] })
-    const series = await scrape(17 + 2 * 7)
+    const series = await scrape(7 + 6 + 2 * 7)
     t.same(series('kafka_consumergroup_lag_sum'), ['4: a orders = 54', '4: b orders = 60'])
     t.same(series('kafka_consumergroup_lag'), ['4: a orders 0 = 9', '4: a orders 1 = 18', '4: a orders 2 = 27'])
     t.ok(series('odradek_metrics_omitted_series').includes(`4: = ${5 + 6}`), 'two groups, and no topic')
     t.same((await scrape(0))('odradek_metrics_omitted_series'), [])
   },
 )
+
+t.test('at the limit of series, topics do not displace the lags, and the lags take what topics leave', async (t) => {
+  const { scrape } = await withCommits({ a: [1], b: [0, 0, 0], c: [0, 0, 0], d: [0, 0, 0] })
+  // Broker 4 has one series of its own, three totals for each group, and seven series for each of two partitions.
+  const shown = async (room: number) => {
+    const series = await scrape(1 + 4 * 3 + room)
+    const own = (name: string) => series(name).filter((line) => line.startsWith('4:')).length
+    return { lags: own('kafka_consumergroup_lag'), partitions: own('kafka_topic_partition_leader') }
+  }
+  t.same(await shown(14), { lags: 1, partitions: 1 })
+  t.same(await shown(28), { lags: 7, partitions: 2 })
+  t.same(await shown(34), { lags: 10, partitions: 2 })
+})

@@ -45,9 +45,17 @@ export async function exporterMetrics(
       { labels: { id: String(nodeId), address: formatHostPort(advertised) }, values: { kafka_broker_info: 1 } },
     ])
   await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends)))
+  // The alert for stuck groups needs the lags of single partitions, and many of these must not displace the topics.
+  const forTopics = series.room / 2
+  const postponed = new Set<string>()
+  await each(groups.positions(), (group) => {
+    if (!series.tryToAdd(groupPartitionRows(group, ends), forTopics)) postponed.add(group.groupId)
+  })
   const isFirstBroker = [...image.cluster.brokers.values()].every(({ id, fenced }) => fenced || id >= nodeId)
   await each(image.topics.byId.values(), (topic) => series.add(topicRows(topic, broker, isFirstBroker)))
-  await each(groups.positions(), (group) => series.add(groupPartitionRows(group, ends)))
+  await each(groups.positions(), (group) => {
+    if (postponed.has(group.groupId)) series.add(groupPartitionRows(group, ends))
+  })
   await each(groups.positions(), (group) => series.add(uncommittedRows(group, image)))
   return [
     ...series.metrics(),

@@ -29,6 +29,17 @@ export interface Row {
   readonly values: { readonly [name in Name]?: number | undefined }
 }
 
+function sizeOf(rows: readonly Row[]): { count: number; weight: number } {
+  let [count, weight] = [0, 0]
+  for (const { labels, values } of rows) {
+    const known = Object.values(values).filter((value) => value !== undefined).length
+    const characters = Object.values(labels).reduce((sum, { length }) => sum + length, 0)
+    count += known
+    weight += known * (1 + Math.floor(characters / CHARACTERS_PER_SERIES))
+  }
+  return { count, weight }
+}
+
 /** Collects series under kafka_exporter's names, up to a limit. */
 export class LimitedSeries {
   readonly #samples = new Map<string, Sample[]>()
@@ -39,23 +50,24 @@ export class LimitedSeries {
     this.#room = maxSeries
   }
 
+  get room(): number {
+    return this.#room
+  }
+
   /** Adds all rows or none, since a sum over some of them would look right and be wrong. */
   add(rows: readonly Row[]): void {
-    let [count, weight] = [0, 0]
-    for (const { labels, values } of rows) {
-      const known = Object.values(values).filter((value) => value !== undefined).length
-      const characters = Object.values(labels).reduce((sum, { length }) => sum + length, 0)
-      count += known
-      weight += known * (1 + Math.floor(characters / CHARACTERS_PER_SERIES))
-    }
-    if (weight > this.#room) {
-      this.#omitted += count
-      return
-    }
+    if (!this.tryToAdd(rows)) this.#omitted += sizeOf(rows).count
+  }
+
+  /** Adds the rows if they all fit, and leave `keptRoom`. Otherwise they do not count as omitted. */
+  tryToAdd(rows: readonly Row[], keptRoom = 0): boolean {
+    const { weight } = sizeOf(rows)
+    if (weight > this.#room - keptRoom) return false
     this.#room -= weight
     for (const { labels, values } of rows)
       for (const [name, value] of Object.entries(values))
         if (value !== undefined) this.#of(name).push({ labels, value })
+    return true
   }
 
   metrics(): Metric[] {
