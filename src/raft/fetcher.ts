@@ -30,9 +30,10 @@ const FIRST_BOOTSTRAP_ID = -2
  * failure, this node fetches from a random node instead. Returns the time of the next attempt.
  */
 export function fetchFromBestNode(quorum: QuorumState, role: Follower): number {
-  const leader = quorum.peer(role.leaderId, role.leaderEndpoints)
+  const leader = quorum.route.next
   if (leader === undefined || quorum.channel.isBackingOff(leader.id)) return fetchFromAnyNode(quorum)
   if (!quorum.isLogReady || !quorum.channel.isIdle) return Number.POSITIVE_INFINITY
+  quorum.route.sending(leader)
   if (requestMembership(quorum, role, leader)) return Number.POSITIVE_INFINITY
   if (role.download) requestSnapshot(quorum, leader, role.download)
   else quorum.channel.send(leader, API_KEY.FETCH, fetchRequest(quorum))
@@ -73,11 +74,10 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
  * Called when a peer refuses a connection. If that peer is the leader, the leader is marked as unreachable. The check
  * compares addresses instead of node ids, because the id is unknown if the peer was contacted as a bootstrap server.
  */
-export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
+export function connectionRefused(quorum: QuorumState, peer: Peer): void {
   const { role } = quorum
   if (role.name !== 'follower' || quorum.options.config.ignoresRefusals) return
-  const leader = quorum.peer(role.leaderId, role.leaderEndpoints)
-  if (leader?.host === host && leader.port === port) role.leaderUnreachable(quorum)
+  if (quorum.route.isTrusted(peer)) role.leaderUnreachable(quorum)
 }
 
 /**

@@ -8,6 +8,7 @@ import { ElectionBackoff } from './election-backoff.ts'
 import { Follower } from './follower.ts'
 import { HistoryCheck } from './history-check.ts'
 import { Leader } from './leader.ts'
+import { LeaderRoute } from './leader-route.ts'
 import { ParkedFetches } from './parked-fetches.ts'
 import { Prospective } from './prospective.ts'
 import { Resigned } from './resigned.ts'
@@ -58,6 +59,7 @@ export class QuorumState {
   readonly channel: Channel
   readonly parked: ParkedFetches
   readonly history = new HistoryCheck(this)
+  readonly route = new LeaderRoute(this)
   readonly backoff = new ElectionBackoff()
   readonly startWait: StartWait
   role: Role
@@ -184,9 +186,9 @@ export class QuorumState {
   }
 
   get leadership(): Leadership {
-    const { name, epoch, leaderId, leaderEndpoints } = this.role
+    const { name, epoch, leaderId } = this.role
     const epochStartOffset = this.role.name === 'leader' ? this.role.epochStartOffset : undefined
-    return { role: name, epoch, leaderId, endpoints: leaderEndpoints, epochStartOffset }
+    return { role: name, epoch, leaderId, endpoints: this.route.endpoints, epochStartOffset }
   }
 
   drawElectionAtMs(factor = 1): number {

@@ -70,6 +70,7 @@ export class Raft {
           ? RESPONSE_HANDLERS[apiKey](quorum, to, answer.body as never)
           : (ERROR_HANDLERS[apiKey]?.(quorum, answer.error, to) ?? false)
       if (!isDone) quorum.channel.backOff(to.id)
+      else if (answer.error === undefined) quorum.route.answered(to)
       if (answer.error === ErrorCode.BROKER_NOT_AVAILABLE) connectionRefused(quorum, to)
     }
     this.#poll()
