@@ -116,6 +116,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
   loader.subscribe((delta, image) => {
     if (resources.tls !== undefined && delta.configs.has(resourceKey(RESOURCE.BROKER, nodeName)))
       resources.tls.apply(image.configs.of(RESOURCE.BROKER, nodeName), !isCaughtUp)
+    resources.tls?.brokersChanged()
     if (!live.apply(delta, image)) return
     broker?.reconfigured()
     scrubber.reconfigured()

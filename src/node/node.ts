@@ -497,7 +497,9 @@ export class Node {
 
   async #openTls(listeners: NodeListeners): Promise<NodeTls | undefined> {
     const { values, given, ofListeners } = this.#setup.config
-    const uses = tlsUses(values, listeners, this.hasOtherNodes)
+    const hasOtherBrokers = () =>
+      [...(this.#quorum?.loader.image.cluster.brokers.keys() ?? [])].some((id) => id !== this.nodeId)
+    const uses = tlsUses(values, listeners, this.hasOtherNodes, hasOtherBrokers)
     if (uses.length === 0) return undefined
     const { NodeTls } = await import('./tls.ts')
     const logger = this.#logger.child({}, 'odradek.net')

@@ -88,6 +88,8 @@ export class NodeTls {
   readonly #validFromMs = new Map<string, number>()
   /** For each listener that keeps its old stores, why it has refused the new ones. */
   readonly #refusals = new Map<string, string>()
+  /** The listeners that had no peers when their stores were last judged. */
+  readonly #alone = new Set<TlsUse>()
   #dynamic: Texts = new Map()
   readonly #scheduler: Scheduler
 
@@ -227,6 +229,16 @@ export class NodeTls {
     for (const use of this.#options.uses) this.#reload(use, isStarting)
   }
 
+  /** Call this when the registered brokers may have changed. A certificate that served one broker may not serve two. */
+  brokersChanged(): void {
+    for (const use of this.#alone) {
+      if (!use.hasPeers?.()) continue
+      this.#alone.delete(use)
+      const problem = problemAmongNodes(use, this.#loaded.get(use.name)!)
+      if (problem !== undefined) this.#options.logger.warn(`listener ${use.name}: ${problem}`)
+    }
+  }
+
   close(): void {
     this.#scheduler.stop()
   }
@@ -291,6 +303,7 @@ export class NodeTls {
   /** Logs a warning if a key store or trust store is usable, but will keep some clients from connecting. */
   #warnOfStores(use: TlsUse, loaded: Loaded): void {
     const [{ name, isBetweenNodes }, { config, stores }] = [use, loaded]
+    if (!use.hasPeers?.()) this.#alone.add(use)
     const verifiesPeers = isBetweenNodes || config['ssl.client.auth'] !== 'none'
     const problems = [
       problemOfKeyType(stores),
@@ -333,7 +346,7 @@ export function clientTls(disk: System['disk'], properties: Readonly<Record<stri
 
 /** A node presents one certificate as a server and as a client. Its peers are assumed to have its settings. */
 function problemAmongNodes({ hasPeers, listens }: TlsUse, { config, stores }: Loaded): string | undefined {
-  if (!hasPeers) return undefined
+  if (!hasPeers?.()) return undefined
   const chain = stores.identities[0]?.chain ?? []
   const asClient = config['ssl.client.auth'] === 'none' ? undefined : problemOfUsage(chain, 'client')
   const problem = asClient ?? (listens ? problemOfUsage(chain, 'server') : undefined)

@@ -204,7 +204,7 @@ t.test('a certificate without clientAuth is refused only where nodes would ask e
           'ssl.client.auth': clientAuth,
         }),
       ),
-      uses: [{ name: 'SSL', listens: true, isBetweenNodes: true, hasPeers, namesClients: true }],
+      uses: [{ name: 'SSL', listens: true, isBetweenNodes: true, hasPeers: () => hasPeers, namesClients: true }],
     })
   const store = restore()
   const nodes = [open(store, 'required', true), open(store, 'none', true), open(store, 'required', false)]

@@ -1,7 +1,7 @@
 import { securityProtocolOf, usesTls } from '../../net/listener.ts'
 import type { BrokerConfig } from './config.ts'
 import type { NodeListeners } from './listeners.ts'
-import { namesOtherControllers, topologyOf } from './topology.ts'
+import { namesOtherControllers } from './topology.ts'
 
 /** The listener name under which the node's HTTP servers look up their TLS settings: `listener.name.https.ssl.*`. */
 export const ADMIN_LISTENER = 'HTTPS'
@@ -15,8 +15,8 @@ export interface TlsUse {
   readonly listens: boolean
   /** Whether this node connects to other nodes through this listener. */
   readonly isBetweenNodes: boolean
-  /** Whether there certainly is another node to connect to. A sole controller only accepts connections. */
-  readonly hasPeers?: boolean
+  /** Returns whether there certainly is another node to connect to. A sole controller or broker only accepts connections. */
+  readonly hasPeers?: () => boolean
   /** Whether a client's certificate determines its principal. That is so for SSL, but not for SASL_SSL and HTTPS. */
   readonly namesClients: boolean
 }
@@ -29,15 +29,20 @@ const hasHttps = (config: BrokerConfig): boolean =>
     config['odradek.console.listener'],
   ].some((at) => at?.startsWith('https:/'))
 
-export function tlsUses(config: BrokerConfig, listeners: NodeListeners, hasOtherNodes: boolean): TlsUse[] {
+export function tlsUses(
+  config: BrokerConfig,
+  listeners: NodeListeners,
+  hasOtherNodes: boolean,
+  hasOtherBrokers: () => boolean,
+): TlsUse[] {
   const own = [...listeners.clients, ...listeners.controllers].map(({ name }) => name)
   const toNodes = hasOtherNodes ? [listeners.interBroker, listeners.controller ?? ''] : []
   const uses = [...new Set([...own, ...toNodes])].flatMap((name) => {
     const protocol = securityProtocolOf(config['listener.security.protocol.map'], name)
     const isBetweenNodes = toNodes.includes(name)
-    const hasOthers =
-      name === listeners.controller ? namesOtherControllers(config) : topologyOf(config) === 'has-others'
-    const use = { name, listens: own.includes(name), isBetweenNodes, hasPeers: isBetweenNodes && hasOthers }
+    const hasOthers = name === listeners.controller ? () => namesOtherControllers(config) : hasOtherBrokers
+    const hasPeers = () => isBetweenNodes && hasOthers()
+    const use = { name, listens: own.includes(name), isBetweenNodes, hasPeers }
     return usesTls(protocol) ? [{ ...use, namesClients: protocol === 'SSL' }] : []
   })
   const admin = { name: ADMIN_LISTENER, listens: true, isBetweenNodes: false, namesClients: false }
