@@ -26,6 +26,9 @@ import { parseNodeId } from './common/node-id.ts'
 import { withClient } from './common/with-client.ts'
 import { configOf, DIR_OPTIONS } from './storage/storage.ts'
 
+/** A controller with auto-join asks to be added once in each fetch timeout, by default 2 seconds. */
+const REJOIN = { withinMs: 6000, pollMs: 200 }
+
 const DRY_RUN = { 'dry-run': { type: 'boolean', default: false, describe: 'only show what would change' } } as const
 
 const addOptions = (yargs: ClusterArgv) => yargs.options(DIR_OPTIONS).options(DRY_RUN)
@@ -99,10 +102,10 @@ async function remove({
     if (directoryId !== (controllerDirectoryId ?? directoryId))
       throw new CommandError(`Voter ${id} has the directory id ${directoryId}, not ${controllerDirectoryId}.`)
     if (voters.length === 1) throw new CommandError(`Controller ${id} is the only voter: add another one first.`)
-    await ensureRemovable(client, id)
+    const { mayRejoin } = await ensureRemovable(client, id)
     if (!dryRun) {
       await change(client, () => removeVoter(client, { id, directoryId }), ErrorCode.VOTER_NOT_FOUND)
-      if ((await dynamicVoters(client)).some((one) => one.replicaDirectoryId === directoryId)) throw rejoins(id)
+      if (await votesWithin(client, directoryId, mayRejoin ? REJOIN.withinMs : 0)) throw rejoins(id)
     }
     process.stdout.write(`${dryRun ? 'Would remove' : 'Removed'} controller ${id} with directory id ${directoryId}.\n`)
   })
@@ -113,8 +116,19 @@ const rejoins = (id: number): CommandError =>
     `Controller ${id} adds itself again: stop it, or restart it without controller.quorum.auto.join.enable.`,
   )
 
-/** The new voters must commit the change themselves, so without their majority it would end the quorum. */
-async function ensureRemovable(client: Client, id: number): Promise<void> {
+async function votesWithin(client: Client, directoryId: string, withinMs: number): Promise<boolean> {
+  const { clock } = client.system
+  for (const endMs = clock.monotonicMs() + withinMs; ; await client.pause(REJOIN.pollMs)) {
+    if ((await dynamicVoters(client)).some((one) => one.replicaDirectoryId === directoryId)) return true
+    if (clock.monotonicMs() >= endMs) return false
+  }
+}
+
+/**
+ * The new voters must commit the change themselves, so without their majority it would end the quorum. A controller may
+ * rejoin if it runs, and does not tell whether it has auto-join, as one of Apache Kafka.
+ */
+async function ensureRemovable(client: Client, id: number): Promise<{ mayRejoin: boolean }> {
   const { currentVoters, caughtUp } = await retrying(client, () => liveQuorum(client))
   const absent = idsOf(currentVoters.filter((voter) => !caughtUp.includes(voter)))
   const others = idsOf(currentVoters).filter((other) => other !== id)
@@ -123,10 +137,12 @@ async function ensureRemovable(client: Client, id: number): Promise<void> {
     throw new CommandError(
       `Without controller ${id} the quorum would have no majority. First start or remove the voters that are down or behind: ${listed(missing)}.`,
     )
-  if (absent.includes(id)) return
+  if (absent.includes(id)) return { mayRejoin: false }
   await client.topics([])
   const brokers = [...client.brokers.keys()].filter((broker) => !absent.includes(broker)).slice(0, 1)
-  if (known((await damageReports(client, { brokers, voters: [id] })).get(id))?.setup?.autoJoins) throw rejoins(id)
+  const setup = known((await damageReports(client, { brokers, voters: [id] })).get(id))?.setup
+  if (setup?.autoJoins) throw rejoins(id)
+  return { mayRejoin: setup === undefined }
 }
 
 async function dynamicVoters(client: Client): Promise<readonly QuorumReplica[]> {

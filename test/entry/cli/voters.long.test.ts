@@ -22,6 +22,8 @@ t.test(
         `process.roles=${id === 1 ? 'broker,' : ''}controller`,
         `listeners=CONTROLLER://127.0.0.1:${ports[id]}${id === 1 ? `,PLAINTEXT://127.0.0.1:${ports[0]}` : ''}`,
         'controller.listener.names=CONTROLLER',
+        'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'allow.everyone.if.no.acl.found=true',
         `controller.quorum.${id === 1 ? 'voters=1@' : 'bootstrap.servers='}127.0.0.1:${ports[1]}`,
         `log.dirs=${join(home, String(id)).replaceAll('\\', '/')}`,
       ]
@@ -53,6 +55,10 @@ t.test(
     await start(3, 'controller.quorum.auto.join.enable=true')
     await until(async () => (await voters()) === 3)
     await until(async () => /adds itself again/.test((await remove('3', '--dry-run')).stderr))
+    await odradek('acls', 'add', '--allow-principal', 'User:*', '--operation', 'All', '--cluster')
+    await odradek('acls', 'add', '--deny-principal', 'User:*', '--operation', 'DescribeConfigs', '--cluster')
+    await until(async () => (await remove('3', '--dry-run')).code === 0)
+    t.match(await remove('3'), { code: 1, stderr: /adds itself again/ }, 'also if it does not tell of its auto-join')
     await programs[2]!.kill()
     t.match(await remove('2'), { code: 1, stderr: /would have no majority.*3\./ })
     t.match(await remove('3', '--controller-directory-id', CLUSTER_ID), { code: 1, stderr: /has the directory id/ })
