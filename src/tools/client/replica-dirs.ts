@@ -31,7 +31,8 @@ export async function replicaDirsOf(client: Client, nodeId: number): Promise<Sto
 
 /**
  * Starts moves, or cancels them if the present directory is named. A broker that lacks the replica answers
- * REPLICA_NOT_AVAILABLE, and creates it in that directory if it gets it.
+ * REPLICA_NOT_AVAILABLE, and creates it in that directory if it gets it. Apache Kafka answers INVALID_REPLICA_ASSIGNMENT
+ * for a cordoned directory, even if it is the present one.
  */
 export async function moveToDirs(client: Client, wanted: readonly ReplicaInDir[]): Promise<Outcome[]> {
   const outcomes: Outcome[] = []

@@ -1,5 +1,5 @@
 import { readdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
@@ -61,6 +61,41 @@ t.test('reassign start succeeds only if its goal holds', async (t) => {
     await release()
     t.match(await drain, { code: 0, stdout: '1 partitions reassigned.\n' })
     t.notMatch(await throttles(), /throttled/)
+  })
+
+  await t.test('a repeated plan file gives its throttle to the moves that run', async (t) => {
+    await stall()
+    const away = join(dirname(plan), 'away.json')
+    writeFileSync(away, JSON.stringify({ partitions: [{ topic: 'one', partition: 0, replicas: [2] }] }))
+    await odradek('reassign start --no-wait --file', away)
+    await moving()
+    const repeated = odradek('reassign start --throttle 3000000 --file', away)
+    await until(async () => (await throttles()).includes('rate=3000000'))
+    t.match(await throttles(), /follower.replication.throttled.replicas=0:2/)
+    await release()
+    t.match(await repeated, { code: 0, stdout: '1 partitions reassigned.\n', stderr: /^$/ })
+    t.notMatch(await throttles(), /throttled/)
+  })
+
+  await t.test('a move that stops acks=all says so first, and the command that it prints prevents that', async (t) => {
+    await odradek('configs alter topic one --add-config min.insync.replicas=2')
+    await until(async () => (await shown('configs describe topic one')).includes('min.insync.replicas=2'))
+    const PAUSED = /topic one refuses writes with acks=all to 1 partition .*: odradek (configs alter .*=1) -b/
+    t.match(await odradek('reassign plan --drain 2 --topic one'), { code: 0, stderr: PAUSED })
+    t.match(await odradek('topics alter one --replication-factor 2'), { code: 0, stderr: PAUSED })
+    t.match(await odradek('topics alter one --replication-factor 3'), { code: 0, stderr: /^$/ }, 'two replicas suffice')
+    t.match(await odradek('topics alter one --replication-factor 1'), { code: 0, stderr: /^$/ }, 'nothing is copied')
+    await odradek('reassign start --file', plan)
+    for (const id of [1, 2]) await cluster.node(id).stall()
+    const { stderr } = await odradek(`${DRAIN} --no-wait`)
+    await moving()
+    const write = () => runCommand(argsOf('produce one --timeout 500'), 'another record\n')
+    t.match(await write(), { code: 1, stderr: /NOT_ENOUGH_REPLICAS/ })
+    await odradek(PAUSED.exec(stderr)![1]!)
+    await until(async () => (await write()).code === 0)
+    await release()
+    await idle()
+    await odradek('configs alter topic one --delete-config min.insync.replicas')
   })
 
   await t.test('cancel removes the throttles that start has left, and doctor names the others', async (t) => {
@@ -137,6 +172,9 @@ t.test('reassign moves replicas between the directories of a broker', async (t) 
   await odradek('configs', 'alter', 'broker', '1', '--add-config', 'replica.alter.log.dirs.io.max.bytes.per.second=1')
   const slow = drain(first)
   await until(async () => /\nt +0 +1 /.test((await odradek('reassign', 'status')).stdout))
+  const asApacheKafka = broker.faults.error('AlterReplicaLogDirs', 'INVALID_REPLICA_ASSIGNMENT')
+  t.match(await odradek('reassign', 'cancel'), { code: 1, stderr: /first of broker 1 go on.*out of cordoned.log.dirs/ })
+  asApacheKafka.remove()
   await odradek('reassign', 'cancel')
   t.match(await slow, { code: 1, stderr: /Not arrived: t-0/ })
   await broker.stop()

@@ -1,12 +1,13 @@
 // Moves replicas between the log directories of their brokers.
 
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { count, listed } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
 import { moveToDirs, type ReplicaInDir, replicaDirsOf, type StoredReplica } from '../../../tools/client/replica-dirs.ts'
 import { logDirsOf } from '../../../tools/client/replicas.ts'
-import { retrying } from '../../../tools/client/retry.ts'
+import { errorCodeOf, retrying } from '../../../tools/client/retry.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
 import { TimeLimit } from '../../../tools/findings/time-limit.ts'
 import { CommandError } from '../common/command-error.ts'
@@ -105,6 +106,22 @@ export async function ensureDirsDrained(
 export async function startDirMoves(client: Client, moves: readonly ReplicaInDir[]): Promise<void> {
   if (moves.length > 0)
     checkAll(await withBrokers(client, () => moveToDirs(client, moves)), [ErrorCode.REPLICA_NOT_AVAILABLE])
+}
+
+/** Leaves the replicas where they are. Apache Kafka refuses that for a cordoned directory. */
+export async function cancelDirMoves(client: Client, moves: readonly DirMove[]): Promise<void> {
+  const cordoned: string[] = []
+  const back = moves.map((move) => ({ ...move, dir: move.from }))
+  for (const [place, ofDir] of groupBy(back, ({ dir, nodeId }) => `${dir} of broker ${nodeId}`))
+    await startDirMoves(client, ofDir).catch((error: unknown) => {
+      if (errorCodeOf(error) !== ErrorCode.INVALID_REPLICA_ASSIGNMENT) throw error
+      cordoned.push(place)
+    })
+  if (cordoned.length > 0)
+    throw new CommandError(
+      `The moves out of ${listed(cordoned)} go on, because a broker leaves no replica in a cordoned directory. ` +
+        'Take the directory out of cordoned.log.dirs, and run this command again. All other moves are cancelled.',
+    )
 }
 
 /** Moves replicas, at most `maxMoves` at a time, and throws unless all of them arrive. */

@@ -14,7 +14,8 @@ import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer, table } from '../common/options.ts'
 import { warn } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
-import { parseBrokerDir, runningDirMoves, startDirMoves } from './dir-moves.ts'
+import { cancelDirMoves, parseBrokerDir, runningDirMoves } from './dir-moves.ts'
+import { warnOfPausedWrites } from './paused-writes.ts'
 import { planJson } from './plan-file.ts'
 import { movesInProgress, startMoves } from './reassignment-run.ts'
 import { among, drainDirs, followFile, planned, rebalance } from './start.ts'
@@ -69,7 +70,11 @@ const startOptions = (yargs: ClusterArgv) =>
     })
 
 async function plan({ bootstrapServer, drain, topic: topics, json }: ArgumentsOf<typeof planOptions>): Promise<void> {
-  const { moves, shortfall } = await withClient(bootstrapServer, (client) => planned(client, { drain, topics }))
+  const { moves, shortfall } = await withClient(bootstrapServer, async (client) => {
+    const found = await planned(client, { drain, topics })
+    await warnOfPausedWrites(client, found.moves)
+    return found
+  })
   if (shortfall !== undefined) process.stderr.write(`${shortfall}\n`)
   process.stdout.write(json ? `${planJson(moves, 'to')}\n` : planText(moves, drain))
 }
@@ -155,11 +160,9 @@ async function cancel({ bootstrapServer, topic: topics }: ArgumentsOf<typeof top
       isWanted(move.topic) ? { ...move, to: null } : [],
     )
     if (ofBrokers.length > 0) await startMoves(client, ofBrokers)
-    const ofDirs = (await runningDirMoves(client)).flatMap((move) =>
-      isWanted(move.topic) ? { ...move, dir: move.from } : [],
-    )
-    await startDirMoves(client, ofDirs)
     const { removed, foreign } = await removeOwnThrottles(client, isWanted)
+    const ofDirs = (await runningDirMoves(client)).filter(({ topic }) => isWanted(topic))
+    await cancelDirMoves(client, ofDirs)
     const cancelled = ofBrokers.length + ofDirs.length
     process.stdout.write(cancelled === 0 ? NOTHING_RUNNING : `${cancelled} reassignments cancelled.\n`)
     if (cancelled === 0 && removed.length > 0) process.stdout.write(`Removed the throttles of ${listed(removed)}.\n`)

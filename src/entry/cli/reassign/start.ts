@@ -15,6 +15,7 @@ import {
   withBrokers,
   withoutLastSlash,
 } from './dir-moves.ts'
+import { warnOfPausedWrites } from './paused-writes.ts'
 import { ANY_DIR, readPlanFile } from './plan-file.ts'
 import { planView, type ViewOptions } from './plan-view.ts'
 import { lastingFaults, movesInProgress, nameOf, type RunOptions, runMoves, startMoves } from './reassignment-run.ts'
@@ -106,6 +107,7 @@ async function ensureNoneHidden(client: Client, drained: readonly number[]): Pro
 }
 
 async function carryOut(client: Client, moves: readonly Move[], options: StartOptions): Promise<void> {
+  await warnOfPausedWrites(client, [...(options.begun ?? []), ...moves])
   if (options.wait) await runMoves(client, moves, options)
   else if (moves.length > 0) await startMoves(client, moves)
 }
@@ -128,9 +130,18 @@ export async function followFile(client: Client, path: string, options: StartOpt
   await checkDirs(client, places)
   // A new replica that is announced first is copied only once.
   await startDirMoves(client, options.wait ? places.filter(({ isNew }) => isNew) : places)
-  await carryOut(client, moves, options)
+  const { begun, others } = withRunning(moves, await movesInProgress(client))
+  await carryOut(client, others, { ...options, begun })
   if (options.wait) await runDirMoves(client, places, options.maxMoves)
   report(moves.length, options.wait)
+}
+
+/** Metadata lists the replicas that a running move adds as if they were there, so their copying would get no throttle. */
+function withRunning(moves: readonly Move[], inProgress: readonly Move[]): { begun: Move[]; others: Move[] } {
+  const running = new Map(inProgress.map((move) => [nameOf(move), move]))
+  const hasBegun = (move: Move) => running.get(nameOf(move))?.to.join() === move.to.join()
+  const all = moves.map((move) => ({ ...move, from: running.get(nameOf(move))?.from ?? move.from }))
+  return { begun: all.filter(hasBegun), others: all.filter((move) => !hasBegun(move)) }
 }
 
 export async function drainDirs(

@@ -7,6 +7,7 @@ import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { allowInternalOption } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
+import { warnOfPausedWrites } from '../reassign/paused-writes.ts'
 import { planView } from '../reassign/plan-view.ts'
 import { movesInProgress, runMoves, startMoves } from '../reassign/reassignment-run.ts'
 import { checkThrottle } from '../reassign/throttles.ts'
@@ -71,6 +72,7 @@ async function changeFactor(
   if (moves === undefined)
     throw new CommandError(`--replication-factor ${factor}: fewer than ${factor} brokers are live.`)
   const begun = (await movesInProgress(client)).filter((move) => move.topic === topic)
+  await warnOfPausedWrites(client, [...begun, ...moves])
   if (wait) await runMoves(client, moves, { maxMoves: Number.POSITIVE_INFINITY, throttle, begun })
   else if (moves.length > 0) await startMoves(client, moves)
   process.stdout.write(
