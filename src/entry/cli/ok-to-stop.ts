@@ -3,6 +3,7 @@ import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { count, listed } from '../../base/words.ts'
 import { DOCTOR_CLIENT_ID } from '../../clients/identity.ts'
+import { partitionKey } from '../../tools/client/topic-partitions.ts'
 import {
   hasTooFewVoters,
   judgeStop,
@@ -52,13 +53,13 @@ async function okToStop(args: ArgumentsOf<typeof stopOptions>): Promise<void> {
   const isHopeless = (one: StopAnswer) => hasTooFewVoters(one) || (one.unavoidable.length > 0 && !acceptUnavoidable)
   let answer = await ask()
   while (!answer.ok && !isHopeless(answer) && performance.now() < endMs) {
-    progress(`waiting: ${[...quorumLines(answer), ...partitionLines(answer.partitions), ...answer.unchecked][0]}`)
+    progress(`waiting: ${[...stopLines(answer), ...answer.unchecked][0]}`)
     await sleep(AGAIN_MS)
     answer = await ask()
   }
   progress('')
   process.stdout.write(json ? `${JSON.stringify(answer)}\n` : answerText(answer, acceptUnavoidable))
-  const wouldStop = answer.quorum !== null || answer.partitions.length > 0 || isHopeless(answer)
+  const wouldStop = stopLines(answer).length > 0 || isHopeless(answer)
   if (!answer.ok) process.exitCode = wouldStop ? EXIT_WITH_FINDINGS : EXIT_NOT_CHECKED
 }
 
@@ -74,15 +75,28 @@ async function look(bootstrap: Bootstrap, nodes: readonly number[]): Promise<Sto
 }
 
 function answerText(answer: StopAnswer, isAccepted: boolean): string {
-  const { ok, nodes, partitions, unavoidable, unchecked } = answer
+  const { ok, nodes, unavoidable, unchecked } = answer
   const choice = isAccepted ? 'accepted' : 'add replicas, or give --accept-unavoidable'
   return textOf([
-    ...section('Would stop:', [...quorumLines(answer), ...partitionLines(partitions)]),
+    ...section('Would stop:', stopLines(answer)),
     ...section(`Would stop even with all replicas in sync (${choice}):`, partitionLines(unavoidable)),
     ...section('Not checked:', unchecked),
     `It is ${ok ? 'ok' : 'not ok'} to stop ${nodes.length > 1 ? 'nodes' : 'node'} ${nodes.join(', ')}.`,
   ])
 }
+
+const stopLines = (answer: StopAnswer): string[] => [
+  ...quorumLines(answer),
+  ...partitionLines(answer.partitions),
+  ...fullDiskLines(answer),
+]
+
+const fullDiskLines = ({ fullDisks }: StopAnswer): string[] =>
+  Array.from(
+    groupBy(fullDisks, ({ nodeId }) => nodeId),
+    ([nodeId, partitions]) =>
+      `Broker ${nodeId} could become the leader of ${listed(partitions.map(partitionKey))}, and would refuse writes, because its disk is full. Free space there first.`,
+  )
 
 function quorumLines(answer: StopAnswer): string[] {
   if (answer.quorum === null) return []

@@ -76,7 +76,49 @@ t.test('partitions that no waiting can help are listed apart, and can be accepte
   t.match(judgeStop(await factsOf(c, [1]), [1], true), { ok: false, partitions: [{ topic: 'two' }] })
 })
 
-t.test('a topic that ACLs hide from the user is a no', async (t) => {
+t.test('a leadership may not pass to a broker with a full disk, and that broker may stop', async (t) => {
+  const config = { 'min.insync.replicas': '1', 'odradek.disk.reserve.bytes': '200000' }
+  const c = await scenario(t, {
+    controllers: 1,
+    config,
+    topics: {
+      t: {
+        replicas: [
+          [1, 3],
+          [2, 1],
+        ],
+      },
+    },
+  })
+  const { disk } = c.node(3)
+  const volume = c.components(3).logs.environment.volumes.all[0]!
+  disk.capacityBytes = disk.usedBytes + 100_000
+  await c.until(() => volume.isFull, 'the disk is full')
+  t.match(await okToStop(c, 1), { ok: false, fullDisks: [{ topic: 't', partition: 0, nodeId: 3 }] })
+  for (const id of [2, 3]) t.match(await okToStop(c, id), { ok: true })
+  disk.capacityBytes = undefined
+  await c.until(() => !volume.isFull, 'the disk has room')
+  await c.allInSync()
+  t.match(await okToStop(c, 1), { ok: true })
+})
+
+t.test('a voter does not count while its broker has left all ISRs, as in a shutdown', async (t) => {
+  const c = await scenario(t, { config: { 'min.insync.replicas': '1' } })
+  const [stopping, other] = c.voters.filter((id) => id !== c.active.id)
+  await c.outcome(c.components(stopping!).broker!.stop({ handOver: true }))
+  t.match(await okToStop(c, other!), { ok: false, quorum: { remaining: [c.active.id] } })
+})
+
+t.test('a voter that abstains does not count, although it has caught up', async (t) => {
+  const c = await scenario(t, { controllers: 3 })
+  const [abstaining, other] = c.voters.filter((id) => id !== c.active.id)
+  t.match(await okToStop(c, other!), { ok: true })
+  // A real abstention ends moments after the voter has caught up.
+  Object.defineProperty(c.components(abstaining!).quorum, 'mayHaveForgotten', { value: 'its log was cut' })
+  t.match(await okToStop(c, other!), { ok: false, quorum: { remaining: [c.active.id] } })
+})
+
+t.test('a topic that ACLs hide from the user is a no, and so is a hidden min.insync.replicas', async (t) => {
   const config = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
@@ -87,6 +129,12 @@ t.test('a topic that ACLs hide from the user is a no', async (t) => {
   const creations = [{ ...resource, principal: 'User:other', host: '*', operation: 2, permissionType: 3 }]
   await c.ask(1, API_KEY.CREATE_ACLS, { creations })
   t.match(await okToStop(c), { ok: false, unchecked: [/^1 topic could not be checked. This user lacks Describe/] })
+  const describe = { ...creations[0]!, principal: 'User:ANONYMOUS', operation: 8 }
+  await c.ask(1, API_KEY.CREATE_ACLS, { creations: [describe] })
+  t.match(await okToStop(c), {
+    ok: false,
+    unchecked: [/^The setting min.insync.replicas of t .*lacks DescribeConfigs/],
+  })
 })
 
 const MISHAPS: readonly ((c: ScenarioCluster, id: number) => unknown)[] = [

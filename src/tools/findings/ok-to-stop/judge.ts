@@ -6,6 +6,8 @@ export interface PartitionState extends TopicPartition {
   /** The members of the ISR that run and keep up. */
   readonly inSync: readonly number[]
   readonly minInsyncReplicas: number
+  /** The replicas that would refuse producers as leaders, because their disk is full. */
+  readonly onFullDisk: readonly number[]
 }
 
 /** What was seen of a cluster. */
@@ -38,6 +40,8 @@ export interface StopAnswer {
   readonly partitions: readonly StoppedPartition[]
   /** The partitions that would stop even with all their replicas in sync. */
   readonly unavoidable: readonly StoppedPartition[]
+  /** The partitions that take writes now, and whose leadership could pass to a broker with a full disk. */
+  readonly fullDisks: readonly (TopicPartition & { readonly nodeId: number })[]
   readonly unchecked: readonly string[]
 }
 
@@ -59,8 +63,14 @@ export function judgeStop(facts: StopFacts, nodes: readonly number[], acceptsUna
     const list = remaining.length < others(replicas).length ? partitions : unavoidable
     list.push({ topic, partition, replicas, remaining, needed })
   }
-  const obstacles = partitions.length + unchecked.length + (acceptsUnavoidable ? 0 : unavoidable.length)
-  return { ok: quorum === null && obstacles === 0, nodes, quorum, partitions, unavoidable, unchecked }
+  const fullDisks = facts.partitions.flatMap(({ topic, partition, leaderId, inSync, onFullDisk }) =>
+    nodes.includes(leaderId) && !onFullDisk.includes(leaderId)
+      ? others(inSync).flatMap((nodeId) => (onFullDisk.includes(nodeId) ? { topic, partition, nodeId } : []))
+      : [],
+  )
+  const obstacles =
+    partitions.length + fullDisks.length + unchecked.length + (acceptsUnavoidable ? 0 : unavoidable.length)
+  return { ok: quorum === null && obstacles === 0, nodes, quorum, partitions, unavoidable, fullDisks, unchecked }
 }
 
 /** Returns whether the quorum would lack its majority even if all other voters were caught up. */

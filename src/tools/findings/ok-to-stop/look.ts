@@ -1,10 +1,11 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { brokersAt } from '../../client/cluster-info.ts'
 import { observationsOf } from '../../client/observations.ts'
 import { hasQuorum, idsOf, type LiveQuorum, liveQuorum } from '../../client/quorum-info.ts'
-import { replicaDirsOf } from '../../client/replica-dirs.ts'
+import { replicaDirsOf, type StoredReplica } from '../../client/replica-dirs.ts'
 import { logEndsAt, MIN_ISR, minIsrsOf } from '../../client/replicas.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import { known } from '../nodes.ts'
@@ -58,7 +59,8 @@ export async function lookBeforeStop(client: Client, nodes: readonly number[], w
   const minIsrs = await limit().within(minIsrsOf(client, topics))
   const stored = [...dirs].flatMap(([id, one]) => unchecked.note(`The disks of broker ${id}`, one) ?? [])
   noteHidden(unchecked, topics, minIsrs, stored)
-  const partitions = statesOf(topics, minIsrs, first, views)
+  const full = await onFullDisks(client, stored, nodes, [...views.keys()], limit(), unchecked)
+  const partitions = statesOf(topics, minIsrs, first, views, full)
   const able = quorum ? await ableVoters(client, quorum, nodes, [...views.keys()], limit(), unchecked) : []
   const remaining = [...views.keys()].filter((id) => known(views.get(id)) && !nodes.includes(id))
   await noteUnreachable(client, remaining, limit(), unchecked)
@@ -120,8 +122,9 @@ const statesOf = (
   minIsrs: ReadonlyMap<string, number>,
   earlierEnds: ReadonlyMap<number, Ends | Error>,
   views: ReadonlyMap<number, BrokerView | Error>,
+  full: ReadonlyMap<string, readonly StoredReplica[]>,
 ): PartitionState[] =>
-  topics.flatMap(({ name: topic, partitions }) =>
+  topics.flatMap(({ name: topic, partitions, isInternal }) =>
     partitions.map(({ partitionIndex: partition, leaderId, replicaNodes: replicas, isrNodes }) => {
       const key = partitionKey({ topic, partition })
       const leaderEnd = known(earlierEnds.get(leaderId))?.get(key) ?? 0
@@ -129,13 +132,35 @@ const statesOf = (
         const view = known(views.get(id))
         return view?.inIsr.has(key) && (view.ends.get(key) ?? -1) >= leaderEnd
       })
-      return { topic, partition, leaderId, replicas, inSync, minInsyncReplicas: minIsrs.get(topic) ?? 1 }
+      // The coordinators may still write into a disk's reserve.
+      const onFullDisk = isInternal ? [] : (full.get(key) ?? []).map(({ nodeId }) => nodeId)
+      return { topic, partition, leaderId, replicas, inSync, minInsyncReplicas: minIsrs.get(topic) ?? 1, onFullDisk }
     }),
   )
 
 /** Apache Kafka lacks our probes, and a user may lack the right to them. Any other failure is a no. */
 const ifOffered = <Answer>(unchecked: Unchecked, what: string, answer: Answer | Error): Answer | undefined =>
   answer instanceof Error && isNotOffered(answer) ? undefined : unchecked.note(what, answer)
+
+/** Returns the replicas in full directories, by partition. Only a broker of Odradek can tell. */
+async function onFullDisks(
+  client: Client,
+  stored: readonly StoredReplica[],
+  nodes: readonly number[],
+  brokers: readonly number[],
+  limit: TimeLimit,
+  unchecked: Unchecked,
+): Promise<Map<string, StoredReplica[]>> {
+  const ofBroker = async (id: number) => {
+    const answer = await limit.attempt(() => observationsOf(client, id, 'damage'))
+    const [report] =
+      (nodes.includes(id) ? known(answer) : ifOffered(unchecked, `The disks of broker ${id}`, answer)) ?? []
+    const disks = report && 'health' in report ? report.health?.disks : undefined
+    const dirs = disks?.flatMap(({ dir, isFull }) => (isFull ? dir : [])) ?? []
+    return stored.filter(({ nodeId, dir, isFuture }) => nodeId === id && !isFuture && dirs.includes(dir))
+  }
+  return groupBy((await Promise.all(brokers.map(ofBroker))).flat(), partitionKey)
+}
 
 /** A follower stays in sync with a wrong address, or without a link to another follower, until one of them leads. */
 async function noteUnreachable(
