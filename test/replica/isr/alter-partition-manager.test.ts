@@ -1,4 +1,5 @@
 import t from 'tap'
+import type { AlterPartitionRequest } from '../../../protocol/api/56-alter-partition.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { AlterPartitionManager } from '../../../src/replica/isr/alter-partition-manager.ts'
@@ -17,9 +18,19 @@ async function sent() {
   const time = new ManualTime()
   const open: ((response: unknown) => void)[] = []
   const outcomes: unknown[] = []
-  const controller = { alterPartition: () => new Promise((resolve) => open.push(resolve)) }
+  const requests: AlterPartitionRequest[] = []
+  const warnings: unknown[] = []
+  const logger = {
+    ...silentLogger,
+    warn: (_: string, fields?: { reason?: unknown }) => void warnings.push(fields?.reason),
+  }
+  const alterPartition = (request: AlterPartitionRequest) => {
+    requests.push(request)
+    return new Promise((resolve) => open.push(resolve))
+  }
+  const controller = { alterPartition }
   const ports = { brokerEpoch: () => 1, controller } as never
-  const manager = new AlterPartitionManager({ brokerId: 1, ports, timers: time, logger: silentLogger })
+  const manager = new AlterPartitionManager({ brokerId: 1, ports, timers: time, logger })
   const submit = (index: number) => {
     manager.submit({
       topicId: 't',
@@ -36,7 +47,7 @@ async function sent() {
     return time.settle()
   }
   await submit(0)
-  return { time, manager, open, outcomes, submit, answer }
+  return { time, manager, open, outcomes, requests, warnings, submit, answer }
 }
 
 t.test('after a stop, no response to AlterPartition is applied or retried', async (t) => {
@@ -71,4 +82,35 @@ t.test('the pause before AlterPartition is repeated doubles up to 2 s, until the
     await time.run(2000)
   }
   t.strictSame(pauses, [50, 100, 200, 400, 800, 1600, 2000, 2000, 50])
+})
+
+t.test('changes wait for the end of a pause and then share one request, and none is sent after a stop', async (t) => {
+  const { time, manager, open, requests, submit, answer } = await sent()
+  await answer(REFUSED)
+  await submit(1)
+  t.equal(open.length, 0)
+  await time.run(2000)
+  t.match(requests.at(-1)!.topics, [{ partitions: [{ partitionIndex: 0 }, { partitionIndex: 1 }] }])
+  manager.close()
+  await answer(REFUSED)
+  await submit(2)
+  t.equal(open.length, 0)
+})
+
+t.test('a failure of AlterPartition is a warning only if its reason is new', async (t) => {
+  const { time, warnings, answer } = await sent()
+  const rejection = (reason: unknown) => () => Promise.reject(reason)
+  const responses = [
+    () => REFUSED,
+    () => REFUSED,
+    () => INCOMPLETE,
+    () => REFUSED,
+    rejection(new Error('closed')),
+    rejection('text'),
+  ]
+  for (const response of responses) {
+    await answer(response())
+    await time.run(2000)
+  }
+  t.strictSame(warnings, ['NOT_CONTROLLER', 'NOT_CONTROLLER', 'closed', 'text'])
 })
