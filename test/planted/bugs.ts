@@ -1,5 +1,6 @@
 import { MISSING_NOTICES } from './fetch-notices.ts'
 import { UNDONE_FIXES } from './undone-fixes.ts'
+import { DROPPED_REASONS } from './verdicts.ts'
 
 /** A bug that is inserted on purpose, to check that a test or the simulator fails. */
 export interface KnownBug {
@@ -21,6 +22,7 @@ export interface KnownBug {
 export const KNOWN_BUGS: readonly KnownBug[] = [
   ...MISSING_NOTICES,
   ...UNDONE_FIXES,
+  ...DROPPED_REASONS,
   {
     name: 'outdated-epochs-outvote-last-batch',
     breaks: 'an outdated side file calls no record damaged',
