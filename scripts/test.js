@@ -44,14 +44,19 @@ const parts = positionals
 const missing = parts.find((part) => !existsSync(part))
 if (missing !== undefined) fail(`${missing} does not exist. Name folders or files, such as test/api.`)
 
-const files = readdirSync('test', { recursive: true })
+const allFiles = readdirSync('test', { recursive: true })
   .map((file) => `test/${file.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
+const files = allFiles
   .filter((file) => parts.includes(file) || ((options.all || isLong(file) === options.long) && isIn(parts, file)))
   .filter((file) => !options.properties || names([file], NAMES_SEED))
   .filter((file) => options.clock === undefined || clockOf(file) === options.clock)
   .sort()
-if (files.length === 0) fail(`There are no ${options.long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
+const leftOut = leftOutNote()
+if (files.length === 0)
+  fail(
+    `There are no ${options.long ? 'long ' : leftOut && 'quick '}tests in ${parts.join(', ')}.${leftOut && ` ${leftOut}`}`,
+  )
 
 await compile()
 if (names(files, NAMES_BUNDLE)) await (await import('./bundle.js')).bundle()
@@ -62,6 +67,7 @@ const totals = await runAll(grouped(files))
 console.log(
   `# ${files.length} ${files.length === 1 ? 'file' : 'files'} in ${((performance.now() - started) / 1000).toFixed(1)} s`,
 )
+if (leftOut) console.log(`# ${leftOut}`)
 if (options.coverage) reportCoverage()
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`)
 process.exitCode = totals.failed > 0 ? 1 : 0
@@ -87,6 +93,14 @@ function readArguments() {
       `${error.message.split('. ')[0]}. The options are --grep=TITLE, --clock=real|simulated, --jobs=N, --all, --coverage, --properties, --bail, --verbose and --times.`,
     )
   }
+}
+
+/** Says how many long tests of the named folders do not run. */
+function leftOutNote() {
+  if (parts.length === 0 || options.long || options.all) return ''
+  const { length } = allFiles.filter((file) => isLong(file) && isIn(parts, file) && !parts.includes(file))
+  if (length === 0) return ''
+  return `Left out: ${length} ${length === 1 ? 'file' : 'files'} of long tests. Add --all to run them too.`
 }
 
 /** Runs each group of files in a process, and returns the numbers of assertions. */
