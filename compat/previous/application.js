@@ -14,8 +14,17 @@ export const ON_FIRST = 'on-first'
 export const ON_EACH = 'on-each'
 const USER = 'shop'
 const WITHIN_MS = 60_000
+/** A crowded machine needs longer for hundreds of topics than one request may take. */
+const TOPICS_AT_ONCE = 50
 /** kafkajs gives up sooner by default than an event lasts, or than a crowded machine needs for a handshake. */
 const PATIENCE = { connectionTimeout: 10_000, retry: { retries: 12, maxRetryTime: 3000 } }
+
+async function textAt(url) {
+  const response = await fetch(url)
+  const text = await response.text()
+  if (!response.ok) throw new Error(text)
+  return text
+}
 
 /** The clients of one case on one build, and the harm that they have met. */
 export class Application {
@@ -54,19 +63,13 @@ export class Application {
     ])
   }
 
-  /** Opens the console's pages that read all groups, and scrapes the metrics. */
-  async look() {
-    const pages = ['groups', 'flow', 'findings', 'groups'].map((page) => [
-      'the console',
-      `${this.cluster.console}/api/${page}`,
-    ])
-    for (const [what, url] of [...pages, ['a scrape', `${this.cluster.metrics}/metrics`]])
-      await this.attempt(what, async () => {
-        const response = await fetch(url)
-        const text = await response.text()
-        if (!response.ok) throw new Error(text)
-      })
+  /** Opens the console's pages that read all groups. */
+  async openPages() {
+    for (const page of ['groups', 'flow', 'findings', 'groups'])
+      await this.attempt('the console', () => textAt(`${this.cluster.console}/api/${page}`))
   }
+
+  scrape = () => textAt(`${this.cluster.metrics}/metrics`)
 
   async prepare({ topics: partitionsByTopic = {}, topicConfig = {} }) {
     const { brokers, hasLogins } = this.cluster
@@ -83,8 +86,9 @@ export class Application {
         replicaAssignment: Array.from({ length }, (_, partition) => ({ partition, replicas: replicasOf(partition) })),
       }),
     )
-    const admin = await this.connect((kafka) => kafka.admin())
-    await admin.createTopics({ topics, waitForLeaders: false, timeout: WITHIN_MS })
+    const admin = await this.connect((kafka) => kafka.admin(), { requestTimeout: 2 * WITHIN_MS })
+    while (topics.length > 0)
+      await admin.createTopics({ topics: topics.splice(0, TOPICS_AT_ONCE), waitForLeaders: false, timeout: WITHIN_MS })
     await admin.disconnect()
   }
 

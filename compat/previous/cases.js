@@ -16,6 +16,10 @@ export const KNOWN = [
   'careless jobs, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
   'a compacted topic, one node, no limit, plain, direct, one start, a segment is emptied',
   'many partitions, three processes, no limit, plain, proxies, late voters, kill -9 during writes',
+  'six services, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
+  'many schemas, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
+  'lags beside many topics, one node, 128 MiB with metrics, plain, direct, one start, no event',
+  'schemas, three processes, no limit, plain, direct, private names, a restart',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

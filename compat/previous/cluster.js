@@ -88,23 +88,31 @@ export class Cluster {
         ? ['--tls', '--sasl', `scram-sha-256=admin:${PASSWORD}`, '--client-dir', this.clientDir]
         : [],
       work.hasRegistry ? ['--schema-registry', this.#port('registry', at)] : [],
-      memory.isWatched ? ['--console', this.#port('console', at), '--metrics', this.#port('metrics', at)] : [],
+      memory.hasConsole ? ['--console', this.#port('console', at)] : [],
+      memory.hasMetrics ? ['--metrics', this.#port('metrics', at)] : [],
       ...Object.entries(config).map(([key, value]) => ['--set', `${key}=${value}`]),
     ].flat()
-    this.programs[at] = new Program({ command: this.command, args, prefix: this.#containers[at]?.prefix })
+    // Otherwise the cluster id follows from the list of voters, in which the nodes then differ.
+    const env = this.#case.start.ownName ? { CLUSTER_ID: 'cHJpdmF0ZS1uYW1lcy0wMQ' } : {}
+    this.programs[at] = new Program({ command: this.command, args, env, prefix: this.#containers[at]?.prefix })
     return ready(this.programs[at])
   }
 
   #memberConfig(at) {
-    const voter = (index) => this.toControllers[index]?.address ?? this.#address('controller', index)
+    const { ownName } = this.#case.start
+    const port = this.#port('controller', at)
+    const voter = (index) =>
+      ownName && index === at
+        ? `${ownName}:${port}`
+        : (this.toControllers[index]?.address ?? this.#address('controller', index))
     const inner = `INNER://${this.#address('inner', at)}`
     const protocol = this.hasLogins ? 'SASL_SSL' : 'PLAINTEXT'
     return {
       'node.id': at + 1,
       'process.roles': 'broker,controller',
       'controller.quorum.voters': this.addresses.map((_, index) => `${index + 1}@${voter(index)}`),
-      listeners: `PLAINTEXT://${this.#address('clients', at)},${inner},CONTROLLER://${this.#address('controller', at)}`,
-      'advertised.listeners': `PLAINTEXT://${this.addresses[at]},${inner},CONTROLLER://${voter(at)}`,
+      listeners: `PLAINTEXT://${this.#address('clients', at)},${inner},CONTROLLER://${ownName ? '' : HOST}:${port}`,
+      'advertised.listeners': `PLAINTEXT://${this.addresses[at]},${inner}${ownName ? '' : `,CONTROLLER://${voter(at)}`}`,
       'listener.security.protocol.map': `PLAINTEXT:${protocol},INNER:PLAINTEXT,CONTROLLER:PLAINTEXT`,
       'controller.listener.names': 'CONTROLLER',
       'inter.broker.listener.name': 'INNER',

@@ -9,7 +9,7 @@ import { drawCases, KNOWN } from './cases.js'
 import { play } from './play.js'
 import { judge, noteFor } from './verdict.js'
 
-const LAST_RELEASES = ['559b2c7', 'e0ac524']
+const LAST_RELEASES = ['e0ac524', 'df1c07d']
 
 const { values, positionals } = parseArgs({
   options: {

@@ -28,7 +28,8 @@ export async function play(drawn, binary) {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
-    if (drawn.memory.isWatched) await app.look()
+    if (drawn.memory.hasConsole) await app.openPages()
+    if (drawn.memory.hasMetrics) await app.attempt('a scrape', () => app.scrape())
     if (cluster.hasLogins) await app.tryStranger('mallory')
   }
 

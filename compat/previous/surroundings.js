@@ -12,9 +12,20 @@ export const SURROUNDINGS = {
     'no limit': { size: 0.25 },
     '1 GiB': { mib: 1024, size: 0.25 },
     '256 MiB': { mib: 256, size: 1 },
-    '128 MiB with console and metrics': { needs: ['one node', 'plain'], mib: 128, size: 0.25, isWatched: true },
+    '128 MiB with console and metrics': {
+      needs: ['one node', 'plain'],
+      mib: 128,
+      size: 0.25,
+      hasConsole: true,
+      hasMetrics: true,
+    },
+    '128 MiB with metrics': { isOnlyKnown: true, mib: 128, size: 0.25, hasMetrics: true },
   },
   security: { plain: {}, 'TLS with SCRAM and ACLs': { hasLogins: true } },
   path: { direct: {}, proxies: { hasProxies: true } },
-  start: { 'one start': {}, 'late voters': { needs: 'three processes', lateMs: 6000 } },
+  start: {
+    'one start': {},
+    'late voters': { needs: 'three processes', lateMs: 6000 },
+    'private names': { isOnlyKnown: true, ownName: 'controller.invalid' },
+  },
 }

@@ -15,14 +15,7 @@ const WITHOUT_HARM = { harms: { errors: [] }, cpuSeconds: {} }
  * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "When you
  * upgrade" in CHANGELOG.md or docs/upgrading.md that tells users of it.
  */
-const ACCEPTED = [
-  {
-    release: '559b2c7',
-    cases: /three processes.*proxies.*kill -9/,
-    kind: OUTAGE,
-    note: 'A failover waits for the timeouts',
-  },
-]
+const ACCEPTED = []
 
 const upgradeNotes = ['CHANGELOG.md', 'docs/upgrading.md']
   .flatMap((page) => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8').split(/^#+ /m))

@@ -19,7 +19,8 @@ async function inLanes(count, width, task) {
   await Promise.all(lanes)
 }
 
-const ALL_AT_0 = [{ topic: 'orders', partitions: range(100).map((partition) => ({ partition, offset: '0' })) }]
+const atStart = (topic, count) => ({ topic, partitions: range(count).map((partition) => ({ partition, offset: '0' })) })
+const ALL_AT_0 = [atStart('orders', 100)]
 
 const tillOf = (app, index) =>
   app.connect((kafka) => kafka.producer({ transactionalId: `till-${index}`, idempotent: true, maxInFlightRequests: 1 }))
@@ -29,6 +30,9 @@ const schemaOf = (subject, half) => ({
   name: `Order${subject}`,
   fields: range(20 + half).map((field) => ({ name: `field${field}`, type: 'long', default: 0 })),
 })
+
+const register = (app, subject, half) =>
+  app.registry(`subjects/orders${subject}-value/versions`, { schema: JSON.stringify(schemaOf(subject, half)) })
 
 export const WORK = {
   'many producers': {
@@ -60,6 +64,42 @@ export const WORK = {
       })
     },
     end: (app) => app.read('orders', 'service'),
+  },
+
+  /** Each half has new producers, which write to nearly every partition. */
+  'six services': {
+    isOnlyKnown: true,
+    hasRegistry: true,
+    topics: { orders: 600 },
+    half: (app) => inLanes(6, 3, () => app.write('orders', 3000, 20, { 'linger.ms': 100 })),
+  },
+
+  'many schemas': {
+    isOnlyKnown: true,
+    hasRegistry: true,
+    topics: { orders: 600 },
+    async half(app, half) {
+      const commit = await app.committer()
+      await app.attempt('a schema', () => inLanes([1200, SUBJECTS][half], 4, (subject) => register(app, subject, half)))
+      await inLanes([60, 30][half], 4, (index) => commit(`service-${half}-${index}`, [atStart('orders', 60)]))
+    },
+    end: (app) => app.odradek('doctor'),
+  },
+
+  'lags beside many topics': {
+    isOnlyKnown: true,
+    topics: Object.fromEntries(range(300).map((index) => [`events-${index}`, 6])),
+    async half(app) {
+      const commit = await app.committer()
+      await commit(
+        'service',
+        range(5).map((index) => atStart(`events-${index}`, 6)),
+      )
+    },
+    async end(app) {
+      const lags = (await app.scrape()).match(/^kafka_consumergroup_lag\{/gm)?.length ?? 0
+      assert(lags === 30, `a scrape has ${lags} of 30 lags`)
+    },
   },
 
   'a compacted topic': {
@@ -134,10 +174,7 @@ export const WORK = {
 
   schemas: {
     hasRegistry: true,
-    half: (app, half) =>
-      inLanes(SUBJECTS, 4, (subject) =>
-        app.registry(`subjects/orders${subject}-value/versions`, { schema: JSON.stringify(schemaOf(subject, half)) }),
-      ),
+    half: (app, half) => inLanes(SUBJECTS, 4, (subject) => register(app, subject, half)),
     end: (app) =>
       inLanes(2 * SUBJECTS, 4, async (index) => {
         const [subject, half] = [index >> 1, index & 1]
