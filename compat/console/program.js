@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 
@@ -7,7 +7,9 @@ export const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.
 /** Runs odradek as a user does, and resolves when it has printed the address of its console. */
 export async function startProgram(...args) {
   const child = spawn(process.execPath, [BINARY, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-  process.once('exit', () => child.kill())
+  const kill = () => child.kill()
+  process.once('exit', kill)
+  child.once('exit', () => process.off('exit', kill))
   let said = ''
   await new Promise((resolve, reject) => {
     child.once('exit', (code) => reject(new Error(`odradek ${args[0]} exited with ${code}:\n${said}`)))
@@ -29,6 +31,13 @@ export async function startProgram(...args) {
     stop: () => child.kill() && once(child, 'exit'),
   }
 }
+
+export const consumed = (bootstrap, topic) =>
+  execFileSync(process.execPath, [BINARY, 'consume', topic, '--from-beginning', '--exit', '--json', '-b', bootstrap])
+    .toString()
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
 
 /** Starts three nodes with every feature that the console shows. */
 export const startCluster = () =>

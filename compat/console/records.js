@@ -1,12 +1,11 @@
 // Scenarios that find, replay and produce records, and that work with schemas. These scenarios need the cluster's
 // schema registry.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, scenario } from '../lib/runner.js'
 import { DESKTOP, PHONE } from './browser.js'
-import { BINARY } from './program.js'
+import { consumed } from './program.js'
 import { register } from './shop.js'
 
 const MARKUP = '<img src=x onerror="throw 1"><marquee>'
@@ -52,12 +51,6 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await field(label).fill(text)
     await page.keyboard.press('Enter')
   }
-  const consumed = (topic) =>
-    execFileSync(process.execPath, [BINARY, 'consume', topic, '--from-beginning', '--exit', '--json', '-b', bootstrap])
-      .toString()
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line))
 
   /**
    * Checks the accessibility of the current view with axe-core, in both the light and the dark theme. Also checks that
@@ -228,10 +221,10 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await confirm()
     await sees('Written to parcels, partition 0, offset 16.')
     const content = ({ key, value, headers }) => ({ key, value, headers })
-    const dead = consumed('failed-parcels').map(content)
-    const again = consumed('parcels').slice(13).map(content)
+    const dead = consumed(bootstrap, 'failed-parcels').map(content)
+    const again = consumed(bootstrap, 'parcels').slice(13).map(content)
     assert.deepEqual(again.slice(0, 3), [dead[0], dead[2], dead[3]])
-    assert.deepEqual(new Set(again[3].headers), new Set(dead[4].headers))
+    assert.deepEqual(again[3].headers, dead[4].headers)
     await open('topic', { name: 'parcels', where: 'id = 4724 and cents = 1' })
     await sees('1 record; searched all')
     tab.assertNoFaults()
@@ -252,7 +245,7 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await confirm()
     await sees('Written to parcels')
     const expected = [2, 0, 0, 0, ...long(Date.UTC(2026, 0, 31, 18, 30))]
-    assert.deepEqual([...Buffer.from(consumed('parcels').at(-1).value, 'base64').subarray(5)], expected)
+    assert.deepEqual([...Buffer.from(consumed(bootstrap, 'parcels').at(-1).value, 'base64').subarray(5)], expected)
     await button('Produce').click()
     assert.equal(await named('value').inputValue(), typed)
     await named('valueFormat').selectOption('text')

@@ -5,6 +5,7 @@ import { anyKafka } from './any-kafka.js'
 import { DESKTOP, openTab, PHONE } from './browser.js'
 import { chaos } from './chaos.js'
 import { flow } from './flow.js'
+import { formatScenarios } from './formats.js'
 import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
@@ -37,6 +38,7 @@ scenario('the page weighs at most 300 kB', async ({ note }) => {
 
 anyKafka({ tab, shop, ...cluster })
 recordScenarios({ tab, shop, ...cluster })
+formatScenarios({ tab, shop, ...cluster })
 
 scenario('schemas: an Avro record is decoded, and two versions stand side by side', async () => {
   await open('topic', { name: 'customers' })

@@ -28,11 +28,11 @@ export const order = (id) => ({
   headers: { source: 'checkout', 'trace-id': ((id * 2_654_435_761) % 2 ** 32).toString(16) },
 })
 
-export async function register(registryUrl, subject, schema) {
+export async function register(registryUrl, subject, schema, schemaType) {
   const response = await fetch(`${registryUrl}/subjects/${encodeURIComponent(subject)}/versions`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ schema }),
+    body: JSON.stringify({ schema, schemaType }),
   })
   assert.equal(response.status, 200)
   return (await response.json()).id

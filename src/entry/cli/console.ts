@@ -8,6 +8,7 @@ import { CommandError } from './common/command-error.ts'
 import { bootstrapServer } from './common/options.ts'
 import { stopSignal } from './common/stop-signal.ts'
 import { parseServers, withClient } from './common/with-client.ts'
+import { formatsOption, statedFormatsOf } from './formats-option.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 
 const PASSWORD = 'ODRADEK_CONSOLE_PASSWORD'
@@ -31,6 +32,7 @@ const options = (yargs: Argv) =>
       describe: 'each user logs in to the cluster with this mechanism, so that its ACLs hold',
     })
     .option('read-only', { type: 'boolean', default: false, describe: 'refuse all changes' })
+    .options(formatsOption)
     .options(registryOptions)
     .option('schema-registry', {
       ...registryOptions['schema-registry'],
@@ -50,6 +52,7 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
   const { openConsole } = await import('../../tools/console/server.ts')
   const { servers, security, timeoutMs } = bootstrap
   const registry = registryAt(args)
+  const formats = await statedFormatsOf(args)
   const stop = stopSignal()
   const { url, close } = await openConsole({
     at: { host, port },
@@ -65,6 +68,7 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
     isReadOnly: readOnly,
     registry,
     registryUrl: registry && registryClient(args).shownUrl,
+    formats,
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}\n`)

@@ -188,20 +188,50 @@ export type Topic = TypeOf<typeof Topic>
 export const Config = object({ name: text, value: orNull(text), isOwn: boolean, doc: orNull(text) })
 export type Config = TypeOf<typeof Config>
 
+const FormatKind = oneOf('text', 'json', 'bytes', 'int', 'long', 'double', 'uuid', 'msgpack', 'file', 'subject')
+
+const Proposal = object({
+  format: orNull(FormatKind),
+  isStated: doc(boolean, 'Whether the user has stated the format.'),
+  subject: orNull(text),
+  version: doc(count, 'Null stands for the latest.'),
+  file: doc(orNull(text), 'Its name, without a folder.'),
+  message: doc(orNull(text), 'The Protobuf message. Null stands for the first of the schema.'),
+})
+export type Proposal = TypeOf<typeof Proposal>
+
+export const Proposals = object({ key: Proposal, value: Proposal })
+export type Proposals = TypeOf<typeof Proposals>
+
+export const Example = object({
+  json: orNull(text),
+  messages: doc(list(text), 'Full names, in the order of the file.'),
+})
+export type Example = TypeOf<typeof Example>
+
 const Data = object({
   bytes: doc(integer, 'Size of the whole.'),
   base64: doc(text, 'The first bytes.'),
+  format: doc(orNull(FormatKind), 'The format that is stated for the topic, or that the request has chosen.'),
   decoded: orNull(
     object({
       schemaId: count,
-      type: text,
-      json: text,
+      type: doc(text, 'AVRO, PROTOBUF, JSON, or a format without a schema.'),
+      json: doc(text, 'The formats uuid and double give a string without its quotes.'),
       isCut: boolean,
       subjects: doc(list(text), 'The subjects that have the schema; none in a search.'),
-      message: doc(orNull(text), 'The Protobuf message, unless it is the first message of the schema.'),
+      versions: doc(list(object({ subject: text, version: integer })), 'Its versions there; none in a search.'),
+      file: doc(orNull(text), 'The name of the schema file, without a folder.'),
+      message: doc(orNull(text), 'The Protobuf message, unless it is the first message of a schema in the registry.'),
+      hasNoIndexes: doc(boolean, 'True for Protobuf whose schema id is not followed by the indexes of its message.'),
+      note: doc(orNull(text), 'What a reader should know although the data was decoded.'),
     }),
   ),
-  problem: doc(orNull(text), 'Why data that names a schema was not decoded.'),
+  plainer: doc(
+    orNull(object({ kind: oneOf('payload', 'decimals'), json: text, isCut: boolean })),
+    "What the page shows instead: in a list the payload of Kafka Connect's JSON, or Debezium's decimals as numbers.",
+  ),
+  problem: doc(orNull(text), 'Why data that has a format or names a schema was not decoded.'),
 })
 export type Data = TypeOf<typeof Data>
 
@@ -226,6 +256,10 @@ const RECORD = {
   headers: doc(
     list(object({ key: text, value: orNull(Data) })),
     'The first headers; in a search, the requested headers.',
+  ),
+  origins: doc(
+    list(object({ topic: text, partition: count })),
+    'Where the headers of a dead letter say that it came from, the first hop first.',
   ),
   marks: doc(list(Mark), 'The places where a search has matched.'),
   cells: doc(list(orNull(text)), 'In a search, the text of each field in `columns`, or null if the record lacks it.'),

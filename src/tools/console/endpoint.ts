@@ -2,6 +2,7 @@ import type { System } from '../../base/ports.ts'
 import { type Endpoint, endpointsOf } from '../../http/endpoint.ts'
 import { HttpError } from '../../http/routes.ts'
 import type { Client } from '../client/client.ts'
+import type { Serdes } from '../records/serdes.ts'
 import type { ControllerView } from './controller-view.ts'
 import type { Registry } from './registry.ts'
 
@@ -18,6 +19,7 @@ export interface Call {
    */
   readonly topic: string
   readonly registry: Registry | undefined
+  readonly serdes: Serdes
   /** The brokers' clock, which a test can advance. */
   readonly clock: Pick<System['clock'], 'wallMs'>
   controller(): Promise<ControllerView>

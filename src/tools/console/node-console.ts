@@ -7,7 +7,7 @@ import { isWildcard, usesSasl } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError } from '../../node/config/config.ts'
 import type { Node } from '../../node/node.ts'
 import type { Controlled } from '../controls/http/http-routes.ts'
-import type { StatedFormats } from '../records/stated-formats.ts'
+import { NO_FORMATS, type StatedFormats } from '../records/stated-formats.ts'
 import { metadataVersion } from './metadata-version.ts'
 import type { OpenConsole } from './open.ts'
 import { type OwnListener, ownTarget } from './own-target.ts'
@@ -33,7 +33,7 @@ export async function openNodeConsole(
   config: BrokerConfig,
   running: () => readonly Node[],
   controlled: Controlled | undefined,
-  _formats: StatedFormats | undefined,
+  stated: StatedFormats | undefined,
   images?: () => NodeImages,
 ): Promise<OpenConsole> {
   const at = parseHttpAddress(config[KEY]!)!
@@ -56,7 +56,9 @@ export async function openNodeConsole(
   const registry =
     nodes[0]!.registry &&
     (() => localRegistry(running().find(({ components }) => components)?.registry, mayChangeSchemas))
+  const formats = stated ?? NO_FORMATS
   const thread = new RouteThread({
+    formats,
     schemas: registry && (() => registry().lookup),
     listener: own,
     tls: target.security.tls,
@@ -74,6 +76,7 @@ export async function openNodeConsole(
     // Offer the test controls, such as fault injection, only if the console has a login or the controls need no token.
     // Otherwise anyone could use the console to get around the token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
+    formats,
     images,
     thread,
   }).catch(async (error) => {

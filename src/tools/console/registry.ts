@@ -3,28 +3,20 @@ import { text } from 'node:stream/consumers'
 import { router } from '../../http/router.ts'
 import { HttpError } from '../../http/routes.ts'
 import type { NodeRegistry } from '../../node/registry/node-registry.ts'
-import { RecordCodec } from '../../registry/records/codec.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import type { RegistryClient } from '../../registry/records/registry-client.ts'
 
 /** A schema registry, in this process or behind a URL. */
 export interface Registry {
   readonly lookup: SchemaLookup
-  readonly codec: RecordCodec
   /** Sends a request to the registry's REST API, and returns the response body. A GET gives undefined for status 404. */
   request(method: 'GET' | 'POST' | 'DELETE', path: string, body?: object): Promise<unknown>
 }
 
-export const registryWith = (lookup: SchemaLookup, request: Registry['request']): Registry => ({
-  lookup,
-  codec: new RecordCodec(lookup, { timesAsText: true }),
-  request,
+export const remoteRegistry = (client: RegistryClient): Registry => ({
+  lookup: client,
+  request: (method, path, body) => (method === 'GET' ? client.get(path) : client.request(method, path, body)),
 })
-
-export const remoteRegistry = (client: RegistryClient): Registry =>
-  registryWith(client, (method, path, body) =>
-    method === 'GET' ? client.get(path) : client.request(method, path, body),
-  )
 
 /**
  * Returns a client for the schema registry of a node in this process. The client calls the registry's route handlers
@@ -33,7 +25,7 @@ export const remoteRegistry = (client: RegistryClient): Registry =>
 export function localRegistry(registry: NodeRegistry | undefined, mayChange: boolean): Registry {
   if (registry === undefined) throw new HttpError(503, 'No node is running.')
   let route: ReturnType<typeof router> | undefined
-  return registryWith(registry.lookup, async (method, path, json = {}) => {
+  const request: Registry['request'] = async (method, path, json = {}) => {
     if (method !== 'GET' && !mayChange)
       throw new HttpError(403, 'The schema registry has a login, so the console needs a login to change schemas.')
     const [pathname = '', search] = path.split('?')
@@ -51,5 +43,6 @@ export function localRegistry(registry: NodeRegistry | undefined, mayChange: boo
     if (status === 200 || (status === 404 && method === 'GET')) return status === 200 ? answer : undefined
     if (status < 500) throw new HttpError(400, answer.message)
     throw new HttpError(502, `The schema registry: ${answer.message}`)
-  })
+  }
+  return { lookup: registry.lookup, request }
 }

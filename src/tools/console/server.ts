@@ -10,6 +10,7 @@ import { VERSION } from '../../node/version.ts'
 import { withNearestTopic } from '../client/missing-topic.ts'
 import { controlRoute } from '../controls/http/http-controls.ts'
 import type { Controlled } from '../controls/http/http-routes.ts'
+import type { StatedFormats } from '../records/stated-formats.ts'
 import { Access } from './access.ts'
 import type { About } from './answers.ts'
 import { controllerView } from './controller-view.ts'
@@ -21,6 +22,7 @@ import type { Registry } from './registry.ts'
 import { answer, failure } from './replies.ts'
 import type { NodeImages } from './rights.ts'
 import { ENDPOINTS } from './routes/index.ts'
+import { serdesOf } from './serdes.ts'
 import type { Target } from './sessions.ts'
 import type { RouteThread } from './thread/route-thread.ts'
 
@@ -41,6 +43,7 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly registry: (() => Registry) | undefined
   /** The schema registry's URL, without any password. The page shows this URL to users. */
   readonly registryUrl?: string | undefined
+  readonly formats: StatedFormats
   readonly controlled: Controlled | undefined
   /**
    * Returns the metadata images of the Odradek nodes that run in this process. The console reads these images to detect
@@ -122,7 +125,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
 }
 
 function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Access): Route {
-  const { registry, controlled, target, thread } = options
+  const { formats, controlled, target, thread } = options
   const clock = controlled ? { wallMs: () => controlled.controls.clock.now.getTime() } : target.system.clock
   return {
     method: endpoint.method,
@@ -135,9 +138,9 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
       try {
-        return await answer(
-          await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input, path),
-        )
+        const registry = options.registry?.()
+        const serdes = serdesOf(formats, registry?.lookup)
+        return await answer(await endpoint.run({ client, topic, registry, serdes, clock, controller }, input, path))
       } catch (error) {
         throw await withNearestTopic(client, error)
       }

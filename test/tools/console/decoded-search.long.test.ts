@@ -80,7 +80,8 @@ t.test('a search returns chosen fields of Avro and JSON records, named as in a f
     null,
   ])
   const event = `{"pad":"${'x'.repeat(1000)}","a, b":12345678901234567890,"data":{"items":[{"n":1.50},{"n":2}]}}`
-  const tooLarge = `{"pad":"${'x'.repeat(600_000)}"}`
+  const tooLarge = `{"pad":"${'x'.repeat(1_100_000)}"}`
+  await post('topics', { name: 'events', configs: { 'max.message.bytes': '2000000' } })
   await broker.produce('events', [{ value: event }, { value: 'no JSON' }, { value: null }, { value: tooLarge }])
   const none = [null, null, null, null]
   t.strictSame(await cellsOf('events', 'pad, "a, b", data.items.n, data.items[1]'), [

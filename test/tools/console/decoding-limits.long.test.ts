@@ -2,13 +2,15 @@ import { deepStrictEqual, ok } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
 import type { Clock } from '../../../src/base/time.ts'
-import type { RecordCodec } from '../../../src/registry/records/codec.ts'
 import { ledPartitions } from '../../../src/tools/client/topic-partitions.ts'
 import type { Found } from '../../../src/tools/console/answers.ts'
 import type { Call } from '../../../src/tools/console/endpoint.ts'
 import { Contents } from '../../../src/tools/console/records/filter/contents.ts'
 import { filterOf } from '../../../src/tools/console/records/filter/filter.ts'
 import { type Search, search } from '../../../src/tools/console/records/search.ts'
+import { serdesOf } from '../../../src/tools/console/serdes.ts'
+import type { Serdes } from '../../../src/tools/records/serdes.ts'
+import { NO_FORMATS } from '../../../src/tools/records/stated-formats.ts'
 import { start } from '../controls/setup.ts'
 import { connect } from '../findings/setup.ts'
 
@@ -38,13 +40,16 @@ async function searchAll(topic: string, { from = 'oldest', limit = 200, where = 
       return { cents: payload[0] }
     }
   }
+  const codec = { decoderOf, source: async () => ({ schema: '' }) }
+  const costly = { formatOf: () => undefined, lookup: {}, codec } as unknown as Serdes
+  const call = { client, serdes: serdesOf(NO_FORMATS, undefined) } as Call
   const partitions = ledPartitions(await client.topics([topic]))
   const pages: Found[] = []
   for (let cursor: string | null | undefined; cursor !== null; cursor = pages.at(-1)!.cursor) {
-    const contents = new Contents({ decoderOf } as unknown as RecordCodec, { monotonicMs: () => nowMs } as Clock)
+    const contents = new Contents(costly, { monotonicMs: () => nowMs } as Clock)
     const filter = filterOf({ where }, contents)
     const wanted = { from, at: 0, filter, limit, cursor, after: undefined, headers: [], columns: [] }
-    pages.push(await search({ client } as Call, partitions, wanted))
+    pages.push(await search(call, partitions, wanted))
     ok(pages.at(-1)!.searched > 0, `no progress at ${cursor}`)
   }
   const records = pages.flatMap((page) => page.records)

@@ -4,8 +4,10 @@ import t from 'tap'
 import type { LazyRecord } from '../../../protocol/records/lazy-record.ts'
 import { HttpError } from '../../../src/http/routes.ts'
 import { FieldSearch } from '../../../src/tools/console/records/filter/by-field.ts'
+import { BytePatterns } from '../../../src/tools/console/records/filter/byte-patterns.ts'
 import { type Hit, marksOf } from '../../../src/tools/console/records/filter/marks.ts'
 import { type Condition, MAX_FILTER_LENGTH, parseFilter } from '../../../src/tools/console/records/filter/parse.ts'
+import { shownText } from '../../../src/tools/records/appearance.ts'
 
 /**
  * Applies a filter to a record whose value is `json`. Returns the filter's result, and the matched text with each match
@@ -140,6 +142,36 @@ t.test(
     )
   },
 )
+
+t.test('two times are compared as times, and their zones count if both have one', async (t) => {
+  const json = '{"at":"2026-01-31T18:30:00.250Z","local":"2026-01-31 18:30:00","clock":"18:30:00.000","id":"18:30x"}'
+  const matching = [
+    ...['at >= 2026-01-31T18:30:00Z', 'at = 2026-01-31T19:30:00.25+01:00', 'at < 2026-01-31T14:00-0500'],
+    ...['at < 2026-01-31T18:30:00.2500001Z', 'at > "2026-01-31 18:30"', 'local = 2026-01-31T18:30:00+09:00'],
+    ...['clock = 18:30', 'at < 2026-02', 'id > 18:30'],
+  ]
+  const others = ['at < 2026-01-31T18:30:00Z', 'at < 2026-01-31T19:00:00+01:00', 'at = 18:30:00.250Z', 'id = 18:30']
+  t.strictSame(
+    [...matching, ...others].filter((filter) => tested(filter, json).verdict === true),
+    matching,
+  )
+})
+
+t.test('JSON is shown without the escapes that it does not need, and keeps its value', async (t) => {
+  const asPython = (text: string) =>
+    JSON.stringify(text).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  const text = fc.string({ unit: fc.constantFrom(...'aü東😀"\\/u0\n\u202e') })
+  const property = fc.property(text, (value) => {
+    const stored = asPython(value)
+    deepStrictEqual(JSON.parse(shownText(stored)), value)
+    ok(!shownText(stored).includes('\u202e'))
+    ok(new BytePatterns(value).exec(stored))
+  })
+  t.doesNotThrow(() => fc.assert(property))
+  t.equal(shownText(asPython('Müller 😀')), '"Müller 😀"')
+  t.equal(shownText('C:\\u00fc'), 'C:\\u00fc')
+  t.equal(new BytePatterns(`${'\\'.repeat(199)}x`).exec('\\'.repeat(1000)), null)
+})
 
 t.test(
   'the filter "a = 1" gives an error for a record value with invalid JSON, but "a = 1 or key = null" still matches if the key is null',

@@ -12,6 +12,7 @@ import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { clientTls } from '../../../src/node/tls.ts'
 import type { Cluster, Groups, TopicSummary } from '../../../src/tools/console/answers.ts'
 import { RouteThread } from '../../../src/tools/console/thread/route-thread.ts'
+import { NO_FORMATS } from '../../../src/tools/records/stated-formats.ts'
 import { coordinator } from '../../api/group-harness.ts'
 import { TestBroker } from '../../api/harness.ts'
 import { withoutTlsInThreads } from '../../platform.ts'
@@ -66,7 +67,7 @@ t.test(
     const broker = await startBroker()
     const address = { host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }
     const listener = { nodes: [{ advertised: address, local: address }], mechanisms: [] }
-    const thread = new RouteThread({ listener, tls: undefined, metadataVersion: () => 0 })
+    const thread = new RouteThread({ formats: NO_FORMATS, listener, tls: undefined, metadataVersion: () => 0 })
     await broker.stop()
     t.match(await thread.run(TOPICS), { status: 503 })
     await Promise.all([t.rejects(thread.run(TOPICS), /has closed/), thread.close()])
@@ -81,7 +82,7 @@ t.test(
     const broker = await startBroker()
     const address = { host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }
     const listener = { nodes: [{ advertised: address, local: address }], mechanisms: [] }
-    const thread = new RouteThread({ listener, tls: undefined, metadataVersion: () => 0 })
+    const thread = new RouteThread({ formats: NO_FORMATS, listener, tls: undefined, metadataVersion: () => 0 })
     const ample = processMemory()
     const full = new NodeMemory({ bytes: 32 * MIB, v8Bytes: () => 256 * MIB, featureBytes: FEATURE_BYTES.console })
     full.followReplicas(() => 1000)
@@ -106,6 +107,7 @@ t.test(
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
     const thread = new RouteThread({
+      formats: NO_FORMATS,
       listener: { nodes: [{ advertised: address, local: address }], mechanisms: [] },
       tls: clientTls(createSystem().disk, { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': pinned.cert }),
       metadataVersion: () => 0,

@@ -2,11 +2,13 @@
 import { StringDecoder } from 'node:string_decoder'
 import { count } from '../../../base/words.ts'
 import type { ShownRecord } from '../../../tools/console/answers.ts'
-import { hex } from '../../../tools/console/binary.ts'
-import { isBinary, shownInteger } from '../../../tools/console/records/filter/contents.ts'
-import type { Registry } from '../../../tools/console/registry.ts'
+import { hex, shownText } from '../../../tools/records/appearance.ts'
+import { isBinary, shownInteger } from '../../../tools/records/guesses.ts'
 import { bytesJson } from '../../../tools/records/record-json.ts'
+import type { Serdes } from '../../../tools/records/serdes.ts'
+import { isSubject } from '../../../tools/records/stated-formats.ts'
 import type { ArgumentsOf } from '../common/command.ts'
+import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
 
 const MAX_CHARACTERS = { key: 40, value: 80 }
@@ -21,11 +23,17 @@ export const decodeOptions = {
     describe: 'read Avro, Protobuf and JSON Schema as JSON, by the schema registry; --schema-registry implies it',
   },
   ...registryOptions,
+  ...formatsOption,
 } as const
 
-export async function registryFor(args: ArgumentsOf<typeof decodeOptions>): Promise<Registry | undefined> {
-  if (!args.decode && args.schemaRegistry === undefined) return undefined
-  return (await import('../../../tools/console/registry.ts')).remoteRegistry(registryClient(args))
+/** A stated format applies also without --decode, and a subject among the formats implies it. */
+export async function serdesFor(args: ArgumentsOf<typeof decodeOptions>): Promise<() => Serdes> {
+  const formats = await statedFormatsOf(args)
+  const hasSubject = [...formats.values()].some(({ key, value }) => isSubject(key) || isSubject(value))
+  const hasRegistry = args.decode || args.schemaRegistry !== undefined || hasSubject
+  const { serdesOf } = await import('../../../tools/console/serdes.ts')
+  // A registry client keeps its answers, and a reset of the broker gives the ids to other schemas.
+  return () => serdesOf(formats, hasRegistry ? registryClient(args) : undefined)
 }
 
 const isCut = ({ bytes, base64, decoded }: Data): boolean =>
@@ -44,18 +52,27 @@ export const contentsJson = ({ key, value }: ShownRecord) => ({
   ...bytesJson('key', key && startOf(key)),
   ...bytesJson('value', value && startOf(value)),
   isCut: [key, value].some((data) => data !== null && isCut(data)),
+  ...(key?.problem && { keyProblem: key.problem }),
+  ...(value?.problem && { valueProblem: value.problem }),
 })
 
 /** The result may hold control characters. */
 export function partText(record: ShownRecord, part: 'key' | 'value'): string {
   const data = record[part]
   if (data === null) return `(no ${part})`
-  if (data.bytes === 0) return `(empty ${part})`
-  const bytes = startOf(data)
+  const text = data.bytes === 0 && data.decoded === null ? `(empty ${part})` : startText(data, part)
+  return data.problem !== null && data.format !== null ? `${text} (not decoded: ${data.problem})` : text
+}
+
+function startText(data: Data, part: 'key' | 'value'): string {
+  const { format } = data
+  const bytes = data.plainer ? Buffer.from(data.plainer.json) : startOf(data)
   const digits = hex(bytes.subarray(0, HEX_BYTES)) + (data.bytes > HEX_BYTES ? ' ...' : '')
-  if (isBinary(bytes)) return String(shownInteger(bytes) ?? `(${count(data.bytes, 'byte')}: ${digits})`)
-  const characters = [...bytes.toString()]
-  const isWhole = characters.length <= MAX_CHARACTERS[part] && !isCut(data)
+  const isText = format === 'text' && data.problem === null
+  if (format === 'bytes' || (!isText && isBinary(bytes)))
+    return String((format === null ? shownInteger(bytes) : undefined) ?? `(${count(data.bytes, 'byte')}: ${digits})`)
+  const characters = [...shownText(bytes.toString())]
+  const isWhole = characters.length <= MAX_CHARACTERS[part] && !(data.plainer?.isCut ?? isCut(data))
   return characters.slice(0, MAX_CHARACTERS[part]).join('') + (isWhole ? '' : '...')
 }
 

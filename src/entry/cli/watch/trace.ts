@@ -13,7 +13,7 @@ import { bootstrapServer, keyValue, table } from '../common/options.ts'
 import { progress, warn } from '../common/progress.ts'
 import { stopSignal } from '../common/stop-signal.ts'
 import { withClient } from '../common/with-client.ts'
-import { contentsJson, decodeOptions, partText, registryFor } from './contents.ts'
+import { contentsJson, decodeOptions, partText, serdesFor } from './contents.ts'
 
 const MAX_LIMIT = 10_000
 const PROGRESS_MS = 250
@@ -81,7 +81,7 @@ async function run(client: Client, args: Arguments): Promise<void> {
   const { trace } = await import('../../../tools/console/trace/trace.ts')
   const { clock } = client.system
   const wanted = await wantedOf(client, args)
-  const registry = await registryFor(args)
+  const serdes = (await serdesFor(args))()
   const topics = 'topic' in wanted ? [] : args.topic
   let shownMs = clock.monotonicMs()
   const onProgress = (searched: number, total: number) => {
@@ -94,15 +94,17 @@ async function run(client: Client, args: Arguments): Promise<void> {
   void stop.received.then(() => interrupt.abort())
   try {
     const result = await trace(client, wanted, {
-      registry,
+      serdes,
       topics,
       limit: args.limit,
       signal: interrupt.signal,
       onProgress,
+      namesSchemaIds: true,
     })
     progress('')
     process.stdout.write(args.json ? jsonOf(result) : textOf(result, args, clock.wallMs()))
     for (const note of args.json ? [] : [...result.unread, ...result.unknown]) warn(printable(note))
+    if (!args.json && result.withSchemaIds) warn(printable(decodeHint(result.withSchemaIds)))
     if (result.unread.length > 0) process.exitCode = EXIT_NOT_CHECKED
   } catch (error) {
     throw error instanceof HttpError ? new CommandError(error.message) : error
@@ -110,6 +112,9 @@ async function run(client: Client, args: Arguments): Promise<void> {
     stop.resend()
   }
 }
+
+const decodeHint = (topics: readonly string[]): string =>
+  `Records of ${listed(topics)} seem to have a schema id, and were searched as bytes. Add --decode to search them as JSON.`
 
 async function wantedOf(client: Client, args: Arguments): Promise<Wanted> {
   const { key, header, contains, where, topic: topics, offset } = args

@@ -9,6 +9,7 @@ import { EVENT_KINDS, textOf } from '../../../journal/text.ts'
 import { isTraffic } from '../../../journal/traffic.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { JournalReader, journalHolders } from '../../../tools/client/journal.ts'
+import type { Serdes } from '../../../tools/records/serdes.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { EXIT_NOT_CHECKED } from '../common/exit-codes.ts'
@@ -16,7 +17,7 @@ import { bootstrapServer } from '../common/options.ts'
 import { warn } from '../common/progress.ts'
 import { isOutputClosed, writeOut } from '../common/standard-output.ts'
 import { withClient } from '../common/with-client.ts'
-import { contentsJson, contentsText, decodeOptions, registryFor } from './contents.ts'
+import { contentsJson, contentsText, decodeOptions, serdesFor } from './contents.ts'
 import { type Entry, TrafficFold } from './fold.ts'
 import type { Summary } from './summary.ts'
 import type { Written } from './written.ts'
@@ -82,6 +83,7 @@ export const watchCommand = command(
 
 async function watch(client: Client, args: Arguments): Promise<void> {
   const { exit } = args
+  const serdes = args.records ? await serdesFor(args) : undefined
   const fold = args.all || args.records || args.json || exit ? undefined : new TrafficFold()
   const reader = new JournalReader(client, client.system.clock)
   const topics = await client.topics(null)
@@ -92,7 +94,7 @@ async function watch(client: Client, args: Arguments): Promise<void> {
   for (const topic of topicsOf(args))
     if (!topics.some(({ name }) => name === topic)) warn(printable(`there is no topic ${topic} at present`))
   const chosenPast = chosen(past, args)
-  await print(client, lastOf(fold?.past(chosenPast) ?? chosenPast, args), past, args)
+  await print(client, lastOf(fold?.past(chosenPast) ?? chosenPast, args), past, args, serdes?.())
   if (exit && missing.length > 0) process.exitCode = EXIT_NOT_CHECKED
   while (!exit && !isOutputClosed()) {
     await client.pause(POLL_MS)
@@ -101,7 +103,7 @@ async function watch(client: Client, args: Arguments): Promise<void> {
     for (const nodeId of client.brokers.keys()) nodeIds.add(nodeId)
     const all = await reader.read(false, nodeIds)
     const events = chosen(all, args)
-    await print(client, fold?.next(events, client.system.clock.monotonicMs()) ?? events, all, args)
+    await print(client, fold?.next(events, client.system.clock.monotonicMs()) ?? events, all, args, serdes?.())
   }
 }
 
@@ -135,8 +137,9 @@ async function print(
   entries: readonly Entry[],
   all: readonly ClusterEvent[],
   args: Arguments,
+  serdes: Serdes | undefined,
 ): Promise<void> {
-  const writtenBy = args.records && (await import('./written.ts')).recordsOfWrites(client, all, await registryFor(args))
+  const writtenBy = serdes && (await import('./written.ts')).recordsOfWrites(client, all, serdes)
   const nowMs = client.system.clock.wallMs()
   const textFor = async (entry: Entry) => {
     if (entry.kind === 'summary') return summaryLine(entry, nowMs)

@@ -5,10 +5,9 @@ import type { Client } from '../../../tools/client/client.ts'
 import { findLeaders } from '../../../tools/client/topic-partitions.ts'
 import type { ShownRecord } from '../../../tools/console/answers.ts'
 import { BatchReader } from '../../../tools/console/records/batch-reader.ts'
-import { type KeptRecord, shown, VIEWS } from '../../../tools/console/records/kept.ts'
 import { paceOf } from '../../../tools/console/records/pace.ts'
 import { PartitionScan } from '../../../tools/console/records/partition-scan.ts'
-import type { Registry } from '../../../tools/console/registry.ts'
+import type { Serdes } from '../../../tools/records/serdes.ts'
 
 const MAX_RECORDS = 10
 const FETCH_BYTES = 64 * 1024
@@ -22,7 +21,7 @@ export interface Written {
 }
 
 /** Returns a function that fetches the first records of a write among `events`, since a journal holds none. */
-export function recordsOfWrites(client: Client, events: readonly ClusterEvent[], registry: Registry | undefined) {
+export function recordsOfWrites(client: Client, events: readonly ClusterEvent[], serdes: Serdes) {
   const leaders = new Map<string, ReturnType<typeof findLeaders>>()
   // In a topic that was created again, the offsets of an earlier write mean other records.
   const deletedMs = new Map(events.flatMap((one) => (one.kind === 'topic-deleted' ? [[one.topic, one.atMs]] : [])))
@@ -31,8 +30,7 @@ export function recordsOfWrites(client: Client, events: readonly ClusterEvent[],
     if (write.atMs <= (deletedMs.get(topic) ?? -1)) return { records: [], note: 'the topic has been deleted since' }
     try {
       if (!leaders.has(topic)) leaders.set(topic, findLeaders(client, [write]))
-      const found = await firstRecords(client, write, (await leaders.get(topic)!)(write))
-      const records = await Promise.all(found.map((record) => shown(record, registry, VIEWS.line)))
+      const records = await firstRecords(client, serdes, write, (await leaders.get(topic)!)(write))
       const missing = Math.min(end - start, MAX_RECORDS) - records.length
       if (missing > 0) return { records, note: `${count(missing, 'record')} deleted, or not yet replicated` }
       return end - start > MAX_RECORDS ? { records, note: `and ${end - start - MAX_RECORDS} more` } : { records }
@@ -43,7 +41,7 @@ export function recordsOfWrites(client: Client, events: readonly ClusterEvent[],
   }
 }
 
-function firstRecords(client: Client, write: Write, leaderId: number): Promise<KeptRecord[]> {
+function firstRecords(client: Client, serdes: Serdes, write: Write, leaderId: number): Promise<ShownRecord[]> {
   const { topic, partition, start, end, producerId } = write
   return BatchReader.use(paceOf(client.system, false), async (reader) => {
     const options = {
@@ -55,9 +53,11 @@ function firstRecords(client: Client, write: Write, leaderId: number): Promise<K
       fetchBytes: FETCH_BYTES,
     }
     const scan = new PartitionScan({ topic, partition, leaderId }, start, Math.min(end, start + MAX_RECORDS), options)
-    const found: KeptRecord[] = []
-    while (scan.remaining > 0) found.push(...(await scan.step()))
-    // After a change of leader, another record may have taken the offset of one that was not replicated.
-    return found.filter((record) => record.producerId === producerId)
+    const found: ShownRecord[] = []
+    while (scan.remaining > 0)
+      // After a change of leader, another record may have taken the offset of one that was not replicated.
+      for (const record of await scan.step())
+        if (record.producerId === producerId) found.push(await scan.line(record, serdes))
+    return found
   })
 }

@@ -1,25 +1,22 @@
 // Reads the fields that the user has chosen as columns of the list of records.
 import { type Json, printJson } from '../../../base/json/value.ts'
 import { ValueError } from '../../../registry/formats/schema.ts'
+import { type Content, jsonOf } from './content.ts'
 import { valuesAt } from './filter/compare.ts'
-import { jsonOf } from './filter/contents.ts'
 import type { Field } from './filter/parse.ts'
 
 const MAX_CELL_LENGTH = 300
 
-/** A key or value: its bytes, or the JSON into which its schema has decoded them. It is undefined if it cannot be read. */
-export type Source = { readonly bytes: Buffer | null; readonly isDecoded: boolean } | undefined
-
-export interface Sources {
-  readonly key: Source
-  readonly value: Source
+interface Sources {
+  readonly key: Content
+  readonly value: Content
   header(name: string): Buffer | null | undefined
 }
 
 /** Returns the text of each field, or null for one that the record does not have. */
 export function cellsOf(fields: readonly Field[], sources: Sources): (string | null)[] {
-  const parsed = new Map<Source, Json | undefined>()
-  const withFields = (source: Source) => {
+  const parsed = new Map<Content, Json | undefined>()
+  const withFields = (source: Content) => {
     if (!parsed.has(source)) parsed.set(source, read(source, true))
     return parsed.get(source)
   }
@@ -27,13 +24,13 @@ export function cellsOf(fields: readonly Field[], sources: Sources): (string | n
     if (source !== 'header')
       return cellOf(valuesAt(path.length > 0 ? withFields(sources[source]) : read(sources[source], false), path))
     const bytes = sources.header(String(path[0]))
-    return bytes === undefined ? null : cellOf(valuesAt(read({ bytes, isDecoded: false }, false), []))
+    return bytes === undefined ? null : cellOf(valuesAt(read({ bytes }, false), []))
   })
 }
 
-function read(source: Source, hasFields: boolean): Json | undefined {
+function read(source: Content, hasFields: boolean): Json | undefined {
   try {
-    return source && jsonOf({ bytes: source.bytes }, hasFields || source.isDecoded)
+    return jsonOf(source, hasFields)
   } catch (error) {
     if (error instanceof ValueError) return undefined
     throw error

@@ -1,16 +1,22 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import { type LazyRecord, lazyRecords, type RecordRun, recordRuns } from '../../../../protocol/records/lazy-record.ts'
+import { HttpError } from '../../../http/routes.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { type ReadBatch, readBatches } from '../../client/read-batches.ts'
 import { type LedPartition, partitionKey } from '../../client/topic-partitions.ts'
+import type { Serdes } from '../../records/serdes.ts'
+import type { ShownRecord } from '../answers.ts'
 import type { BatchReader } from './batch-reader.ts'
 import type { Steps } from './filter/contents.ts'
 import type { Filter, RecordTest } from './filter/filter.ts'
 import { type Hit, marksOf } from './filter/marks.ts'
-import { type KeptRecord, kept, VIEWS } from './kept.ts'
+import { type KeptRecord, kept, lacksDecodable, MAX_HELD_BYTES, VIEWS } from './kept.ts'
+import { recordsAt } from './lookup.ts'
 import { RECORDS_PER_STEP } from './pace.ts'
+import { type Choice, shown } from './shown.ts'
 
 /**
  * Kafka can only fetch forwards, so a newest-first scan steps back through the partition in windows. This is the target
@@ -101,6 +107,23 @@ export class PartitionScan {
     }
   }
 
+  /** Decodes a match for a list. A large one is fetched again, so the caller should decode one at a time. */
+  async line(match: KeptRecord, serdes: Serdes, choice?: Choice): Promise<ShownRecord> {
+    const whole = lacksDecodable(match) ? await this.#fetchAgain(match) : match
+    return shown(whole, serdes, this.from.topic, VIEWS.line, choice)
+  }
+
+  async #fetchAgain(match: KeptRecord): Promise<KeptRecord> {
+    const { client, reader } = this.#options
+    try {
+      const { value: found } = await recordsAt(client, reader, [{ ...this.from, offset: match.offset }]).next()
+      return kept(found, VIEWS.line, match.marks)
+    } catch (error) {
+      if (error instanceof ExpectedError || error instanceof HttpError) return match
+      throw error
+    }
+  }
+
   async #stepForward(): Promise<KeptRecord[]> {
     const batches = await this.#read(this.low)
     return this.#search(batches, Math.min(batches.at(-1)?.batch.nextOffset ?? this.high, this.high))
@@ -164,7 +187,7 @@ export class PartitionScan {
    */
   *#searchBatch(search: BatchSearch, body: Buffer): Steps<void> {
     const { filter, isBackward, reader } = this.#options
-    const test = filter && (yield* filter.testOf(body))
+    const test = filter && (yield* filter.testOf(this.from.topic, body))
     if (filter && !test) return
     if (!isBackward) return yield* this.#searchRecords(search, lazyRecords(search.batch, body), test)
     const runs: RecordRun[] = []
@@ -191,7 +214,8 @@ export class PartitionScan {
       if (record.offset < this.low || record.offset >= this.high) continue
       const hits: Hit[] = []
       const verdict = test === undefined || (yield* test(record, hits))
-      if (verdict === true) found.push(kept({ partition, record, transaction, batch }, VIEWS.line, marksOf(hits)))
+      if (verdict === true)
+        found.push(kept({ partition, record, transaction, batch }, VIEWS.line, marksOf(hits), MAX_HELD_BYTES))
       else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
       if (isBackward) this.high = record.offset
       else this.low = record.offset + 1

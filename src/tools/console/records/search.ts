@@ -3,15 +3,14 @@ import { HttpError } from '../../../http/routes.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { type LedPartition, partitionKey, partitionText } from '../../client/topic-partitions.ts'
-import type { Found } from '../answers.ts'
+import type { Found, ShownRecord } from '../answers.ts'
 import type { Call } from '../endpoint.ts'
 import { knownOffsets } from '../partitions.ts'
 import { BatchReader } from './batch-reader.ts'
-import { cellsOf } from './cells.ts'
 import { packed, unpacked } from './cursor.ts'
 import type { Filter } from './filter/filter.ts'
 import type { Field } from './filter/parse.ts'
-import { type Choice, type KeptRecord, shown, VIEWS } from './kept.ts'
+import type { KeptRecord } from './kept.ts'
 import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
@@ -70,7 +69,7 @@ async function searchWith(
   partitions: readonly LedPartition[],
   wanted: Search,
 ): Promise<Found> {
-  const { client, registry } = call
+  const { client, serdes } = call
   const { from, filter, limit, cursor } = wanted
   const { ranges, ends, problems, leftOut } =
     cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor, partitions)
@@ -95,17 +94,15 @@ async function searchWith(
       unread.delete(scan)
     },
   })
-  const records = page.finish().map(({ record }) => record)
+  const matches = page.finish()
   // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
   // request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
   const { headers: headerNames, columns } = wanted
-  const choice: Choice = {
-    headerNames,
-    cellsOf: columns.length > 0 ? (sources) => cellsOf(columns, sources) : undefined,
-  }
+  const records: ShownRecord[] = []
+  for (const { record, scan } of matches) records.push(await scan.line(record, serdes, { headerNames, columns }))
   return {
-    records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, choice))),
+    records,
     columns: columns.map(({ field }) => field),
     cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
     ends,
@@ -115,7 +112,7 @@ async function searchWith(
     leftOut,
     undecoded: undecodedOf(scans),
     fields: filter?.fields ?? [],
-    headerNames: headerNamesOf(records),
+    headerNames: headerNamesOf(matches.map(({ record }) => record)),
   }
 }
 

@@ -3,6 +3,7 @@ import { ACCESS } from './access.ts'
 import { CLUSTER } from './cluster.ts'
 import { DISKS } from './disks.ts'
 import { FLOW } from './flow.ts'
+import { FORMATS } from './formats.ts'
 import { GROUPS } from './groups.ts'
 import { OBSERVATIONS } from './observations.ts'
 import { RECORDS } from './records.ts'
@@ -19,6 +20,7 @@ export const ENDPOINTS: readonly ConsoleEndpoint[] = [
   DISKS,
   TOPICS,
   RECORDS,
+  FORMATS,
   GROUPS,
   TRANSACTIONS,
   SCHEMAS,

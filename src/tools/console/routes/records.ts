@@ -1,6 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
-import { partitionOfKey } from '../../../../protocol/records/partitioner.ts'
 import { ownLoopTurn } from '../../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../../http/body.ts'
 import { oneOfTexts, optional, required } from '../../../http/fields.ts'
@@ -13,19 +12,21 @@ import { ACKS, produceBatch } from '../../client/produce.ts'
 import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
 import { parseWithRecords } from '../../records/record-file.ts'
 import { AS_TEXT, fromRecordJson, type NewRecord, type RecordJson, toRecordJson } from '../../records/record-json.ts'
-import { Serdes } from '../../records/serdes.ts'
-import { NO_FORMATS } from '../../records/stated-formats.ts'
+import { PARTS, PLAIN_FORMATS } from '../../records/stated-formats.ts'
 import { Found, ShownRecord, Written } from '../answers.ts'
+import { originsOf, partitionOfCopy } from '../dead-letters.ts'
 import { type Call, endpoint, registryOf } from '../endpoint.ts'
 import { BatchReader } from '../records/batch-reader.ts'
 import { onePlace, unpacked } from '../records/cursor.ts'
 import { Contents } from '../records/filter/contents.ts'
 import { filterOf } from '../records/filter/filter.ts'
 import { parseColumns } from '../records/filter/parse.ts'
-import { kept, shown, VIEWS } from '../records/kept.ts'
+import { kept, VIEWS } from '../records/kept.ts'
 import { checkSize, type FoundRecord, recordsAt, wholeRecord } from '../records/lookup.ts'
 import { paceOf } from '../records/pace.ts'
 import { search } from '../records/search.ts'
+import { shown } from '../records/shown.ts'
+import { viewedAs } from '../serdes.ts'
 import { topicOf } from './topics.ts'
 
 const DEFAULT_LIMIT = 50
@@ -39,6 +40,18 @@ const HEADER_BYTES = 100
 const MAX_RECORD_BODY_BYTES = 16 * 1024 * 1024
 
 const PLACE = required('string', 'Partition and offset, such as 0:42.')
+
+const VIEW_FORMATS = {
+  keyFormat: optional('string', `Reads the keys as ${PLAIN_FORMATS.join(', ')}, whatever is stated for the topic.`),
+  valueFormat: optional('string', 'The same for the values.'),
+}
+
+function viewing(call: Call, chosen: { keyFormat?: string | undefined; valueFormat?: string | undefined }): Call {
+  const [key, value] = (['keyFormat', 'valueFormat'] as const).map((name) =>
+    chosen[name] === undefined ? undefined : oneOfTexts(name, chosen[name], PLAIN_FORMATS),
+  )
+  return { ...call, serdes: viewedAs(call.serdes, call.topic, key, value) }
+}
 
 function partitionOf(topic: TopicMetadata, index: number): LedPartition {
   const found = topic.partitions.find(({ partitionIndex }) => partitionIndex === index)
@@ -61,7 +74,7 @@ async function withRecords<T>(
   return BatchReader.use(paceOf(client.system, client.isBesideBroker), (reader) => use(recordsAt(client, reader, led)))
 }
 
-async function withRecord<T>(call: Call, place: string, use: (found: FoundRecord) => Promise<T>): Promise<T> {
+export async function withRecord<T>(call: Call, place: string, use: (found: FoundRecord) => Promise<T>): Promise<T> {
   const { partition, offset } = onePlace(place)
   return withRecords(call, [[partition, offset]], async (records) => use((await records.next()).value))
 }
@@ -83,30 +96,31 @@ function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
   throw new HttpError(400, `headers must be a list of at most ${MAX_HEADER_COLUMNS} names.`)
 }
 
-/**
- * Encodes a record's key and value with schemas from the schema registry. `record.given` says which subject to use
- * for the key and which for the value.
- */
+/** Encodes a record's key and value as the record says, or else by the formats of the topic. */
 async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
-  const parts = (['key', 'value'] as const).filter((part) => record.given?.[part]?.subject && record[part])
-  if (parts.length === 0) return record
-  for (const part of parts) await checkEmbeddedJson(`a ${part} with a subject`, record[part]!)
-  return (
-    await new Serdes(NO_FORMATS, registryOf(call).lookup).encodeRecords([{ ...record, place: 'Nothing was written' }])
-  )[0]!
+  for (const part of PARTS) {
+    const [given, bytes] = [record.given?.[part], record[part]]
+    if (given === undefined || bytes === null) continue
+    const hasSubject = given.subject !== undefined
+    if (hasSubject) registryOf(call)
+    const format = given.format ?? call.serdes.formatOf(call.topic, part)
+    if (hasSubject || given.original || (format !== undefined && format !== 'text' && format !== 'bytes'))
+      await checkEmbeddedJson(`a ${part} with a ${hasSubject ? 'subject' : 'format'}`, bytes)
+  }
+  return (await call.serdes.encodeRecords([{ ...record, place: 'Nothing was written' }], call.topic))[0]!
 }
 
 async function write(
-  { client, clock }: Call,
-  name: string,
+  { client, serdes, clock }: Call,
+  topic: TopicMetadata,
   record: Omit<NewRecord, 'topic'>,
   acks: number = ACKS.ALL,
 ): Promise<Written> {
-  const topic = await topicOf({ client, topic: name })
   const { key, value, headers, timestamp = clock.wallMs() } = record
   const count = topic.partitions.length
   const chosen =
-    record.partition ?? (key ? partitionOfKey(key, count) : client.system.random.bytes(4).readUInt32BE() % count)
+    record.partition ??
+    (key ? serdes.partitionOf(topic.name, key, count) : client.system.random.bytes(4).readUInt32BE() % count)
   const to = partitionOf(topic, chosen)
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
@@ -116,7 +130,7 @@ async function write(
   const timeoutMs = Math.ceil(client.timeoutMs / 2)
   const outcome = await produceBatch(await client.broker(to.leaderId), batch, { acks, timeoutMs })
   checkAll([outcome])
-  return { topic: name, partition: chosen, offset: outcome.baseOffset }
+  return { topic: topic.name, partition: chosen, offset: outcome.baseOffset }
 }
 
 export const RECORDS = [
@@ -138,6 +152,7 @@ export const RECORDS = [
       limit: optional('integer', `At most so many records, up to ${MAX_LIMIT}; default ${DEFAULT_LIMIT}.`),
       cursor: optional('string', 'From the last answer.'),
       after: optional('string', 'The `ends` of an earlier answer: only later records.'),
+      ...VIEW_FORMATS,
     },
     returns: Found,
     run: async (call, { from = 'newest', at = 0, partition, limit = DEFAULT_LIMIT, cursor, after, ...rest }) => {
@@ -145,10 +160,11 @@ export const RECORDS = [
       const start = oneOfTexts('from', from, ['newest', 'oldest', 'offset', 'time'])
       const headers = headerNamesOf(rest.headers)
       const columns = parseColumns(rest.columns ?? '')
-      const filter = filterOf(rest, new Contents(call.registry?.codec, call.client.system.clock))
+      const viewed = viewing(call, rest)
+      const filter = filterOf(rest, new Contents(viewed.serdes, call.client.system.clock))
       const topic = await topicOf(call)
       const partitions = partition === undefined ? ledPartitions([topic]) : [partitionOf(topic, partition)]
-      return search(call, partitions, { from: start, at, filter, limit, cursor, after, headers, columns })
+      return search(viewed, partitions, { from: start, at, filter, limit, cursor, after, headers, columns })
     },
   }),
   endpoint({
@@ -159,13 +175,15 @@ export const RECORDS = [
     fields: {
       place: PLACE,
       view: optional('string', 'record (the default), or all for up to 1 MiB of the key, the value and each header.'),
+      ...VIEW_FORMATS,
     },
     returns: ShownRecord,
-    run: (call, { place, view: name = 'record' }) => {
+    run: (call, { place, view: name = 'record', ...formats }) => {
+      const { serdes } = viewing(call, formats)
       const view = VIEWS[oneOfTexts('view', name, ['record', 'all'])]
       return withRecord(call, place, (found) => {
         if (view === VIEWS.all) checkSize(found)
-        return shown(kept(found, view), call.registry, view)
+        return shown(kept(found, view), serdes, call.topic, view)
       })
     },
   }),
@@ -186,7 +204,10 @@ export const RECORDS = [
     path: '/api/topics/{topic}/records',
     doc: 'Writes one record.',
     fields: {
-      record: required('object', 'As a line for `odradek produce --json`, also with keySubject and valueSubject.'),
+      record: required(
+        'object',
+        'As a line for `odradek produce --json`, also with valueSubject, valueFormat and the like.',
+      ),
       acks: optional('string', 'all (the default) or leader.'),
       subject: optional('string', 'Encodes the value, which is JSON, by the latest schema of this subject.'),
     },
@@ -196,22 +217,26 @@ export const RECORDS = [
     run: async (call, { record, acks = 'all', subject }) => {
       await ownLoopTurn()
       const level = oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER
-      const given = fromRecordJson(record)
-      const value = subject ? { ...(given.given?.value ?? AS_TEXT), subject } : given.given?.value
-      return write(call, call.topic, await encoded(call, { ...given, given: { ...given.given, value } }), level)
+      const read = fromRecordJson(record)
+      const value = subject ? { ...(read.given?.value ?? AS_TEXT), subject } : read.given?.value
+      const ready = await encoded(call, { ...read, given: { ...read.given, value } })
+      return write(call, await topicOf(call), ready, level)
     },
   }),
   endpoint({
     method: 'POST',
     path: '/api/topics/{topic}/replay',
-    doc: 'Writes the key, value and headers of a record again, with the current time.',
+    doc: 'Writes the key, value and headers of a record again, with the current time. A dead letter that returns to its topic also returns to its partition.',
     fields: { place: PLACE, to: optional('string', 'Another topic. Default: the same topic and partition.') },
     returns: Written,
     run: (call, { place, to = call.topic }) =>
       withRecord(call, place, async (found) => {
-        const partition = to === call.topic ? found.partition : undefined
+        const target = await topicOf({ client: call.client, topic: to })
         await ownLoopTurn()
-        return write(call, to, { ...wholeRecord(found), timestamp: undefined, partition })
+        const record = wholeRecord(found)
+        const source = { topic: call.topic, partition: found.partition, origins: originsOf(record.headers) }
+        const partition = partitionOfCopy(source, { name: to, partitions: target.partitions.length })
+        return write(call, target, { ...record, timestamp: undefined, partition })
       }),
   }),
 ]

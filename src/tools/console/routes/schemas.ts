@@ -124,7 +124,10 @@ export const SCHEMAS = [
     readsAll: true,
     fields: { name: NAME },
     returns: Sample,
-    run: async (call, { name }) => ({ json: await registryOf(call).codec.sample(name) }),
+    run: async (call, { name }) => {
+      registryOf(call)
+      return { json: await call.serdes.sample({ subject: name }) }
+    },
   }),
   endpoint({
     method: 'POST',

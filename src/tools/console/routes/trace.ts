@@ -43,9 +43,9 @@ export const TRACE = [
     },
     readsAll: true,
     returns: Trace,
-    run: ({ client, registry }, { maxMs = DEFAULT_MS, ...given }) => {
+    run: ({ client, serdes }, { maxMs = DEFAULT_MS, ...given }) => {
       if (maxMs < 1 || maxMs > MAX_MS) throw new HttpError(400, `maxMs must be from 1 to ${MAX_MS}.`)
-      return trace(client, wantedOf(given), { registry, maxMs })
+      return trace(client, wantedOf(given), { serdes, maxMs })
     },
   }),
 ]

@@ -18,6 +18,7 @@ import { controllerView } from '../controller-view.ts'
 import { ownTarget } from '../own-target.ts'
 import { answer, failure } from '../replies.ts'
 import { ENDPOINTS } from '../routes/index.ts'
+import { serdesOf } from '../serdes.ts'
 import { Sessions } from '../sessions.ts'
 import type { RouteRequest, ThreadData, ToThread } from './messages.ts'
 import { parentRegistry } from './parent-registry.ts'
@@ -50,7 +51,7 @@ const tlsClient: TlsClient = {
   },
 }
 
-const { listener, hasTls, hasRegistry, memoryBytes } = workerData as ThreadData
+const { listener, hasTls, hasRegistry, formats, memoryBytes } = workerData as ThreadData
 setProcessMemory(new NodeMemory({ bytes: memoryBytes, v8Bytes: heapLimitBytes }))
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
@@ -65,7 +66,8 @@ async function run({ path, topic = '', input, login }: RouteRequest): Promise<Re
   const client = await sessions.clientOf(login)
   const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
   const registry = hasRegistry ? parentRegistry() : undefined
-  const call = { client, topic, registry, clock: target.system.clock, controller }
+  const serdes = serdesOf(formats, registry?.lookup)
+  const call = { client, topic, registry, serdes, clock: target.system.clock, controller }
   try {
     return await answer(await ENDPOINTS.find((each) => each.readsAll && each.path === path)!.run(call, input, {}))
   } catch (error) {

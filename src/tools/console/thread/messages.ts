@@ -2,12 +2,14 @@ import type { TlsContext } from '../../../base/network.ts'
 import type { Fields, InputOf } from '../../../http/fields.ts'
 import type { Login } from '../../../http/guards.ts'
 import type { SchemaLookup } from '../../../registry/records/lookup.ts'
+import type { StatedFormats } from '../../records/stated-formats.ts'
 import type { OwnListener } from '../own-target.ts'
 
 export interface ThreadData {
   readonly listener: OwnListener
   readonly hasTls: boolean
   readonly hasRegistry: boolean
+  readonly formats: StatedFormats
   readonly memoryBytes: number
 }
 

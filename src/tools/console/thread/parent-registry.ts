@@ -1,7 +1,7 @@
 import { askParent } from '../../../base/system/thread.ts'
 import { HttpError } from '../../../http/routes.ts'
 import type { SchemaLookup } from '../../../registry/records/lookup.ts'
-import { type Registry, registryWith } from '../registry.ts'
+import type { Registry } from '../registry.ts'
 import type { SchemaQuestion } from './messages.ts'
 
 /**
@@ -24,5 +24,5 @@ export function parentRegistry(): Registry {
     subjectsOf: asking('subjectsOf'),
     versionsOf: asking('versionsOf'),
   }
-  return registryWith(lookup, () => Promise.reject(new HttpError(501, "The console's thread only looks up schemas.")))
+  return { lookup, request: () => Promise.reject(new HttpError(501, "The console's thread only looks up schemas.")) }
 }

@@ -6,6 +6,7 @@ import { systemTimers } from '../../../base/system/time.ts'
 import type { Timer } from '../../../base/time.ts'
 import { HttpError, type Reply } from '../../../http/routes.ts'
 import type { SchemaLookup } from '../../../registry/records/lookup.ts'
+import type { StatedFormats } from '../../records/stated-formats.ts'
 import type { OwnListener } from '../own-target.ts'
 import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messages.ts'
 
@@ -18,6 +19,7 @@ export interface RouteThreadOptions {
   readonly tls: TlsClient | undefined
   /** Gives access to the schema registry of a running node. Omit this option if the nodes have no schema registry. */
   readonly schemas?: (() => SchemaLookup) | undefined
+  readonly formats: StatedFormats
   metadataVersion(): number
 }
 
@@ -36,11 +38,12 @@ export class RouteThread {
   /** Starts the worker thread. Throws an ExpectedError if the thread's script has not been built. */
   constructor(options: RouteThreadOptions) {
     this.#options = options
-    const { listener, tls, schemas } = options
+    const { listener, tls, schemas, formats } = options
     const data: ThreadData = {
       listener,
       hasTls: tls !== undefined,
       hasRegistry: schemas !== undefined,
+      formats,
       memoryBytes: processMemory().household.bytes,
     }
     const answer = ({ method, args }: SchemaQuestion) => {

@@ -6,18 +6,22 @@ import { isInternal } from '../../client/internal-topics.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { type LedPartition, ledPartitions, namedPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { count, listed, offsetRange, sentence } from '../../findings/words.ts'
+import { isBinary, shownInteger } from '../../records/guesses.ts'
+import type { Serdes } from '../../records/serdes.ts'
+import { NO_FORMATS } from '../../records/stated-formats.ts'
 import type { ShownRecord } from '../answers.ts'
 import { knownOffsets } from '../partitions.ts'
 import { BatchReader } from '../records/batch-reader.ts'
 import { Contents } from '../records/filter/contents.ts'
 import { type Criteria, filterOf } from '../records/filter/filter.ts'
-import { type KeptRecord, kept, shown, VIEWS } from '../records/kept.ts'
-import { recordsAt } from '../records/lookup.ts'
+import { type KeptRecord, kept, VIEWS } from '../records/kept.ts'
+import { type FoundRecord, recordsAt } from '../records/lookup.ts'
 import { paceOf } from '../records/pace.ts'
 import { Page } from '../records/page.ts'
 import { PartitionScan } from '../records/partition-scan.ts'
 import { readingOf, runScans } from '../records/scans.ts'
-import type { Registry } from '../registry.ts'
+import { shown } from '../records/shown.ts'
+import { serdesOf } from '../serdes.ts'
 import { fatesOf } from './fates.ts'
 
 const DEFAULT_LIMIT = 100
@@ -33,12 +37,14 @@ interface Place {
 export type Wanted = Omit<Criteria, 'keyBytes'> | Place
 
 export interface TraceOptions {
-  /** Decodes keys and values that have a schema. */
-  readonly registry?: Registry | undefined
+  /** By default nothing is decoded. */
+  readonly serdes?: Serdes
   /** Topics or partitions, such as `orders:0,2`. The default is all topics but the internal ones. */
   readonly topics?: readonly string[] | undefined
   /** The newest matches are kept. */
   readonly limit?: number | undefined
+  /** Without a registry, looks out for schema ids, and returns `withSchemaIds`. */
+  readonly namesSchemaIds?: boolean
   readonly maxMs?: number | undefined
   /** Ends the search, which then returns what it has found. */
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
@@ -59,46 +65,58 @@ export interface Trace {
   readonly unknown: readonly string[]
   /** If nothing was found: a sentence on the offsets that the searched partitions no longer have. */
   readonly removed?: string
+  /** The topics in which keys or values that seem to have a schema id were searched as bytes. */
+  readonly withSchemaIds?: readonly string[]
 }
 
-type Match = KeptRecord & { readonly topic: string }
+type Options = TraceOptions & { readonly serdes: Serdes }
+type Match = KeptRecord & { readonly topic: string; readonly line: ShownRecord }
 type Matches = Omit<Trace, 'records' | 'unknown'> & { readonly matches: readonly Match[] }
 
 /** Searches from the newest records back. Throws HttpError with status 404 if a wanted place has no record. */
-export async function trace(client: Client, wanted: Wanted, options: TraceOptions = {}): Promise<Trace> {
+export async function trace(client: Client, wanted: Wanted, given: TraceOptions = {}): Promise<Trace> {
+  const options = { serdes: serdesOf(NO_FORMATS, undefined), ...given }
   const { matches, ...searched } = await BatchReader.use(paceOf(client.system, false), (reader) =>
     'topic' in wanted ? searchFrom(client, reader, wanted, options) : searchAll(client, reader, wanted, options),
   )
   const { fates, unknown } = await fatesOf(client, matches)
-  const records: TracedRecord[] = []
-  for (const [at, match] of matches.entries())
-    records.push({ topic: match.topic, ...(await shown(match, options.registry, VIEWS.line)), ...fates[at]! })
+  const records = matches.map(({ topic, line }, at): TracedRecord => ({ topic, ...line, ...fates[at]! }))
   records.sort((one, other) => one.atMs - other.atMs || one.timestamp - other.timestamp || one.offset - other.offset)
   return { records, ...searched, unknown }
 }
 
-async function searchFrom(client: Client, reader: BatchReader, place: Place, options: TraceOptions): Promise<Matches> {
+async function searchFrom(client: Client, reader: BatchReader, place: Place, options: Options): Promise<Matches> {
   const { topic, partition, offset } = place
   const [led] = await namedPartitions(client, [`${topic}:${partition}`])
   const { value: found } = await recordsAt(client, reader, [{ ...led!, offset }]).next()
-  const origin = { ...kept(found, VIEWS.line), topic }
+  const record = kept(found, VIEWS.line)
+  const origin = { ...record, topic, line: await shown(record, options.serdes, topic, VIEWS.line) }
   if (found.record.key === null) return { matches: [origin], searched: 1, remaining: 0, unread: [] }
-  const result = await searchAll(client, reader, { keyBytes: Buffer.from(found.record.key) }, options)
+  const criteria = { keyBytes: Buffer.from(found.record.key), key: await shownKey(options.serdes, topic, found) }
+  const result = await searchAll(client, reader, criteria, options)
   const others = result.matches.filter((one) => partitionKey(one) !== partitionKey(place) || one.offset !== offset)
   return { ...result, matches: [origin, ...others] }
 }
 
-async function searchAll(
-  client: Client,
-  reader: BatchReader,
-  criteria: Criteria,
-  { registry, topics, limit = DEFAULT_LIMIT, maxMs = Number.POSITIVE_INFINITY, signal, onProgress }: TraceOptions,
-): Promise<Matches> {
+/** The next hop may have written the key in another format. Returns undefined for a key that is shown as bytes. */
+async function shownKey(serdes: Serdes, topic: string, found: FoundRecord): Promise<string | undefined> {
+  const { key: bytes } = found.record
+  const keyOnly = kept({ ...found, record: { ...found.record, value: null } }, VIEWS.record)
+  const { format, decoded, plainer, problem } = (await shown(keyOnly, serdes, topic, VIEWS.record)).key!
+  if (bytes!.length > VIEWS.record.bytes || format === 'bytes' || problem !== null) return undefined
+  const { json, isCut } = plainer ?? decoded ?? {}
+  if (json !== undefined) return isCut ? undefined : json.startsWith('"') ? JSON.parse(json) : json
+  return format === null && isBinary(bytes!) ? shownInteger(bytes!)?.toString() : bytes!.toString()
+}
+
+async function searchAll(client: Client, reader: BatchReader, criteria: Criteria, options: Options): Promise<Matches> {
+  const { serdes, topics, limit = DEFAULT_LIMIT, maxMs = Number.POSITIVE_INFINITY, signal, onProgress } = options
   const { clock } = client.system
   const deadlineMs = clock.monotonicMs() + maxMs
   const { readers, fetchBytes } = readingOf(client)
-  const codec = (criteria.key ?? criteria.text ?? criteria.where) === undefined ? undefined : registry?.codec
-  const newFilter = () => filterOf(criteria, new Contents(codec, clock))!
+  const withSchemaIds = new Set<string>()
+  const onSchemaId = options.namesSchemaIds ? (topic: string) => withSchemaIds.add(topic) : undefined
+  const newFilter = () => filterOf(criteria, new Contents(serdes, clock, onSchemaId))!
   const scanOptions = { client, filter: newFilter(), limit, isBackward: true, reader, fetchBytes }
   const { ranges, problems } = await rangesOf(client, topics)
   const scans = ranges.map(({ led, start, end }) => new PartitionScan(led, start, end, scanOptions))
@@ -120,7 +138,9 @@ async function searchAll(
       failed.add(scan)
     },
   })
-  const matches = page.finish().map(({ record, scan }) => ({ ...record, topic: scan.from.topic }))
+  const matches: Match[] = []
+  for (const { record, scan } of page.finish())
+    matches.push({ ...record, topic: scan.from.topic, line: await scan.line(record, serdes) })
   const rest = scans.filter((scan) => scan.remaining > 0 && !failed.has(scan))
   const why = waiting.length > 0 ? 'The search has ended early' : `The limit of ${count(limit, 'record')} is reached`
   const unread = [
@@ -135,6 +155,7 @@ async function searchAll(
     remaining: left(),
     unread,
     ...(matches.length === 0 && removedOf(ranges)),
+    ...(withSchemaIds.size > 0 && { withSchemaIds: [...withSchemaIds].sort() }),
   }
 }
 

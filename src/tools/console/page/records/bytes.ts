@@ -1,5 +1,5 @@
+import { hasControls, hex, integerOf } from '../../../records/appearance.ts'
 import type { Data } from '../../answers.ts'
-import { hasControls, hex, integerOf } from '../../binary.ts'
 
 const BYTES_PER_LINE = 16
 
@@ -9,7 +9,7 @@ export interface Content {
   /** The bytes as text, with U+FFFD in place of invalid UTF-8. */
   readonly text: string
   readonly isBinary: boolean
-  /** The value of the bytes as a big-endian integer, or undefined if their length is neither 4 nor 8. */
+  /** The value of the bytes as a big-endian integer, or undefined if they have a format, or neither 4 nor 8 bytes. */
   readonly integer: bigint | undefined
 }
 
@@ -20,10 +20,11 @@ export function contentOf(data: Data): Content {
   // that partial character instead of treating it as invalid.
   const decode = (fatal: boolean) =>
     new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes, { stream: isCut })
-  const integer = isCut ? undefined : integerOf(bytes)
+  const { format } = data
+  const integer = isCut || format !== null ? undefined : integerOf(bytes)
   try {
     const text = decode(true)
-    return { bytes, isCut, text, isBinary: hasControls(text), integer }
+    return { bytes, isCut, text, isBinary: format === 'bytes' || (format !== 'text' && hasControls(text)), integer }
   } catch {
     return { bytes, isCut, text: decode(false), isBinary: true, integer }
   }

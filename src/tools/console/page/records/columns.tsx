@@ -85,7 +85,7 @@ export const columnsWith = (headers: readonly string[], fields: readonly string[
         <div class="line">
           {record.transaction === 'aborted' && <span class="tag bad">aborted</span>}
           {record.transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
-          <DataLine data={record.value} mark={markIn(record, 'value')} />
+          <DataLine data={record.value} mark={markIn(record, 'value')} absent="tombstone" />
         </div>
         {record.marks
           .filter(({ header }) => header !== null && !headers.includes(header))

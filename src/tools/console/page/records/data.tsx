@@ -1,44 +1,71 @@
 // Shows the keys, values and headers of records. Each has a one-line view for the list of records, and a full view.
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import { hex, shownText, unescaped } from '../../../records/appearance.ts'
 import type { Data, Mark } from '../../answers.ts'
-import { hex } from '../../binary.ts'
+import { sentence } from '../../sentence.ts'
 import { link } from '../address.ts'
 import { size } from '../format.ts'
 import { jsonProblem } from '../parts/json.ts'
+import { Notice } from '../parts/layout.tsx'
 import { type Content, contentOf, hexDump } from './bytes.ts'
 import { Copy } from './copy.tsx'
 import { FoldingJson } from './folding-json.tsx'
 
 const MAX_SUBJECT_LINKS = 5
+const DECIMALS_NOTE = 'A VariableScaleDecimal is shown as its number. The schema has the fields scale and value.'
+
+interface DataLineProps {
+  readonly data: Data | null
+  readonly mark?: Mark | undefined
+  /** The word for null. */
+  readonly absent?: string
+}
 
 /**
  * Shows a record's key or value on one line. If a search match is passed as `mark`, the line shows the match instead of
  * the beginning of the data.
  */
-export function DataLine({ data, mark }: { data: Data | null; mark?: Mark | undefined }) {
+export function DataLine({ data, mark, absent = 'null' }: DataLineProps) {
   const content = useMemo(() => data && contentOf(data), [data])
-  if (data === null || content === null) return <span class="muted">null</span>
-  if (data.bytes === 0) return <span class="muted">empty</span>
-  const { decoded, problem } = data
-  const isCut = decoded?.isCut ?? content.isCut
+  if (data === null || content === null) return <span class="tag">{absent}</span>
+  if (data.bytes === 0 && !data.decoded && !data.problem) return <span class="tag">empty</span>
+  const { decoded, plainer, problem } = data
+  const isCut = (plainer ?? decoded)?.isCut ?? content.isCut
   const isBinary = content.isBinary && !decoded
   const integer = isBinary && !problem ? content.integer : undefined
-  const text = decoded?.json ?? integer?.toString() ?? (isBinary ? hex(content.bytes) : content.text)
+  const text =
+    (plainer ?? decoded)?.json ?? integer?.toString() ?? (isBinary ? hex(content.bytes) : shownText(content.text))
   return (
     <>
-      {decoded && <span class="tag">{decoded.type}</span>}
-      {problem && (
-        <span class="tag warn" title={problem}>
-          not decoded
-        </span>
-      )}
+      <DecodingTags {...data} />
       {isBinary && <span class="tag">{integer === undefined ? 'hex' : `int${8 * data.bytes}`}</span>}
       {isCut && <span class="tag">{size(data.bytes)}</span>}
       {mark ? <Marked {...mark} /> : <bdi>{isCut ? `${text}…` : text}</bdi>}
     </>
   )
 }
+
+const DecodingTags = ({ decoded, plainer, problem }: Data) => (
+  <>
+    {decoded && <span class="tag">{decoded.type}</span>}
+    {plainer?.kind === 'payload' && (
+      <span class="tag" title="The field payload, without the schema of Kafka Connect">
+        payload
+      </span>
+    )}
+    {decoded?.note && (
+      <span class="tag warn" title={sentenceOf(decoded.note)}>
+        note
+      </span>
+    )}
+    {problem && (
+      <span class="tag warn" title={problem}>
+        not decoded
+      </span>
+    )}
+  </>
+)
 
 export const Marked = ({ pieces }: Mark) => (
   <bdi>
@@ -64,12 +91,14 @@ export function FullData({ name, data, showAll }: FullDataProps) {
     return (
       <section>
         <h3>{name}</h3>
-        <p class="muted">null</p>
+        <p>
+          <span class="tag">{name === 'Value' ? 'null, a tombstone' : 'null'}</span>
+        </p>
       </section>
     )
   const { content, views, note } = shown
-  const view = chosen ?? views[0]!
-  const isCut = view === 'Decoded' ? data.decoded!.isCut : content.isCut
+  const view = chosen && views.includes(chosen) ? chosen : views[0]!
+  const isCut = view === 'Decoded' ? (data.plainer ?? data.decoded!).isCut : content.isCut
   const text = textIn(view, data, content)
   return (
     <section aria-label={name}>
@@ -91,7 +120,8 @@ export function FullData({ name, data, showAll }: FullDataProps) {
         {view === 'Decoded' || view === 'JSON' ? <FoldingJson text={text} /> : text}
       </pre>
       {isCut && <CutNote bytes={data.bytes} showAll={showAll} />}
-      {data.decoded && <SchemaNote {...data.decoded} />}
+      {data.decoded && <SchemaNote {...data.decoded} format={data.format} />}
+      {data.decoded?.note && <Notice>{sentenceOf(data.decoded.note)}</Notice>}
       {note && <p class="note">{note}</p>}
     </section>
   )
@@ -110,9 +140,18 @@ export const CutNote = ({ bytes, showAll }: { bytes: number } & Pick<FullDataPro
   </p>
 )
 
-const SchemaNote = ({ type, schemaId, subjects, message }: NonNullable<Data['decoded']>) => (
+const sentenceOf = (note: string): string => sentence(note.replace(/^it/, 'It'))
+
+const SchemaNote = ({
+  type,
+  schemaId,
+  subjects,
+  message,
+  file,
+  format,
+}: NonNullable<Data['decoded']> & Pick<Data, 'format'>) => (
   <p class="note">
-    {type} schema {schemaId}
+    {type === format ? `Format ${type}` : `${type} schema ${file ?? schemaId ?? ''}`}
     {subjects.slice(0, MAX_SUBJECT_LINKS).map((name, index) => (
       <Fragment key={name}>
         {index === 0 ? ' of ' : ', '}
@@ -124,9 +163,10 @@ const SchemaNote = ({ type, schemaId, subjects, message }: NonNullable<Data['dec
   </p>
 )
 
-function textIn(view: View, { decoded }: Data, content: Content): string {
-  if (view === 'Decoded') return decoded!.json
+function textIn(view: View, { decoded, plainer }: Data, content: Content): string {
+  if (view === 'Decoded') return (plainer ?? decoded!).json
   if (view === 'Number') return String(content.integer)
+  if (view === 'JSON') return unescaped(content.text)
   return view === 'Hex' ? hexDump(content.bytes) : content.text
 }
 
@@ -135,8 +175,14 @@ function viewsOf(data: Data): { content: Content; views: View[]; note?: string }
   const content = contentOf(data)
   const { decoded, problem } = data
   const number: View[] = content.integer === undefined ? [] : ['Number']
+  if (data.plainer?.kind === 'decimals') return { content, views: ['Decoded', 'Hex', 'Text'], note: DECIMALS_NOTE }
   if (decoded) return { content, views: ['Decoded', 'Hex', 'Text'] }
-  if (problem) return { content, views: ['Hex', 'Text', ...number], note: `Not decoded: ${problem}` }
+  if (problem)
+    return {
+      content,
+      views: content.isBinary ? ['Hex', 'Text', ...number] : ['Text', 'Hex'],
+      note: `Not decoded: ${problem}`,
+    }
   if (content.isBinary) return { content, views: [...number, 'Hex', 'Text'] }
   if (content.isCut || !/^\s*[[{]/.test(content.text)) return { content, views: ['Text', 'Hex', ...number] }
   const broken = jsonProblem(content.text)

@@ -1,25 +1,41 @@
 // A draft is the content of the dialog in which the user produces a record. This file creates drafts from stored
 // records, and converts drafts to requests.
-import type { Data, ShownRecord } from '../../answers.ts'
+import type { Data, Proposal, Proposals, ShownRecord } from '../../answers.ts'
 import { numberOf, pairsOf, type Values } from '../parts/fields.tsx'
 import { indentedText } from '../parts/json.ts'
 import { contentOf } from './bytes.ts'
+import { inOriginalOrder, type Kept } from './header-order.ts'
 import { subjectOf } from './subjects.tsx'
 
 export type Part = 'key' | 'value'
-
-/**
- * The ways to turn a typed-in key or value into bytes, with their labels. In addition, each schema registry subject is
- * available as the format `subject:NAME`.
- */
-export const FORMATS = { text: 'Text, not encoded', base64: 'Bytes in Base64' }
+type Header = ShownRecord['headers'][number]
 
 export const formatOf = (subject: string): string => `subject:${subject}`
 export const subjectIn = (format: string): string | undefined => /^subject:(.*)$/s.exec(format)?.[1]
 
-export interface DraftPart {
-  readonly text: string
+/** These two formats give the bytes themselves, whatever is stated for the topic. */
+export const isRaw = (format: string): boolean => format === 'text' || format === 'base64'
+
+export interface Encoding {
+  /** `text`, `base64`, a format without a schema, `file`, or `subject:NAME`. */
   readonly format: string
+  /** Empty for the latest version. */
+  readonly version: string
+  /** Empty for the first message of a Protobuf schema. */
+  readonly message: string
+}
+
+const plain = (format: string): Encoding => ({ format, version: '', message: '' })
+
+export function proposed(proposal: Proposal | undefined): Encoding {
+  if (!proposal?.format) return plain('text')
+  const { format, subject, version, message } = proposal
+  const name = subject !== null ? formatOf(subject) : format === 'bytes' ? 'base64' : format
+  return { format: name, version: String(version ?? ''), message: message ?? '' }
+}
+
+export interface DraftPart extends Encoding {
+  readonly text: string
   /**
    * The stored key or value of the record that the user is editing. The original is kept so that an unedited key or
    * value can be written back byte for byte.
@@ -30,22 +46,19 @@ export interface DraftPart {
 export interface Draft extends Readonly<Record<Part, DraftPart>> {
   readonly headers: string
   /** Headers that the dialog cannot show as `name=value` lines. They are copied unchanged from the original record. */
-  readonly keptHeaders: ShownRecord['headers']
+  readonly keptHeaders: readonly Kept<Header>[]
+  /** The topic of the record that the user is editing. */
+  readonly source?: string
   readonly partition?: string | undefined
   readonly acks?: string | undefined
 }
 
-/**
- * Returns the initial content of the dialog that produces a record. If the topic has a schema registry subject for its
- * keys, that subject is preselected as the format of the key. The same applies to the value.
- */
-export function emptyDraft(topic: string, subjects: readonly string[]): Draft {
-  const empty = (part: Part) => {
-    const subject = subjectOf(topic, part)
-    return { text: '', format: subjects.includes(subject) ? formatOf(subject) : 'text' }
-  }
-  return { key: empty('key'), value: empty('value'), headers: '', keptHeaders: [] }
-}
+export const emptyDraft = (proposals: Proposals | undefined): Draft => ({
+  key: { text: '', ...proposed(proposals?.key) },
+  value: { text: '', ...proposed(proposals?.value) },
+  headers: '',
+  keptHeaders: [],
+})
 
 /** Returns whether a record was loaded in full. Editing a truncated record would lose data. */
 export const isComplete = ({ key, value, headers, headerCount }: ShownRecord): boolean =>
@@ -54,45 +67,82 @@ export const isComplete = ({ key, value, headers, headerCount }: ShownRecord): b
     (data) => data === null || !(data.decoded?.isCut || contentOf(data).isCut),
   )
 
-/** Returns the values that prefill the produce dialog when the user copies an existing record to `topic`. */
-export function draftOf(record: ShownRecord, topic: string, subjects: readonly string[]): Draft {
+/** Where a copy comes from, and where it is meant to go. */
+interface Way {
+  readonly source: string
+  readonly target: string
+  readonly subjects: readonly string[]
+  readonly proposals: Proposals | undefined
+}
+
+/** In its own topic a copy keeps its schema. In another it takes the subject of that topic, if there is one. */
+function subjectOfCopy(part: Part, having: readonly string[], { source, target, subjects, proposals }: Way) {
+  const stated = proposals?.[part].isStated ? proposals[part].subject : null
+  const own = stated ?? subjects.find((name) => name === subjectOf(target, part))
+  return own !== undefined && (source !== target || having.includes(own)) ? own : (having[0] ?? own)
+}
+
+function decodedPart(part: Part, { format, decoded }: Data, way: Way): DraftPart | undefined {
+  if (decoded === null) return undefined
+  const [text, message] = [indentedText(decoded.json), decoded.message ?? '']
+  if (format !== null && format !== 'subject') return { text, format, version: '', message }
+  const subject = subjectOfCopy(part, decoded.subjects, way)
+  if (subject === undefined) return undefined
+  const versions = decoded.versions.flatMap((one) => (one.subject === subject ? one.version : []))
+  return { text, format: formatOf(subject), version: versions.length > 0 ? String(Math.max(...versions)) : '', message }
+}
+
+function storedPart(original: Data): DraftPart {
+  const { isBinary, text } = contentOf(original)
+  if (isBinary) return { text: original.base64, ...plain('base64') }
+  // A text area turns every line end into `\n`. Do the same to the initial text, so that an untouched value does not
+  // look edited.
+  const format = original.format === 'json' && original.problem === null ? 'json' : 'text'
+  return { text: text.replace(/\r\n?/g, '\n'), ...plain(format) }
+}
+
+/** Returns the values that prefill the produce dialog when the user copies an existing record. */
+export function draftOf(record: ShownRecord, way: Way): Draft {
   const partOf = (part: Part): DraftPart => {
     const original = record[part]
-    if (original === null) return { text: '', format: 'text', original }
-    const { decoded } = original
-    const own = subjectOf(topic, part)
-    const subject = decoded && (subjects.includes(own) ? own : decoded.subjects[0])
-    if (subject) return { text: indentedText(decoded.json), format: formatOf(subject), original }
-    const { isBinary, text } = contentOf(original)
-    // A text area turns every line end into `\n`. Do the same to the initial text, so that an untouched value does not
-    // look edited.
-    if (!isBinary) return { text: text.replace(/\r\n?/g, '\n'), format: 'text', original }
-    return { text: original.base64, format: 'base64', original }
+    if (original === null) return { text: '', ...proposed(way.proposals?.[part]), original }
+    return { ...(decodedPart(part, original, way) ?? storedPart(original)), original }
   }
-  const lines = record.headers.map(lineOf)
-  return {
-    key: partOf('key'),
-    value: partOf('value'),
-    headers: lines.filter((line) => line !== undefined).join('\n'),
-    keptHeaders: record.headers.filter((_, index) => lines[index] === undefined),
+  const lines: string[] = []
+  const keptHeaders: Kept<Header>[] = []
+  for (const header of record.headers) {
+    const line = lineOf(header)
+    if (line === undefined) keptHeaders.push({ header, after: lines.length })
+    else lines.push(line)
   }
+  return { key: partOf('key'), value: partOf('value'), headers: lines.join('\n'), keptHeaders, source: way.source }
 }
 
 /**
  * Formats a header as a `name=value` line. Returns undefined if parsing that line would not reproduce the header
  * exactly.
  */
-function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefined {
+function lineOf({ key, value }: Header): string | undefined {
   const content = value && contentOf(value)
   if (content === null || content.isBinary || key.includes('=')) return undefined
   const isPlain = [key, content.text].every((text) => text === text.trim() && !/[\r\n]/.test(text))
   return isPlain ? `${key}=${content.text}` : undefined
 }
 
+const filledPart = (part: Part, values: Values): DraftPart => ({
+  text: values[part] ?? '',
+  format: values[`${part}Format`]!,
+  version: values[`${part}Version`] ?? '',
+  message: values[`${part}Message`] ?? '',
+})
+
+const isSameEncoding = (one: Encoding, other: Encoding): boolean =>
+  one.format === other.format && one.version === other.version && one.message === other.message
+
 /** Returns a copy of the draft record, updated with what the user has entered in the produce dialog. */
 export const filledIn = (draft: Draft, values: Values): Draft => ({
-  key: { text: values.key ?? '', format: values.keyFormat! },
-  value: { text: values.value ?? '', format: values.valueFormat! },
+  key: filledPart('key', values),
+  value: filledPart('value', values),
   headers: values.headers ?? '',
   keptHeaders: values.dropHeaders ? [] : draft.keptHeaders,
   partition: values.partition,
@@ -100,27 +150,48 @@ export const filledIn = (draft: Draft, values: Values): Draft => ({
 })
 
 /**
+ * Returns whether a key or value is written with its original bytes. It must not be edited. If a subject is selected,
+ * those bytes must already use a schema of that subject.
+ */
+export function keepsBytes(now: DraftPart, initial: DraftPart): boolean {
+  const [subject, { original }] = [subjectIn(now.format), initial]
+  if (original === undefined || now.text !== initial.text || !isSameEncoding(now, initial)) return false
+  return original === null || subject === undefined || original.decoded?.subjects.includes(subject) === true
+}
+
+const base64Of = (text: string): string =>
+  btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''))
+
+function editedFields(part: Part, now: DraftPart, initial: Draft): object {
+  const { text, format, version, message } = now
+  if (isRaw(format)) return { [part]: format === 'text' ? base64Of(text) : text.trim(), [`${part}Encoding`]: 'base64' }
+  const { original } = initial[part]
+  // No field of a record can ask for the schema file of another topic, or for Protobuf without indexes.
+  if ((original?.decoded?.file || original?.decoded?.hasNoIndexes) && isSameEncoding(now, initial[part]))
+    return { [part]: text, [`${part}Original`]: { topic: initial.source, base64: original.base64, isChanged: true } }
+  const subject = subjectIn(format)
+  return {
+    [part]: text,
+    ...(subject === undefined ? { [`${part}Format`]: format } : { [`${part}Subject`]: subject }),
+    [`${part}Version`]: numberOf(version),
+    [`${part}Message`]: message || undefined,
+  }
+}
+
+/**
  * Converts the content of the produce dialog to the record that is sent to the console's HTTP API. `initial` is the
  * content that the dialog had when it opened.
  */
 export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): object {
   const fieldsOf = (part: Part) => {
-    const { text, format } = draft[part]
-    const { original } = initial[part]
-    const subject = subjectIn(format)
-    const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
-    const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
     if (part === 'value' && isTombstone) return { value: null }
-    // If a key or value was not edited, resend its original bytes. When a schema subject is selected, do so only if
-    // those bytes already use a schema of that subject.
-    if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
-    if (part === 'key' && text === '') return {}
-    if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }
-    const message = subject && format === initial[part].format ? original?.decoded?.message : undefined
-    return { [part]: text, [`${part}Subject`]: subject, [`${part}Message`]: message }
+    if (keepsBytes(draft[part], initial[part])) return bytesOf(part, initial[part].original ?? null)
+    return part === 'key' && draft.key.text === '' ? {} : editedFields(part, draft[part], initial)
   }
-  const kept = draft.keptHeaders.map(({ key, value }) => ({ key, ...bytesOf('value', value) }))
-  const headers = [...pairsOf(draft.headers), ...kept]
+  const linesOf = ({ headers }: Draft) => headers.split(/\r?\n/).filter((line) => line !== '')
+  const headers = inOriginalOrder(linesOf(initial), linesOf(draft), draft.keptHeaders).flatMap<object>((header) =>
+    typeof header === 'string' ? pairsOf(header) : { key: header.key, ...bytesOf('value', header.value) },
+  )
   return { ...fieldsOf('key'), ...fieldsOf('value'), headers, partition: numberOf(draft.partition) }
 }
 

@@ -12,6 +12,7 @@ import { download } from './download.ts'
 import { EditAndProduce } from './produce.tsx'
 import { Replay } from './replay.tsx'
 import { RecordTrace } from './trace.tsx'
+import { useViewFormats } from './view-formats.tsx'
 import { utcTime, zoneAt } from './zone.ts'
 
 const TRANSACTIONS = {
@@ -84,8 +85,9 @@ function scrolls({ key, target }: KeyboardEvent): boolean {
 function WholeRecord({ topic, place, onWritten }: RecordProps) {
   const [wantsAll, setWantsAll] = useState(false)
   const path = topicPath(topic, '/record')
-  const first = useLoad<ShownRecord>(withQuery(path, { place }), { once: true })
-  const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { place, view: 'all' }) : null, { once: true })
+  const query = { place, ...useViewFormats() }
+  const first = useLoad<ShownRecord>(withQuery(path, query), { once: true })
+  const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { ...query, view: 'all' }) : null, { once: true })
   const showAll = wantsAll ? undefined : () => setWantsAll(true)
   const done = () => {
     close()
@@ -149,12 +151,13 @@ const Headers = ({ headers, headerCount, showAll }: ShownRecord & ShowAll) => (
   </section>
 )
 
-/** Links to the records of all topics that have the same header, if its value is text. */
+/** Links to the records of all topics that have the same header, if its value is text or a number. */
 function HeaderTrace({ header: { key, value } }: { header: ShownRecord['headers'][number] }) {
   const content = value && contentOf(value)
-  if (!content || content.isBinary || content.isCut) return null
+  const text = content?.isBinary ? content.integer?.toString() : content?.text
+  if (text === undefined || content?.isCut) return null
   return (
-    <a href={link('trace', { header: key, value: content.text })} aria-label={`Trace header ${key}`}>
+    <a href={link('trace', { header: key, value: text })} aria-label={`Trace header ${key}`}>
       Trace
     </a>
   )

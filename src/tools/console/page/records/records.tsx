@@ -13,6 +13,7 @@ import { RecordDrawer } from './record.tsx'
 import { Replay } from './replay.tsx'
 import { type Criteria, isUncommitted, placeOf, useSearch } from './search.ts'
 import { SearchForm } from './search-form.tsx'
+import { FormatChoice, useViewFormats } from './view-formats.tsx'
 
 interface RecordsProps {
   readonly topic: string
@@ -34,6 +35,7 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
     where,
     headers,
     columns,
+    ...useViewFormats(),
   }
   const { progress, more, stop } = useSearch(topic, criteria, isLive, round)
   const { records, state, error, leftOut } = progress
@@ -51,6 +53,12 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
   return (
     <>
       <SearchForm key={JSON.stringify(criteria)} criteria={criteria} isLive={isLive} onSearch={searchAgain} />
+      <div class="actions view-choices">
+        <FieldChoice chosen={columns} />
+        <FormatChoice part="key" />
+        <FormatChoice part="value" />
+        <HeaderChoice known={progress.headerNames} chosen={headers} />
+      </div>
       {error && !error.isOutage && <Notice tone="bad">{error.message}</Notice>}
       <Gaps {...progress} />
       <EmptyColumns {...progress} />
@@ -73,8 +81,6 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
           </button>
         )}
         <div class="actions last">
-          <FieldChoice chosen={columns} />
-          <HeaderChoice known={progress.headerNames} chosen={headers} />
           {chosen.length > 0 && (
             <Replay
               topic={topic}

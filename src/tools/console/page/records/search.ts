@@ -20,6 +20,8 @@ export interface Criteria {
   readonly where?: string | undefined
   /** The fields that are shown as columns, with commas between them. */
   readonly columns?: string | undefined
+  readonly keyFormat?: string | undefined
+  readonly valueFormat?: string | undefined
   /** The first offset in each partition, such as 0:42,1:7. */
   readonly after?: string | undefined
   /** The names of the headers that are shown as columns. */

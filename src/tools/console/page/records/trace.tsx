@@ -108,7 +108,7 @@ function Step({ record, isOrigin }: { record: Trace['records'][number]; isOrigin
         {transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
       </p>
       <code>
-        <DataLine data={record.value} />
+        <DataLine data={record.value} absent="tombstone" />
       </code>
       <ul>
         {groups.map(({ groupId, state, note, isUncertain }) => (

@@ -2,8 +2,9 @@
 import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
 import { isObject, type Json, printJson } from '../../../../base/json/value.ts'
 import { ValueError } from '../../../../registry/formats/schema.ts'
+import { shownText } from '../../../records/appearance.ts'
+import { type Content, jsonOf, textOf } from '../content.ts'
 import { anyCase, escaped, testOf, valuesAt } from './compare.ts'
-import { type Content, jsonOf, textOf } from './contents.ts'
 import type { Hit, Place } from './marks.ts'
 import type { Comparison, Condition } from './parse.ts'
 
@@ -78,7 +79,7 @@ export class FieldSearch {
     const headerName = Buffer.from(header ?? '')
     const compare = (content: Content, values: readonly Json[], hits: Hit[]): boolean => {
       if (values.length > 0) this.found.set(field, true)
-      const value = values.find(test)
+      const value = values.find((each) => test(each, content.isAvro))
       if (value !== undefined) hits.push({ part: source, header, locate: () => placeOf(content, comparison, value) })
       return value !== undefined
     }
@@ -86,13 +87,10 @@ export class FieldSearch {
       try {
         const { record, hits } = candidate
         const contents = source === 'header' ? headersNamed(record, headerName) : [candidate[source]]
-        const whole = (content: Content) => (content.decoded === undefined ? jsonOf(content, false) : content.decoded)
         let isAbsent = true
         for (const content of contents) {
           const values =
-            source === 'header' || path.length === 0
-              ? valuesAt(whole(content), [])
-              : valuesAt(parsed(candidate, source), path)
+            source === 'header' || path.length === 0 ? wholeValues(content) : valuesAt(parsed(candidate, source), path)
           if (compare(content, values, hits)) return true
           isAbsent &&= values.length === 0
         }
@@ -105,6 +103,13 @@ export class FieldSearch {
       }
     }
   }
+}
+
+/** JSON text with escapes is compared as it is stored, and as it is shown. */
+function wholeValues(content: Content): Json[] {
+  const whole = jsonOf(content, false)
+  const shown = typeof whole === 'string' && content.decoded === undefined ? shownText(whole) : whole
+  return valuesAt(shown === whole ? whole : [shown, whole], [])
 }
 
 /** Returns a record's key or value as JSON, and caches the result. Throws a ValueError if the data cannot be parsed. */

@@ -1,12 +1,15 @@
 // Searches the key, the value and the headers of a record for a string.
 import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
 import { HttpError } from '../../../../http/routes.ts'
-import { hex } from '../../binary.ts'
+import { bytesOfHex, hex, startsLikeJson, unescaped } from '../../../records/appearance.ts'
+import { type Content, integerIn, isShownAsHex, textOf } from '../content.ts'
 import { MAX_HEADER_BYTES } from '../kept.ts'
 import { RECORDS_PER_STEP } from '../pace.ts'
+import { BytePatterns } from './byte-patterns.ts'
 import { anyCase } from './compare.ts'
-import { type Content, isBinary, type Steps, shownInteger, textOf } from './contents.ts'
+import type { Steps } from './contents.ts'
 import type { Hit, Place } from './marks.ts'
+import { avroTimestampsOf } from './times.ts'
 
 /** The maximum length of a search text. This limit bounds the work that matching does for each byte of a record. */
 const MAX_TEXT_LENGTH = 200
@@ -26,24 +29,24 @@ type Locate = Hit['locate']
 
 export class TextSearch {
   readonly #inText: RegExp
-  readonly #inBytes: RegExp
+  readonly #inBytes: BytePatterns
+  readonly #asTimestamp: RegExp | undefined
   readonly #mayBeInteger: boolean
   /**
    * If the search text consists of hex bytes, such as `ff fe`, this field holds those bytes. The page shows binary data
    * in that notation.
    */
-  readonly #hexBytes: Buffer | undefined
+  readonly #hexBytes: Uint8Array | undefined
 
   /** Prepares a case-insensitive search for `text`. Throws an HttpError with status 400 if the text is too long. */
   constructor(text: string) {
     if (text.length > MAX_TEXT_LENGTH)
       throw new HttpError(400, `The text to find has at most ${MAX_TEXT_LENGTH} characters.`)
     this.#inText = anyCase(text)
-    this.#inBytes = bytePattern(text)
+    this.#inBytes = new BytePatterns(text)
+    this.#asTimestamp = avroTimestampsOf(text)
     this.#mayBeInteger = /^-?\d+$/.test(text)
-    this.#hexBytes = /^[\da-f]{2}(?: [\da-f]{2})+$/i.test(text)
-      ? Buffer.from(text.replaceAll(' ', ''), 'hex')
-      : undefined
+    this.#hexBytes = bytesOfHex(text)
   }
 
   /**
@@ -73,15 +76,15 @@ export class TextSearch {
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content
     if (bytes === null) return undefined
-    if (decoded !== undefined || (this.#mayBeInteger && shownInteger(bytes) !== undefined)) {
+    if (decoded !== undefined || (this.#mayBeInteger && integerIn(content) !== undefined)) {
       const text = textOf(content)
-      const found = this.#inText.exec(text)
+      const found = this.#inText.exec(text) ?? (content.isAvro ? this.#asTimestamp?.exec(text) : null)
       if (found) return () => ({ text, start: found.index, end: found.index + found[0].length })
     }
     const range = isInBatch ? yield* this.inBytes(bytes) : undefined
-    if (range) return () => around(bytes, ...range, readable)
+    if (range) return () => around(bytes, ...range, isJson(bytes) ? (some) => unescaped(readable(some)) : readable)
     const start = this.#hexBytes && decoded === undefined ? bytes.indexOf(this.#hexBytes) : -1
-    if (start < 0 || !isBinary(bytes)) return undefined
+    if (start < 0 || !isShownAsHex(content)) return undefined
     return () => around(bytes, start, start + this.#hexBytes!.length, (some) => (some.length ? `${hex(some)} ` : ''))
   }
 
@@ -104,22 +107,11 @@ export class TextSearch {
 
 const readable = (bytes: Buffer): string => bytes.toString().replace(/[^\P{Cc}\s]|\ufffd/gu, '·')
 
+const isJson = (bytes: Buffer): boolean => startsLikeJson(bytes.toString('latin1', 0, CONTEXT_BYTES))
+
 function around(bytes: Buffer, start: number, end: number, print: (bytes: Buffer) => string): Place {
   const before = print(bytes.subarray(Math.max(0, start - CONTEXT_BYTES), start))
   const match = print(bytes.subarray(start, end))
   const text = before + match + print(bytes.subarray(end, end + CONTEXT_BYTES))
   return { text, start: before.length, end: before.length + match.length }
-}
-
-/**
- * Returns a pattern that finds the UTF-8 bytes of `text` in data that was read as Latin-1 (one character per byte).
- * Reading the data as Latin-1 is much faster than decoding it as UTF-8.
- */
-function bytePattern(text: string): RegExp {
-  const escaped = (sign: string) => Buffer.from(sign).toString('hex').replace(/../g, '\\x$&')
-  const parts = [...text].map((sign) => {
-    const cases = [...new Set([sign, sign.toLowerCase(), sign.toUpperCase()])].map(escaped)
-    return sign < '\x80' ? `[${cases.join('')}]` : `(?:${cases.join('|')})`
-  })
-  return new RegExp(parts.join(''))
 }

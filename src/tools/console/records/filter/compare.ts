@@ -1,7 +1,9 @@
 // Compares one field of a record with the value in a filter.
 import { isList, isNumber, isObject, type Json, own } from '../../../../base/json/value.ts'
 import { compareNumbers } from '../../../../registry/formats/numbers.ts'
+import { VariableDecimal } from '../../../records/kafka-connect.ts'
 import type { Comparison } from './parse.ts'
+import { avroCountOf, compareTimes, timeOf } from './times.ts'
 
 /** Matches a decimal number. The limits on digits keep the exact comparison of two numbers cheap. */
 const NUMBER = /^-?\d{1,100}(?:\.\d{1,100})?(?:e[+-]?\d{1,3})?$/i
@@ -29,6 +31,7 @@ export function valuesAt(json: Json | undefined, path: Comparison['path'], depth
   if (typeof step === 'number') return isList(json) ? valuesAt(json[step], path, depth + 1, values) : values
   if (isList(json)) for (const item of json) valuesAt(item, path, depth, values)
   else if (step === undefined) values.push(json)
+  else if (json instanceof VariableDecimal) valuesAt(json.stored, path, depth, values)
   else if (isObject(json)) valuesAt(own(json, step), path, depth + 1, values)
   return values
 }
@@ -36,21 +39,26 @@ export function valuesAt(json: Json | undefined, path: Comparison['path'], depth
 /**
  * Turns a comparison from a filter, such as `cents > 100`, into a function that tests one value of the compared field.
  */
-export function testOf({ operator, value, isQuoted }: Comparison): (field: Json) => boolean {
+export function testOf({ operator, value, isQuoted }: Comparison): (field: Json, isAvro?: boolean) => boolean {
   if (operator === 'contains') {
     const pattern = anyCase(value)
     return (field) => field !== null && !isObject(field) && pattern.test(String(field))
   }
   if (!isQuoted && value === 'null') return (field) => operator === '=' && field === null
   const holds = ORDERS[operator]
-  if (isQuoted || !NUMBER.test(value))
+  if (isQuoted || !NUMBER.test(value)) {
+    const time = timeOf(value)
     return (field) => {
       if (field === null || isObject(field) || (operator !== '=' && typeof field !== 'string')) return false
       const text = String(field)
+      const other = time && timeOf(text)
+      if (other && other.hasDate === time.hasDate) return holds(compareTimes(other, time))
       return holds(text < value ? -1 : text > value ? 1 : 0)
     }
+  }
   const double = Number(value)
-  return (field) => {
+  return (shown, isAvro) => {
+    const field = isAvro && typeof shown === 'string' ? (avroCountOf(shown) ?? shown) : shown
     // A string that looks like a number is compared as a number, because header values, Avro decimals and Protobuf
     // 64-bit integers are all decoded to strings.
     if (!isNumber(field) && !(typeof field === 'string' && NUMBER.test(field))) return false

@@ -1,15 +1,15 @@
-// Reads the keys, values and headers of records in the form in which the page shows them.
-import { isUtf8 } from 'node:buffer'
+// Decodes the keys and values of a search, within the budget of one request.
 import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
 import type { RecordHeader } from '../../../../../protocol/records/record.ts'
-import type { Json } from '../../../../base/json/value.ts'
 import type { Clock } from '../../../../base/time.ts'
-import { parseJson, printBounded } from '../../../../registry/formats/json.ts'
 import { ValueError } from '../../../../registry/formats/schema.ts'
-import type { RecordCodec } from '../../../../registry/records/codec.ts'
 import { type RecordPart, type SchemaName, unframe } from '../../../../registry/records/framing.ts'
-import { hasControls, integerOf } from '../../binary.ts'
-import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../kept.ts'
+import { isPlainInteger } from '../../../records/guesses.ts'
+import type { Serdes } from '../../../records/serdes.ts'
+import { isSubject, type StatedFormat } from '../../../records/stated-formats.ts'
+import { type Content, contentsBy, contentsBySchema, isAsStored, MAX_DECODED_BYTES, TOO_LARGE } from '../content.ts'
+import { MAX_HEADERS } from '../kept.ts'
+import { hasSchemaId } from './schema-ids.ts'
 
 /**
  * A search request ends after it has decoded for this many milliseconds. With a costly schema, even a few bytes can take
@@ -33,51 +33,13 @@ const NO_HEADERS: readonly RecordHeader[] = []
  */
 export type Steps<T> = Generator<Promise<unknown> | undefined, T, void>
 
-/** A key, a value, or the value of a header. */
-export interface Content {
-  readonly bytes: Buffer | null
-  /** The decoded value. It is set if the bytes carry a schema id and were decoded with that schema. */
-  readonly decoded?: Json
-  /** The reason why the bytes could not be decoded, although they carry a schema id. */
-  readonly problem?: string
-}
+type Decoder = (bytes: Buffer, payload: Buffer) => Content
 
-type Decoder = (payload: Buffer) => Json
-
-const invalid = (problem: string) => new ValueError(`it ${problem}`)
-
-export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControls(bytes.toString('latin1'))
-
-/**
- * Returns the integer that the web console displays for binary data of 4 or 8 bytes. Returns undefined for any other
- * data.
- */
-export const shownInteger = (bytes: Buffer): bigint | undefined =>
-  (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
-
-/**
- * Returns a key, value or header as searchable text. Decoded data and binary integers are formatted as the page shows
- * them. Any other bytes are read as UTF-8.
- */
-export function textOf({ bytes, decoded }: Content): string {
-  if (decoded !== undefined) return printBounded(decoded, invalid)
-  return bytes === null ? 'null' : String(shownInteger(bytes) ?? bytes)
-}
-
-/**
- * Converts a record's key, value or header value into something that a filter can compare. Data with a schema is
- * already decoded. For other data, the result depends on the filter:
- * - A filter on a field (`hasFields`) gets the data parsed as JSON.
- * - Other filters get a string, or an integer for 4 or 8 bytes of binary data.
- * @throws ValueError if the data is too large, or if decoding or parsing fails
- */
-export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {
-  if (problem !== undefined) throw new ValueError(problem)
-  if (decoded !== undefined || bytes === null) return decoded ?? null
-  if (bytes.length > MAX_DECODED_BYTES) throw new ValueError(TOO_LARGE)
-  if (!hasFields) return shownInteger(bytes) ?? bytes.toString()
-  if (!isUtf8(bytes) || bytes[0] === 0) throw invalid('is binary data without a known schema')
-  return parseJson(bytes.toString().replace(/^\ufeff/, ''), invalid)
+/** Reads the keys, or the values, of the records in one batch. */
+export interface PartReader {
+  /** False if all of them are searched as they are stored. */
+  readonly mayDecode: boolean
+  read(record: LazyRecord): Steps<Content> | Content
 }
 
 /**
@@ -85,7 +47,7 @@ export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean)
  * with that schema are decoded synchronously.
  */
 export class Contents {
-  readonly #codec: RecordCodec | undefined
+  readonly #serdes: Serdes
   readonly #clock: Clock
   #checkedMs: number
   #spentMs = 0
@@ -94,14 +56,14 @@ export class Contents {
   readonly #decoders = new Map<number | string, Decoder | string>()
   readonly #lookups = new Map<number | string, Promise<unknown>>()
 
-  constructor(codec: RecordCodec | undefined, clock: Clock) {
-    this.#codec = codec
+  readonly #onSchemaId: ((topic: string) => void) | undefined
+
+  /** @param onSchemaId gets the topic of each batch that was searched as bytes, although it has schema ids */
+  constructor(serdes: Serdes, clock: Clock, onSchemaId?: (topic: string) => void) {
+    this.#onSchemaId = onSchemaId
+    this.#serdes = serdes
     this.#clock = clock
     this.#checkedMs = clock.monotonicMs()
-  }
-
-  get hasSchemas(): boolean {
-    return this.#codec !== undefined
   }
 
   get isSpent(): boolean {
@@ -115,30 +77,58 @@ export class Contents {
     this.#checkedMs = nowMs
   }
 
-  *read(record: LazyRecord, part: RecordPart): Steps<Content> {
-    const bytes = record[part]
-    if (bytes === null || this.#codec === undefined) return { bytes }
+  /** @param records the decompressed records of the batch */
+  readerOf(topic: string, records: Buffer, part: RecordPart): PartReader {
+    const format = this.#serdes.formatOf(topic, part)
+    const asStored = { mayDecode: false, read: (record: LazyRecord) => ({ bytes: record[part], format }) }
+    if (isAsStored(format)) return asStored
+    if (format !== undefined && !isSubject(format)) {
+      const [decode, contentOf] = [this.#serdes.decoderOf(format), contentsBy(format)]
+      const decoder = (bytes: Buffer) => contentOf(bytes, decode(bytes))
+      return { mayDecode: true, read: (record) => this.#byFormat(record[part], format, decoder) }
+    }
+    if (format !== undefined || (this.#serdes.lookup && hasSchemaId(records, part, false)))
+      return { mayDecode: true, read: (record) => this.#bySchemaId(record, part, format) }
+    if (!this.#serdes.lookup && this.#onSchemaId && hasSchemaId(records, part, true)) this.#onSchemaId(topic)
+    return asStored
+  }
+
+  #byFormat(bytes: Buffer | null, format: StatedFormat, decoder: (bytes: Buffer) => Content): Content {
+    if (bytes === null) return { bytes }
+    if (bytes.length > MAX_DECODED_BYTES) return { bytes, format, problem: TOO_LARGE }
+    this.countTime()
     try {
-      const framed = unframe(bytes, schemaHeadersOf(record), part)
-      if (framed === undefined) return { bytes }
-      if (bytes.length > MAX_DECODED_BYTES) return { bytes, problem: TOO_LARGE }
-      this.countTime()
-      const { name, payload } = framed
-      const id = 'id' in name ? name.id : name.guid
-      if (!this.#decoders.has(id)) yield this.#lookUp(this.#codec, id, name)
-      const decoder = this.#decoders.get(id)!
-      return typeof decoder === 'string' ? failed(bytes, part, decoder) : { bytes, decoded: decoder(payload) }
+      return decoder(bytes)
     } catch (error) {
-      if (error instanceof ValueError) return failed(bytes, part, error.message)
+      if (error instanceof ValueError) return { bytes, format, problem: error.message }
       throw error
     }
   }
 
-  #lookUp(codec: RecordCodec, id: number | string, name: SchemaName): Promise<unknown> {
+  *#bySchemaId(record: LazyRecord, part: RecordPart, format: StatedFormat | undefined): Steps<Content> {
+    const bytes = record[part]
+    if (bytes === null) return { bytes }
+    try {
+      const framed = unframe(bytes, schemaHeadersOf(record), part)
+      if (framed === undefined) return format ? { bytes, format, problem: 'it has no schema id' } : { bytes }
+      if (bytes.length > MAX_DECODED_BYTES) return { bytes, problem: TOO_LARGE }
+      this.countTime()
+      const { name, payload } = framed
+      const id = 'id' in name ? name.id : name.guid
+      if (!this.#decoders.has(id)) yield this.#lookUp(id, name)
+      const decoder = this.#decoders.get(id)!
+      return typeof decoder === 'string' ? failed(bytes, part, format, decoder) : decoder(bytes, payload)
+    } catch (error) {
+      if (error instanceof ValueError) return failed(bytes, part, format, error.message)
+      throw error
+    }
+  }
+
+  #lookUp(id: number | string, name: SchemaName): Promise<unknown> {
     if (!this.#lookups.has(id)) {
       if (this.#lookups.size - this.#loadedSchemas === MAX_SCHEMAS)
         throw new ValueError(`the records around it name more than ${MAX_SCHEMAS} unknown schemas`)
-      const found = codec.decoderOf(name).catch((error: Error) => error.message)
+      const found = decoderOf(this.#serdes, name).catch((error: Error) => error.message)
       this.#lookups.set(
         id,
         found.then((decoder) => {
@@ -151,8 +141,14 @@ export class Contents {
   }
 }
 
-const failed = (bytes: Buffer, part: RecordPart, problem: string): Content =>
-  isPlainInteger(bytes, part) ? { bytes } : { bytes, problem }
+async function decoderOf(serdes: Serdes, name: SchemaName): Promise<Decoder> {
+  const decode = await serdes.codec.decoderOf(name)
+  const contentOf = await contentsBySchema(serdes, name)
+  return (bytes, payload) => contentOf(bytes, decode(payload))
+}
+
+const failed = (bytes: Buffer, part: RecordPart, format: StatedFormat | undefined, problem: string): Content =>
+  format === undefined && isPlainInteger(bytes, part) ? { bytes } : { bytes, format, problem }
 
 /**
  * Decodes up to MAX_HEADERS of a record's headers, so that the caller can look for a header that carries a schema id.

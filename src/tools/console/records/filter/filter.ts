@@ -1,22 +1,27 @@
 // Combines the criteria of a search. A record matches if it meets all criteria.
 import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
 import { ValueError } from '../../../../registry/formats/schema.ts'
+import type { RecordPart } from '../../../../registry/records/framing.ts'
+import { shownInteger } from '../../../records/guesses.ts'
+import type { Content } from '../content.ts'
 import { FieldSearch, type Verdict } from './by-field.ts'
+import { KeySearch } from './by-key.ts'
 import { TextSearch } from './by-text.ts'
-import { type Content, type Contents, type Steps, shownInteger, textOf } from './contents.ts'
+import type { Contents, PartReader, Steps } from './contents.ts'
 import type { Hit } from './marks.ts'
 import { parseFilter } from './parse.ts'
 
 const UNREAD: Content = { bytes: null }
+const NOT_NEEDED: PartReader = { mayDecode: false, read: () => UNREAD }
 /** Limits the time of a scan of a whole batch. */
 const MAX_SOUGHT_BYTES = 256
 
 export interface Criteria {
   /** A record matches if its whole key, either as stored or as shown on the page, equals this text. */
   readonly key?: string | undefined
-  /** A record matches if its key has exactly these bytes. */
+  /** A record matches if its key has exactly these bytes. With `key`, it needs to meet only one of the two. */
   readonly keyBytes?: Buffer | undefined
-  /** A record matches if it has a header with this name and exactly this value, or a `traceparent` of the same trace. */
+  /** A record matches if it has a header with this name and this value, as bytes or as a binary integer, or a `traceparent` of the same trace. */
   readonly header?: { readonly name: string; readonly value: string } | undefined
   /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined
@@ -28,16 +33,15 @@ export interface Criteria {
 export type RecordTest = (record: LazyRecord, hits: Hit[]) => Steps<Verdict>
 
 /** Returns a filter for records, or undefined if no criterion is given. @throws HttpError for an invalid criterion */
-export function filterOf({ key, text, where, ...rest }: Criteria, contents: Contents): Filter | undefined {
-  const exact = exactOf(rest)
+export function filterOf({ key, keyBytes, header, text, where }: Criteria, contents: Contents): Filter | undefined {
+  const byKey = key === undefined && keyBytes === undefined ? undefined : new KeySearch(key, keyBytes)
+  const exact = header && exactOf(header)
   const byText = text ? new TextSearch(text) : undefined
   const byField = where?.trim() ? new FieldSearch(parseFilter(where)) : undefined
-  return key === undefined && !exact && !byText && !byField
-    ? undefined
-    : new Filter(key, exact, byText, byField, contents)
+  return byKey || exact || byText || byField ? new Filter(byKey, exact, byText, byField, contents) : undefined
 }
 
-/** The criteria that compare stored bytes. A batch that lacks `bytes` has no match. */
+/** The criterion of a header. A batch that lacks `bytes` has no match. */
 interface Exact {
   readonly bytes: Buffer
   test(record: LazyRecord): boolean
@@ -53,37 +57,36 @@ function traceIdOf(text: string): string | undefined {
   return within ?? alone
 }
 
-function exactOf({ keyBytes, header }: Criteria): Exact | undefined {
-  const hasKey = ({ key }: LazyRecord) => keyBytes === undefined || key?.equals(keyBytes) === true
-  if (header === undefined) return keyBytes && { bytes: keyBytes, test: hasKey }
+function exactOf(header: NonNullable<Criteria['header']>): Exact {
   const traceId = /traceparent$/i.test(header.name) ? traceIdOf(header.value) : undefined
   const [name, value] = [Buffer.from(header.name), Buffer.from(traceId ?? header.value)]
+  const mayBeInteger = /^-?\d+$/.test(header.value)
   const isWanted = (bytes: Buffer) =>
     traceId === undefined
-      ? bytes.equals(value)
+      ? bytes.equals(value) || (mayBeInteger && shownInteger(bytes)?.toString() === header.value)
       : traceIdOf(bytes.toString('latin1', 0, TRACE_PARENT_LENGTH)) === traceId
   const hasHeader = (record: LazyRecord) => {
     for (const one of headersOf(record)) if (one.key.equals(name) && one.value && isWanted(one.value)) return true
     return false
   }
-  return { bytes: value, test: (record) => hasKey(record) && hasHeader(record) }
+  return { bytes: mayBeInteger ? name : value, test: hasHeader }
 }
 
 export class Filter {
-  readonly #key: { readonly text: string; readonly bytes: Buffer } | undefined
+  readonly #byKey: KeySearch | undefined
   readonly #exact: Exact | undefined
   readonly #byText: TextSearch | undefined
   readonly #byField: FieldSearch | undefined
   readonly #contents: Contents
 
   constructor(
-    key: string | undefined,
+    byKey: KeySearch | undefined,
     exact: Exact | undefined,
     byText: TextSearch | undefined,
     byField: FieldSearch | undefined,
     contents: Contents,
   ) {
-    this.#key = key === undefined ? undefined : { text: key, bytes: Buffer.from(key) }
+    this.#byKey = byKey
     this.#exact = exact
     this.#byText = byText
     this.#byField = byField
@@ -104,26 +107,32 @@ export class Filter {
    * Returns a function that tests each record of a batch against the filter. Returns undefined if a scan of the batch's
    * decompressed bytes shows that no record can match.
    */
-  *testOf(records: Buffer): Steps<RecordTest | undefined> {
-    const [key, byText] = [this.#key, this.#byText]
-    const { hasSchemas } = this.#contents
-    const isKeyStored = key && !hasSchemas && !/^-?\d+$/.test(key.text) && key.bytes.length <= MAX_SOUGHT_BYTES
-    if (isKeyStored && !records.includes(key.bytes)) return undefined
-    if (this.#exact && !records.includes(this.#exact.bytes.subarray(0, MAX_SOUGHT_BYTES))) return undefined
+  *testOf(topic: string, records: Buffer): Steps<RecordTest | undefined> {
+    const byText = this.#byText
+    const lacks = (bytes: Buffer | undefined) => bytes && !records.includes(bytes.subarray(0, MAX_SOUGHT_BYTES))
+    if (lacks(this.#exact?.bytes)) return undefined
+    const readerOf = (part: RecordPart) =>
+      byText || this.#byField?.sources.has(part) || (part === 'key' && this.#byKey)
+        ? this.#contents.readerOf(topic, records, part)
+        : NOT_NEEDED
+    const keys = readerOf('key')
+    if (!keys.mayDecode && lacks(this.#byKey?.sought)) return undefined
+    const values = readerOf('value')
     const isInBatch = byText !== undefined && (yield* byText.inBytes(records)) !== undefined
-    if (byText && !isInBatch && !hasSchemas && !byText.readsBinary) return undefined
-    return (record, hits) => this.#test(record, hits, isInBatch)
+    if (byText && !isInBatch && !keys.mayDecode && !values.mayDecode && !byText.readsBinary) return undefined
+    return (record, hits) => this.#test(record, hits, keys, values, isInBatch)
   }
 
-  *#test(record: LazyRecord, hits: Hit[], isInBatch: boolean): Steps<Verdict> {
+  *#test(record: LazyRecord, hits: Hit[], keys: PartReader, values: PartReader, isInBatch: boolean): Steps<Verdict> {
     const [byText, byField] = [this.#byText, this.#byField]
     if (this.#exact?.test(record) === false) return false
     try {
-      const needsKey = this.#key || byText || byField?.sources.has('key')
-      const key = needsKey ? yield* this.#contents.read(record, 'key') : UNREAD
-      const ofKey = this.#hasKey(key)
+      const keyRead = keys.read(record)
+      const key = 'bytes' in keyRead ? keyRead : yield* keyRead
+      const ofKey = this.#byKey?.test(key) ?? true
       if (ofKey === false) return false
-      const value = byText || byField?.sources.has('value') ? yield* this.#contents.read(record, 'value') : UNREAD
+      const valueRead = values.read(record)
+      const value = 'bytes' in valueRead ? valueRead : yield* valueRead
       if (byField) this.#contents.countTime()
       const ofFields = byField?.test({ record, key, value, hits, parsed: {} }) ?? true
       if (ofFields === false) return false
@@ -134,13 +143,6 @@ export class Filter {
       if (error instanceof ValueError) return error.message
       throw error
     }
-  }
-
-  #hasKey(key: Content): Verdict {
-    if (this.#key === undefined || key.bytes?.equals(this.#key.bytes)) return true
-    const { text } = this.#key
-    if (key.decoded !== undefined) return key.decoded === text || textOf(key) === text
-    return key.problem ?? (key.bytes !== null && shownInteger(key.bytes)?.toString() === text)
   }
 }
 
