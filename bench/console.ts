@@ -17,6 +17,7 @@ import { createTopic, produceRequest } from './workload.ts'
 
 const BIG = 'big'
 const AVRO = 'avro'
+const PROTOBUF = 'protobuf'
 const PARTITIONS = 4
 export const RECORDS = 1_000_000
 const BATCH_RECORDS = 100
@@ -37,6 +38,13 @@ const ORDER = {
   ],
 }
 
+const ORDER_PROTO = `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+message Order {
+  int64 id = 1; Status status = 2; int32 cents = 3; string address = 4; optional string coupon = 5;
+  google.protobuf.Timestamp placedAt = 6;
+}
+enum Status { PLACED = 0; PAID = 1; SHIPPED = 2; }`
+
 /** The search queries that are measured. They match no record, so the console has to read the whole topic for each. */
 const SEARCHES = {
   key: [BIG, { key: 'absent' }],
@@ -44,6 +52,8 @@ const SEARCHES = {
   jsonField: [BIG, { where: 'total < 0' }],
   avroText: [AVRO, { text: 'absent' }],
   avroField: [AVRO, { where: 'status = SHIPPED and cents > 1000000' }],
+  protobufText: [PROTOBUF, { text: 'absent' }],
+  protobufField: [PROTOBUF, { where: 'status = SHIPPED and cents > 1000000' }],
 } as const
 
 /** The routes that each page of the console loads in parallel. */
@@ -77,7 +87,7 @@ export function consoleBench(settings: Settings): Promise<object> {
   const { rounds } = settings
   return withBroker(async (broker) => {
     await fillWithGroups(broker.address)
-    const call = await filledWithRecords(broker)
+    const call = await filledWithRecords(broker, [AVRO, PROTOBUF])
     const pageMs: Record<string, object> = {}
     for (const [name, routes] of Object.entries(PAGES)) {
       const times = await timesOf(rounds, () => Promise.all(routes.map((route) => call(route))))
@@ -241,26 +251,31 @@ function p99Of(latencies: Latencies): object {
  * Fills the broker with the records that the benchmark will search. Returns a function that calls the HTTP API of the
  * broker's web console.
  */
-async function filledWithRecords({ address, output }: StartedBroker): Promise<Call> {
+async function filledWithRecords({ address, output }: StartedBroker, withSchemas = [AVRO]): Promise<Call> {
   const registry = new RegistryClient(/^schema registry: ([^\s,]+)/m.exec(output)![1]!)
   await registry.request('POST', `/subjects/${AVRO}-value/versions`, { schema: JSON.stringify(ORDER) })
+  await registry.request('POST', `/subjects/${PROTOBUF}-value/versions`, {
+    schema: ORDER_PROTO,
+    schemaType: 'PROTOBUF',
+  })
   const codec = new RecordCodec(registry)
   await createTopic(address, 'latency', 1)
   await fill(address, BIG, async (id) =>
     Buffer.from(JSON.stringify({ id, state: 'paid', total: id / 100, address: `${id} Long Street, Springfield` })),
   )
-  await fill(address, AVRO, (id) => {
-    const status = ['PLACED', 'PAID', 'SHIPPED'][id % 3]
-    const order = {
-      id,
-      status,
-      cents: id,
-      address: `${id} Long Street, Springfield`,
-      coupon: null,
-      placedAt: Date.now(),
-    }
-    return codec.encode(`${AVRO}-value`, JSON.stringify(order))
-  })
+  for (const topic of withSchemas)
+    await fill(address, topic, (id) => {
+      const status = ['PLACED', 'PAID', 'SHIPPED'][id % 3]
+      const order = {
+        id,
+        status,
+        cents: id,
+        address: `${id} Long Street, Springfield`,
+        coupon: null,
+        placedAt: new Date().toISOString(),
+      }
+      return codec.encode(`${topic}-value`, JSON.stringify(order))
+    })
   // Flushes the new files now. Otherwise the operating system would write them half a minute later, during a
   // measurement.
   spawnSync('sync')
