@@ -1,6 +1,6 @@
 import { isObject } from '../../base/json/value.ts'
 import { listed } from '../../base/words.ts'
-import { valueToValidate } from '../records/copies.ts'
+import { beforeConversion } from '../records/copies.ts'
 import { listOfRecords } from '../records/given-records.ts'
 import { convertedMessage, placeOf } from '../records/messages.ts'
 import { withCallSites } from './call-site.ts'
@@ -36,18 +36,20 @@ export function typedTopic<Input, Output>(
     const checked: StoredMessage[] = []
     for (const message of messages) {
       const value = await fitted(message.value, placeOf(message, 'value'))
-      checked.push(convertedMessage(message, value) as StoredMessage)
+      checked.push(convertedMessage(message, value, schema) as StoredMessage)
     }
     return checked
   }
   const methods = withCallSites({
     async produce(given: unknown) {
-      const records = listOfRecords(given, 'produce')
+      const records = listOfRecords(given, 'produce').map((one) =>
+        schema && isObject(one) ? beforeConversion(one, schema) : one,
+      )
       for (const [index, record] of records.entries()) {
         const place = `produce, record ${index + 1}`
         if (!isObject(record) || record.value === undefined)
           throw new TypeError(`${place}: put the object under "value", as in { key: '17', value: { cents: 500 } }`)
-        if (schema !== undefined) await fitted(valueToValidate(record), `${place}: the value`)
+        if (schema !== undefined) await fitted(record.value, `${place}: the value`)
       }
       return source.produce(records.map((record) => ({ ...(record as object), typed: true })))
     },

@@ -9,10 +9,12 @@ import { PARTS } from './stated-formats.ts'
 type Fields = Record<string, unknown>
 type Part = (typeof PARTS)[number]
 
+const ENCODING_FIELDS = ['Subject', 'Version', 'Message', 'Format']
+
 interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes'> {
   parts?: ReadParts
   /** Tells what a Standard Schema has made of the value. */
-  converted?: { readonly print: string | undefined }
+  converted?: { readonly schema: object; readonly print: string | undefined }
 }
 
 /** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
@@ -39,48 +41,50 @@ export function printOf(data: unknown): string | undefined {
 
 const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString()
 
-function isUnchanged({ bytes, parts, converted }: Origin, part: Part, data: unknown): boolean {
+function isUnchanged({ bytes, parts }: Origin, part: Part, data: unknown): boolean {
   const read = parts?.[part]
-  if (read === undefined) return data === textOf(bytes[part])
-  const print = printOf(data)
-  return print !== undefined && print === (part === 'value' && converted ? converted.print : printOf(dataOf(read)))
+  return read === undefined ? data === textOf(bytes[part]) : printOf(data) === printOf(dataOf(read))
 }
 
-/** Returns the value that a Standard Schema must accept: for an unchanged copy, what it had before the conversion. */
-export function valueToValidate(record: Fields): unknown {
-  const origin = originOf(record)
-  const read = origin?.converted && origin.parts?.value
-  return read && isUnchanged(origin!, 'value', record.value) ? dataOf(read) : record.value
+/**
+ * Undoes the conversion by a Standard Schema, whose output need not be valid input, if the value has not been changed since.
+ * @param schema undoes only a conversion by this schema
+ */
+export function beforeConversion(record: Fields, schema?: object): Fields {
+  const { converted, parts } = originOf(record) ?? {}
+  if (!converted || !parts?.value || (schema ?? converted.schema) !== converted.schema) return record
+  const print = printOf(record.value)
+  return print !== undefined && print === converted.print ? { ...record, value: dataOf(parts.value) } : record
 }
 
 /** Returns the fields of a record. If it is a message or a copy of one, they have the bytes of what is unchanged. */
-export function withOriginals(record: Fields, warn: Warn): Fields {
-  const origin = originOf(record)
-  if (origin === undefined) return { ...record, ...(record.bytes as object) }
-  const { offset, ...fields } = record
-  // A new record may have taken no more than the time or the headers of a message.
-  const isCopy = offset === origin.offset
-  return {
-    ...fields,
-    ...Object.assign({}, ...PARTS.map((part) => partOf(origin, part, record, isCopy, warn))),
-    headers: headersOf(origin, record.headers),
-  }
+export function withOriginals(given: Fields, warn: Warn): Fields {
+  const origin = originOf(given)
+  if (origin === undefined) return { ...given, ...(given.bytes as object) }
+  const record = given.bytes === undefined ? given : beforeConversion(given)
+  const { offset: _, ...fields } = record
+  const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
+  return { ...fields, ...key, ...value, headers: headersOf(origin, record.headers) }
 }
 
-function partOf(origin: Origin, part: Part, record: Fields, isCopy: boolean, warn: Warn): Fields {
+function partOf(origin: Origin, part: Part, record: Fields, warn: Warn): Fields {
   const [data, bytes, read] = [record[part], origin.bytes[part], origin.parts?.[part]]
-  const namesSchema = ['Subject', 'Version', 'Message', 'Format'].some((name) => record[part + name] !== undefined)
   if (bytes === null || data === undefined || data === null) return {}
+  // A new record may have taken no more than the time or the headers of a message.
+  const isCopy = record.offset === origin.offset
   const isChanged = !isUnchanged(origin, part, data)
   const isTyped = record.typed === true
-  if (!isChanged && !namesSchema && (!isTyped || read?.by === 'bytes'))
-    return isCopy || read === undefined ? { [part]: bytes } : {}
-  // Text may be meant for the format of the topic, but binary data has been garbled by reading it as text.
-  if (read === undefined) return !isChanged && !namesSchema && isBinary(bytes) ? { [part]: bytes } : {}
-  if (ArrayBuffer.isView(data) || (typeof data === 'string' && !isTyped && isChanged)) return {}
-  refuseOpaque(data, part)
-  const json = new JsonText(isChanged ? jsonText(data, part, warn, exactJsonOf(read)) : read.json)
+  const isKept = !isChanged && ENCODING_FIELDS.every((name) => record[part + name] === undefined)
+  // Reading binary data as text has garbled it. A key for `topic()` may have to take the format of another topic.
+  const isFinal = read
+    ? isCopy && (!isTyped || read.by === 'bytes')
+    : isBinary(bytes) || (isCopy && !(isTyped && part === 'key'))
+  if (isKept && isFinal) return { [part]: bytes }
   const original = { topic: origin.topic, base64: Buffer.from(bytes).toString('base64'), isChanged }
+  if (read === undefined) return isKept && isCopy ? { [`${part}Original`]: original } : {}
+  if (ArrayBuffer.isView(data) || (typeof data === 'string' && !isTyped && (isChanged || !isCopy))) return {}
+  refuseOpaque(data, part)
+  const json = new JsonText(jsonText(data, part, warn, exactJsonOf(read)))
   return { [part]: json, ...(isCopy && { [`${part}Original`]: original }) }
 }
 

@@ -53,7 +53,7 @@ export function decodedMessage(message: StoredMessage, parts: ReadParts): Decode
 }
 
 /** Returns a message whose value a Standard Schema has converted. */
-export function convertedMessage(message: DecodedMessage, value: unknown): DecodedMessage {
-  originOf(message)!.converted = { print: printOf(value) }
+export function convertedMessage(message: DecodedMessage, value: unknown, schema: object): DecodedMessage {
+  originOf(message)!.converted = { schema, print: printOf(value) }
   return withBytes({ ...message, value }, message.bytes)
 }

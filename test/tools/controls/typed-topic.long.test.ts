@@ -82,6 +82,11 @@ for (const where of ['in this process', 'through connect']) {
       (await orders.waitForMessages(2)).map(({ value }) => value),
       [{ euros: 5 }, null],
     )
+    const [priced] = await orders.messages()
+    await controls.topic('copies', PRICED).produce([priced as never])
+    await controls.produce('copies', [priced as never])
+    await controls.topic('copies').produce([priced!])
+    t.same(valuesOf(await broker.messages('copies')), ['{"cents":500}', '{"cents":500}', '{"euros":5}'])
     await broker.produce('orders', [{ value: wrong }])
     await t.rejects(orders.messages(), /the value at offset 2 of orders-0 does not fit the schema: cents: no number/)
     t.throws(() => controls.topic('orders', {} as never), /is a Standard Schema/)

@@ -1,5 +1,5 @@
 import type { DescFile, DescMessage, JsonValue, Registry } from '@bufbuild/protobuf'
-import { nearestName } from '../../../base/nearest-name.ts'
+import { lookAlike } from '../../../base/nearest-name.ts'
 import { isList, isObject, type Json, type JsonNumber, shortened, shown } from '../json.ts'
 import type { Budget } from '../limits.ts'
 import { fitsDouble, wholeOf } from '../numbers.ts'
@@ -112,7 +112,7 @@ export function messageNamed(file: DescFile, registry: Registry, name: string | 
   if (type !== undefined) return type
   if (name === undefined) throw new ValueError('the schema has no message')
   const known = messagesOf(file).flatMap((one) => [one.typeName.slice(file.proto.package.length).replace(/^\./, '')])
-  const meant = known.length < 500 ? nearestName(known, shortened(name)) : undefined
+  const meant = known.length < 500 ? lookAlike(known, shortened(name)) : undefined
   throw new ValueError(
     `the schema has no message ${shown(name)}${meant === undefined ? '' : `; did you mean "${meant}"?`}`,
   )
