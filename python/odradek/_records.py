@@ -2,6 +2,7 @@
 
 import json
 import re
+import sys
 from base64 import b64decode, b64encode
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -69,6 +70,8 @@ def _data_of(record: dict[str, Any], name: str) -> Any:
 
 def _fraction(text: str) -> float | Decimal:
     """A float prints its shortest digits, and C and Java may print up to 17."""
+    if len(text) <= sys.float_info.dig and "e" not in text.lower():
+        return float(text)
     number, exact = float(text), Decimal(text)
     digits = len(exact.as_tuple().digits)
     return number if exact in (Decimal(repr(number)), Decimal(f"{number:.{min(digits, 100)}g}")) else exact

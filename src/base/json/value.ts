@@ -107,3 +107,14 @@ export function printJson(json: Json, onToken?: (text: string) => void): string 
   onToken?.(text)
   return text
 }
+
+/** Prints JSON with each item on a line of its own, and indented by two blanks. */
+export function printIndented(json: Json, margin = '\n'): string {
+  if (!isList(json) && !isObject(json)) return printJson(json)
+  const inner = `${margin}  `
+  const items = isList(json)
+    ? json.map((item) => printIndented(item, inner))
+    : entriesOf(json).map(([key, item]) => `${printJson(key)}: ${printIndented(item, inner)}`)
+  const [open, close] = isList(json) ? '[]' : '{}'
+  return items.length === 0 ? `${open}${close}` : `${open}${inner}${items.join(`,${inner}`)}${margin}${close}`
+}

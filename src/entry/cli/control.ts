@@ -1,8 +1,10 @@
 import type { InferredOptionTypes, Options } from 'yargs'
+import { type Json, printIndented } from '../../base/json/value.ts'
 import { namesInPath } from '../../http/endpoint.ts'
 import type { Field } from '../../http/fields.ts'
 import { ROUTES } from '../../tools/controls/http/http-routes.ts'
 import { argumentsOf, NoControls, requestRoute } from '../../tools/controls/remote/call-route.ts'
+import { exactJsonOf } from '../../tools/records/read-parts.ts'
 import { type ArgumentsOf, type Command, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 
@@ -50,7 +52,9 @@ async function ask(route: Route, args: ArgumentsOf<typeof CONTROL_OPTIONS> & Rec
   const { at, token } = args
   const empty = namesInPath(route.path).find((name) => args[name] === '')
   if (empty !== undefined) throw new CommandError(`The ${kebab(empty)} must not be empty.`)
-  const json = await requestRoute({ at, token }, route, args).catch((error: Error) => {
+  // Decoded records may have numbers that JSON.parse would round.
+  const parse = (text: string) => (args.format === 'decoded' && exactJsonOf({ json: text })) || JSON.parse(text)
+  const json = await requestRoute({ at, token }, route, args, parse).catch((error: Error) => {
     if (!(error instanceof NoControls)) throw new CommandError(error.message)
     throw new CommandError(
       error.hasAnswered
@@ -58,7 +62,7 @@ async function ask(route: Route, args: ArgumentsOf<typeof CONTROL_OPTIONS> & Rec
         : `Nothing answers at ${at}: start the broker with --controls PORT, and name that address in --at.`,
     )
   })
-  const text = route.command === 'report' ? (json as { text: string }).text : JSON.stringify(json, null, 2)
+  const text = route.command === 'report' ? (json as { text: string }).text : printIndented(json as Json)
   process.stdout.write(`${text}\n`)
 }
 

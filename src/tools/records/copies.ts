@@ -64,7 +64,8 @@ export function withOriginals(given: Fields, warn: Warn): Fields {
   const record = given.bytes === undefined ? given : beforeConversion(given)
   const { offset: _, ...fields } = record
   const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
-  return { ...fields, ...key, ...value, headers: headersOf(origin, record.headers) }
+  const hasItsHeaders = record.offset === origin.offset || origins.has(record.headers as object)
+  return { ...fields, ...key, ...value, headers: hasItsHeaders ? headersOf(origin, record.headers) : record.headers }
 }
 
 function partOf(origin: Origin, part: Part, record: Fields, warn: Warn): Fields {

@@ -88,3 +88,10 @@ t.test('produce writes lines as they are, and warns of indented JSON and of an u
   t.notMatch((await odradek('produce b', '{"a":1}\n')).stderr, /indented|subject/)
   t.same([(await broker.messages('a'))[0]!.value, (await broker.messages('b')).length], ['{"fax":"1"}', 4])
 })
+
+t.test('control prints decoded records with every digit', async (t) => {
+  const { broker } = await open(t, { controls: 0 })
+  await broker.produce('a', ['{"id":1234567890123456789,"tags":[]}'])
+  const { stdout } = await runCommand(['control', 'messages', 'a', '--format', 'decoded', '--at', broker.controlsUrl!])
+  t.match(stdout, '"value": {\n      "id": 1234567890123456789,\n      "tags": []\n    },')
+})

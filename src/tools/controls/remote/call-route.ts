@@ -48,6 +48,7 @@ export async function requestRoute(
   { at, token }: ControlsAddress,
   { method, path: pattern, fields = {} }: ControlEndpoint,
   values: Readonly<Record<string, unknown>>,
+  parse: (text: string) => unknown = JSON.parse,
 ): Promise<unknown> {
   const given = Object.entries(fields).flatMap(([name, { type }]) => {
     const value = values[name]
@@ -65,7 +66,7 @@ export async function requestRoute(
   let json: { error?: string }
   try {
     answer = await exchangeHttp(new URL(originOf(at) + filled + query), request)
-    json = JSON.parse(String(answer.body))
+    json = parse(String(answer.body)) as typeof json
   } catch (cause) {
     throw new NoControls(at, answer !== undefined, cause)
   }
