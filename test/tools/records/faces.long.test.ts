@@ -13,8 +13,8 @@ const record = (name: string, fields: object) =>
   ({
     schema: { type: 'record', name, fields: Object.entries(fields).map(([name, type]) => ({ name, ...type })) },
   }) as const
-const V1 = record('Customer', { id: { type: 'long' }, fax: { type: 'string' } })
-const V2 = record('Customer', { id: { type: 'long' }, mail: { type: 'string', default: '' } })
+const WITH_FAX = record('Customer', { id: { type: 'long' }, fax: { type: 'string' } })
+const WITH_MAIL = record('Customer', { id: { type: 'long' }, mail: { type: 'string', default: '' } })
 const bytesOf = (messages: readonly Pick<StoredMessage, 'bytes'>[]) => messages.map(({ bytes }) => bytes)
 
 function warningsOf(t: Test): string[] {
@@ -148,7 +148,10 @@ for (const where of ['in this process', 'through connect']) {
   t.test(
     `a copy keeps its schema version, unless the change or the topic needs another schema, ${where}`,
     async (t) => {
-      const schemas = { 'customers-value': [V1, V2], 'flat-value': record('Flat', { id: { type: 'long' } }) }
+      const schemas = {
+        'customers-value': [WITH_FAX, WITH_MAIL],
+        'flat-value': record('Flat', { id: { type: 'long' } }),
+      }
       const formats = { packed: { value: 'msgpack' } } as const
       const { controls, stored } = await open(t, { schemaRegistry: { schemas }, formats })
       const ids = async (topic: string) => (await stored(topic)).map(({ value }) => value![4])
@@ -243,15 +246,15 @@ for (const where of ['in this process', 'through connect']) {
 }
 
 t.test('the other languages get every digit, with and without a registry', async (t) => {
-  for (const schemaRegistry of [false, { schemas: { V1 } }]) {
-    const formats = { stated: { key: 'long', value: { subject: 'V1' } } } as const
+  for (const schemaRegistry of [false, { schemas: { WITH_FAX } }]) {
+    const formats = { stated: { key: 'long', value: { subject: 'WITH_FAX' } } } as const
     const { broker } = await start(t, {}, { schemaRegistry, formats, controls: 0 })
     const decoded = async (topic: string) =>
       (await fetch(`${broker.controlsUrl}/topics/${topic}/messages?format=decoded`)).text()
     await broker.produce('plain', [`{ "id": ${ID}, "n": 10.0 }`])
     t.match(await decoded('plain'), `"key":null,"value":{"id":${ID},"n":10},`)
     if (!schemaRegistry) continue
-    await broker.produce('plain', ['4711', { value: { id: ID, fax: '' }, valueSubject: 'V1' }])
+    await broker.produce('plain', ['4711', { value: { id: ID, fax: '' }, valueSubject: 'WITH_FAX' }])
     t.match(await decoded('plain'), new RegExp(`"value":"4711".*"value":{"id":"${ID}"`))
     await broker.produce('stated', [{ key: ID, value: { id: ID, fax: '' } }])
     t.match(await decoded('stated'), `"key":${ID},"value":{"id":${ID},`)
