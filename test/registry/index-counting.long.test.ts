@@ -1,6 +1,7 @@
 import t from 'tap'
-import { RecordCodec } from '../../src/registry/records/codec.ts'
 import { RegistryClient } from '../../src/registry/records/registry-client.ts'
+import { jsonTextOf, Serdes } from '../../src/tools/records/serdes.ts'
+import { NO_FORMATS } from '../../src/tools/records/stated-formats.ts'
 import { until } from '../until.ts'
 import { hex, protobuf } from './formats/helpers.ts'
 import { startRegistry } from './setup.ts'
@@ -25,8 +26,8 @@ const send = (path: string, schema: string, client: string) =>
   ask(`POST ${path}`, { schema, schemaType: 'PROTOBUF' }, { 'Confluent-Client-Version': client })
 
 const decoded = (): Promise<string> =>
-  new RecordCodec(new RegistryClient(url)).decode(RECORD, [], 'value').then(
-    (found) => found!.text,
+  new Serdes(NO_FORMATS, new RegistryClient(url)).decode(undefined, 'value', RECORD, []).then(
+    (found) => jsonTextOf(found!),
     (error) => error.message,
   )
 

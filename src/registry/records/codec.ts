@@ -1,33 +1,14 @@
-import type { RecordHeader } from '../../../protocol/records/record.ts'
 import { fitCache, meteredCache } from '../../base/system/memory.ts'
-import { type Json, parseJson, printBounded, withNumbers } from '../formats/json.ts'
+import { type Json, parseJson } from '../formats/json.ts'
 import { MAX_REFERENCES } from '../formats/limits.ts'
-import { forJavaScript } from '../formats/numbers.ts'
 import { memoryWhenParsed, parseTexts, textsOf } from '../formats/parse.ts'
-import { type Schema, SchemaError, type SchemaSource, type SchemaType, ValueError } from '../formats/schema.ts'
+import { type Schema, SchemaError, type SchemaSource, ValueError } from '../formats/schema.ts'
 import { memoryOf } from '../memory.ts'
-import { describeName, frame, type RecordPart, type SchemaName, unframe } from './framing.ts'
+import { describeName, frame, type SchemaName } from './framing.ts'
 import type { RegisteredSchema, SchemaLookup, StoredSchema } from './lookup.ts'
 
 /** The maximum amount of memory that a codec may use to cache parsed schemas. */
 const MAX_PARSED_BYTES = 16 * 1024 * 1024
-
-export interface Decoded {
-  /**
-   * The decoded value as JavaScript data. A number that would lose precision as a double is given as a bigint or a
-   * string.
-   */
-  readonly value: Json
-  /** The decoded value as JSON text, in which every number keeps its exact digits. */
-  readonly text: string
-  readonly type: SchemaType
-  readonly id?: number
-  readonly guid?: string
-  /**
-   * For Protobuf only: the name of the value's message type. Undefined stands for the first message type in the schema.
-   */
-  readonly message: string | undefined
-}
 
 const invalidValue = (problem: string) => new ValueError(`the value ${problem}`)
 
@@ -73,20 +54,6 @@ export class RecordCodec {
     this.#lookup = lookup
   }
 
-  /** Decodes a key or value. Returns undefined if neither the bytes nor a header carry a schema id. */
-  async decode(bytes: Buffer | null, headers: readonly RecordHeader[], part: RecordPart): Promise<Decoded | undefined> {
-    const framed = bytes === null ? undefined : unframe(bytes, headers, part)
-    if (framed === undefined) return undefined
-    const { json, type, message } = await this.read(framed.name, framed.payload)
-    return {
-      ...framed.name,
-      value: withNumbers(json, forJavaScript),
-      text: printBounded(json, invalidValue),
-      type,
-      message,
-    }
-  }
-
   /** Decodes the payload that follows a schema id. */
   async read(name: SchemaName, payload: Buffer) {
     const source = await this.source(name)
@@ -106,11 +73,6 @@ export class RecordCodec {
     const schema = await this.parse(source)
     const options = { counting: source.messageIndexes, timesAsText: this.#timesAsText }
     return (payload) => schema.decode(payload, options)
-  }
-
-  /** Returns the JSON text of an example value for the latest version of a subject. */
-  async sample(subject: string): Promise<string> {
-    return printBounded((await this.parse(await this.version({ subject }))).sample(), invalidValue)
   }
 
   /**

@@ -1,6 +1,7 @@
 // Turns the bytes of a message into Protobuf's JSON form. Protobuf-ES would build a message first, which takes several
 // times as long, and gives up the whole value for one `Any` of an unknown type. It still reads the rarer constructs.
 import type { DescField, DescMessage, Registry } from '@bufbuild/protobuf'
+import { timeText } from '../avro/times.ts'
 import { isObject, type Json, type JsonObject, shortened } from '../json.ts'
 import { shortestFloat } from '../numbers.ts'
 import { ValueError } from '../schema.ts'
@@ -15,6 +16,7 @@ const ANY = 'google.protobuf.Any'
 const TIMESTAMP = 'google.protobuf.Timestamp'
 /** The seconds of the years 1 to 9999. */
 const [MIN_SECONDS, MAX_SECONDS] = [-62_135_596_800, 253_402_300_799]
+const WHOLE_SECONDS = { form: 'local', digits: 0 } as const
 const OWN_JSON_FORM = /^google\.protobuf\.(?:Any|Timestamp|Duration|FieldMask|Struct|ListValue|\w*Value)$/
 
 /** A field, or the key or value of a map entry. */
@@ -36,6 +38,8 @@ interface Slot {
 interface Plan {
   readonly slots: readonly Slot[]
   readonly byNumber: ReadonlyMap<number, Slot>
+  /** True for a well-known type whose JSON is not an object of its fields. */
+  readonly hasOwnForm?: boolean
 }
 
 /** The bytes must have passed `checkWire`, which has also limited the work and the depth. */
@@ -87,7 +91,10 @@ function planOf(type: DescMessage): Plan | null {
   const fields = type.fields.toSorted((one, other) => one.number - other.number)
   const slots = fields.map((field, index) => slotOf(field, index, fields))
   const byNumber = new Map(fields.map(({ number }, index) => [number, slots[index]!]))
-  plan = type.proto.extensionRange.length > 0 || fields.some(isRare) ? null : { slots, byNumber }
+  plan =
+    type.proto.extensionRange.length > 0 || fields.some(isRare)
+      ? null
+      : { slots, byNumber, hasOwnForm: OWN_JSON_FORM.test(type.typeName) }
   plans.set(type, plan)
   return plan
 }
@@ -138,8 +145,7 @@ class Reader {
   message(type: DescMessage, end: number): Json {
     const plan = planOf(type)
     const { typeName } = type
-    if (plan !== null && !(typeName.startsWith('google.') && OWN_JSON_FORM.test(typeName)))
-      return this.#object(plan, end)
+    if (plan !== null && !plan.hasOwnForm) return this.#object(plan, end)
     const start = this.#at
     const json = plan === null ? undefined : this.#wellKnown(typeName, plan, end)
     this.#at = end
@@ -203,10 +209,13 @@ class Reader {
   #wellKnown(typeName: string, plan: Plan, end: number): Json | undefined {
     if (typeName === ANY) return this.#any(this.#fields(plan, end) as (string | undefined)[])
     if (typeName !== TIMESTAMP) return undefined
-    const [seconds = 0, nanos = 0] = Array.from(this.#fields(plan, end), (number) => Number(number ?? 0))
+    const found = this.#fields(plan, end)
+    const [seconds, nanos] = [Number(found[0] ?? 0), Number(found[1] ?? 0)]
     if (seconds < MIN_SECONDS || seconds > MAX_SECONDS || nanos < 0 || nanos > 999_999_999) return undefined
-    const fraction = `.${String(nanos).padStart(9, '0')}`.replace(/(?:\.000)?(?:000){1,2}$/, '')
-    return `${new Date(seconds * 1000).toISOString().slice(0, -5)}${fraction}Z`
+    // The fraction has 0, 3, 6 or 9 digits.
+    const digits = nanos % 1e6 === 0 ? 3 : nanos % 1000 === 0 ? 6 : 9
+    const fraction = nanos === 0 ? '' : `.${String(nanos).padStart(9, '0').slice(0, digits)}`
+    return `${timeText(seconds, WHOLE_SECONDS)!.slice(0, 19)}${fraction}Z`
   }
 
   #any([url = '', value = '']: readonly (string | undefined)[]): Json {

@@ -47,6 +47,7 @@ export function writeIndexes(indexes: readonly number[]): Uint8Array {
  * message that follows them.
  */
 export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer } {
+  if (payload[0] === 0) return { indexes: [0], bytes: payload.subarray(1) }
   const reader = new (pb().BinaryReader)(payload)
   const next = () => {
     try {

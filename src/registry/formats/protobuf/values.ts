@@ -41,6 +41,7 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
  */
 function indexedMessage(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
   const { indexes, bytes, fitting } = checkPayload(file, registry, payload)
+  if (fitting.length === 1) return { type: fitting[0]!.type, bytes }
   const exact = fitting.filter(({ isExact }) => isExact)
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
