@@ -1,5 +1,5 @@
 // The fields of the produce dialog for a key or a value: its text, its format, and the version and message of a schema.
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Example, Proposal, Subject } from '../../answers.ts'
 import { withQuery } from '../address.ts'
 import { topicPath, useLoad } from '../api.ts'
@@ -37,7 +37,7 @@ export function PartFields(props: PartFieldsProps) {
   const { part, topic, proposal, first, onChange } = props
   const [encoding, setEncoding] = useState<Encoding>(first)
   const [typed, setTyped] = useState(first.text)
-  const [example, setExample] = useState<string | undefined>(undefined)
+  const shownExample = useRef<string | undefined>(undefined)
   const isTyped = useRef(first.text !== '' || first.original !== undefined)
   const { format, version, message } = encoding
   useLayoutEffect(() => onChange?.({ format, version, message, text: typed }), [encoding, typed])
@@ -45,9 +45,9 @@ export function PartFields(props: PartFieldsProps) {
   const query = { part, ...(subject ? { subject } : { format }), version: numberOf(version), message: message || null }
   const path = topic === '' || isRaw(format) ? null : withQuery(topicPath(topic, '/example'), query)
   const { data } = useLoad<Example>(path, { once: true })
-  useEffect(() => {
-    if (!isTyped.current) setExample(data?.json ? indentedText(data.json) : undefined)
-  }, [data])
+  // Decided in the same render that replaces the field, or the example could replace what was typed in between.
+  if (!isTyped.current) shownExample.current = data?.json ? indentedText(data.json) : undefined
+  const example = shownExample.current
   const presetOf = (chosen: string): Encoding =>
     [first, proposed(proposal)].find((one) => one.format === chosen) ?? { format: chosen, version: '', message: '' }
   const name = part === 'key' ? 'Key' : 'Value'
