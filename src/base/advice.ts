@@ -17,20 +17,34 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
   const reach = [...(servers ? ['-b', servers] : []), ...(commandConfig ? ['--command-config', commandConfig] : [])]
   const line = (...words: readonly (string | number)[]): string => lineOf([...words, ...reach])
   const reset = (group: string, topic: string, ...target: readonly (string | number)[]): string =>
-    line('groups', 'reset-offsets', group, '--topic', topic, ...target)
+    line('groups', 'reset-offsets', ...positional('--group', group), ...option('--topic', topic), ...target)
   return {
     abortTransaction: ({ topic, partition }: Partition, startOffset: number) =>
-      line('transactions', 'abort', '--topic', topic, '--partition', partition, '--start-offset', startOffset),
+      line(
+        'transactions',
+        'abort',
+        ...option('--topic', topic),
+        '--partition',
+        partition,
+        '--start-offset',
+        startOffset,
+      ),
+    /** @param resourceType such as TRANSACTIONAL_ID */
+    allow: (principal: string, operation: string, resourceType: string, name: string) =>
+      line(
+        ...['acls', 'add', ...option('--allow-principal', principal), '--operation', operation],
+        ...(resourceType === 'CLUSTER' ? ['--cluster'] : option(RESOURCE_OPTIONS[resourceType]!, name)),
+      ),
     alterTopic: (topic: string, what: 'partitions' | 'replication-factor', count: number) =>
-      line('topics', 'alter', topic, `--${what}`, count),
-    cancelReassignment: (topic: string) => line('reassign', 'cancel', '--topic', topic),
+      line('topics', 'alter', ...positional('--topic', topic), `--${what}`, count),
+    cancelReassignment: (topic: string) => line('reassign', 'cancel', ...option('--topic', topic)),
     configureTopic: (topic: string, settings: readonly string[]) =>
-      line('configs', 'alter', 'topic', topic, ...settings.flatMap((setting) => ['--add-config', setting])),
-    createTopic: (topic: string) => line('topics', 'create', topic),
+      line('configs', 'alter', ...ofTopic(topic), ...settings.flatMap((setting) => ['--add-config', setting])),
+    createTopic: (topic: string) => line('topics', 'create', ...positional('--topic', topic)),
     drainBroker: (id: number) => line('reassign', 'start', '--drain', id),
     electUnclean: () => line('elect', '--unclean', '--all'),
-    findHanging: (topic: string) => line('transactions', 'find-hanging', '--topic', topic),
-    giveUpStored: (topic: string) => line('storage', 'give-up', topic),
+    findHanging: (topic: string) => line('transactions', 'find-hanging', ...option('--topic', topic)),
+    giveUpStored: (topic: string) => line('storage', 'give-up', ...positional('--topic', topic)),
     listQuotas: () => line('quotas', 'list'),
     listTransactions: () => line('transactions', 'list'),
     moveGroupToEnd: (group: string, at: Partition) => reset(group, placeOf(at), '--to-latest', '--execute'),
@@ -41,7 +55,7 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
     scrub: () => line('scrub'),
     setFeature: (feature: string, level: number) => line('features', 'set', `${feature}=${level}`),
     showRecord: (at: Partition, offset: number) =>
-      line('consume', placeOf(at), '--offset', offset, '--max-messages', 1),
+      line('consume', ...positional('--topic', placeOf(at)), '--offset', offset, '--max-messages', 1),
     /** Without an offset, the record is the one at the group's committed offset. */
     skipRecord: (group: string, at: Partition, offset: number | undefined) =>
       reset(
@@ -51,10 +65,12 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
         '--execute',
       ),
     takeOverStore: () => line('storage', 'take-over'),
-    terminateTransaction: (transactionalId: string) => line('transactions', 'terminate', transactionalId),
+    terminateTransaction: (transactionalId: string) =>
+      line('transactions', 'terminate', ...positional('--transactional-id', transactionalId)),
     unconfigureTopic: (topic: string, keys: readonly string[]) =>
-      line('configs', 'alter', 'topic', topic, ...keys.flatMap((key) => ['--delete-config', key])),
-    truncate: (at: Partition, offset: number) => line('topics', 'truncate', placeOf(at), '--to-offset', offset),
+      line('configs', 'alter', ...ofTopic(topic), ...keys.flatMap((key) => ['--delete-config', key])),
+    truncate: (at: Partition, offset: number) =>
+      line('topics', 'truncate', ...positional('--topic', placeOf(at)), '--to-offset', offset),
   }
 }
 
@@ -62,9 +78,22 @@ export type ClusterCommands = ReturnType<typeof clusterCommands>
 
 /** Returns the command that shows which records of a partition in the log directory `dir` would be given up. */
 export const acceptLossCommand = (dir: string, { topic, partition }: Partition): string =>
-  lineOf(['storage', 'accept-loss', '--data-dir', dir, '--topic', topic, '--partition', partition])
+  lineOf(['storage', 'accept-loss', '--data-dir', dir, ...option('--topic', topic), '--partition', partition])
 
 export const dumpLogCommand = (dir: string): string => lineOf(['dump-log', '--records', dir])
+
+const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
+  TOPIC: '--topic',
+  GROUP: '--group',
+  TRANSACTIONAL_ID: '--transactional-id',
+  USER: '--user-principal',
+}
+
+/** A value that begins with a hyphen would count as options. */
+const option = (name: string, value: string): string[] => (value.startsWith('-') ? [`${name}=${value}`] : [name, value])
+
+const positional = (name: string, value: string): string[] => (value.startsWith('-') ? option(name, value) : [value])
+const ofTopic = (topic: string): string[] => (topic.startsWith('-') ? option('--topic', topic) : ['topic', topic])
 
 const placeOf = ({ topic, partition }: Partition): string => `${topic}:${partition}`
 

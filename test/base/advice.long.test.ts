@@ -2,8 +2,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { type ClusterCommands, dumpLogCommand } from '../../src/base/advice.ts'
+import { type ClusterCommands, clusterCommands, dumpLogCommand } from '../../src/base/advice.ts'
 import { startCluster } from '../../src/index.ts'
+import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
 import { batchOf, Wire } from '../api/harness.ts'
 import { runCommand, wordsOf } from '../entry/cli/command.ts'
 import { QUICK_TIERING } from '../soak/tiering.ts'
@@ -23,6 +24,8 @@ import { until } from '../until.ts'
 
 const GROUP = 'a group'
 const ORDERS = { topic: 'orders', partition: 0 }
+
+const OPEN_AUTHORIZER = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': 'User:ANONYMOUS' }
 
 const run = (line: string) => runCommand(wordsOf(line).slice(1))
 
@@ -50,6 +53,7 @@ const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands
   takeOverStore: [[], /now owns/],
   electUnclean: [[], /leader/],
   cancelReassignment: [['orders'], /reassign/],
+  allow: [['User:CN=a b', 'Read', 'GROUP', GROUP], /name=a group.*principal=User:CN=a b, host=\*, operation=READ/s],
   drainBroker: [[3], /\d partitions reassigned/],
 }
 
@@ -71,6 +75,7 @@ for (const profile of ['development', 'production'] as const)
       tieredStorage: join(home, 'store'),
       config: {
         ...QUICK_TIERING,
+        ...OPEN_AUTHORIZER,
         'transaction.partition.verification.enable': false,
         'default.replication.factor': 2,
         'offsets.topic.replication.factor': 2,
@@ -125,4 +130,27 @@ t.test('doctor repeats its own options in its advice, as text and as JSON', asyn
   await consumer.disconnect()
   t.match(await run(advice.slice(advice.indexOf('odradek'))), { code: 0 })
   await until(async () => (await broker.findings()).length === 0)
+})
+
+t.test('a name that begins with a hyphen reaches its command as a name', async (t) => {
+  const { broker } = await start(t, {}, { config: OPEN_AUTHORIZER })
+  const commands = clusterCommands({ servers: broker.bootstrapServers })
+  const at = { topic: '-orders', partition: 0 }
+  t.match(await run(commands.createTopic('-orders')), { code: 0, stdout: /-orders/ })
+  await broker.produce('-orders', ['a', 'b'])
+  for (const [line, output] of [
+    [commands.showRecord(at, 1), /^b\n$/],
+    [commands.moveGroupToEnd('-billing', at), /-billing +-orders +0 .* 2\n/],
+    [commands.moveGroupToStart('-2h', '-orders'), /-2h +-orders +0 .* 0\n/],
+    [commands.truncate(at, 1), /-orders.* 1\b/],
+    [commands.alterTopic('-orders', 'partitions', 2), /2 partitions/],
+    [commands.configureTopic('-orders', ['retention.ms=-1']), /-orders/],
+    [commands.unconfigureTopic('-orders', ['retention.ms']), /-orders/],
+    [commands.findHanging('-orders'), /Topic/],
+    [commands.cancelReassignment('-orders'), /reassign/],
+    [commands.allow('User:a', 'Read', 'GROUP', '-billing'), /name=-billing,/],
+  ] as const)
+    t.match(await run(line), { code: 0, stdout: output }, line)
+  t.match(await run(commands.terminateTransaction('-checkout')), { stderr: /-checkout/ })
+  t.match(await run(commands.giveUpStored('-orders')), { stderr: /tiered/ })
 })

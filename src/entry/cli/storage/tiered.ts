@@ -14,7 +14,8 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const lossOptions = (yargs: Argv) =>
   yargs
-    .positional('topic', { type: 'string', demandOption: true, describe: 'a tiered topic' })
+    .positional('topic', { type: 'string', describe: 'a tiered topic' })
+    .demandOption('topic')
     .options(bootstrapServer)
     .option('partition', { type: 'number', requiresArg: true, describe: 'only this partition' })
     .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
@@ -28,7 +29,7 @@ export const tieredCommands = [
     (args) => withClient(args.bootstrapServer, takeOver),
   ),
   command(
-    'give-up <topic>',
+    'give-up [topic]',
     'give up the records of a topic that tiered storage has lost or damaged',
     lossOptions,
     (args) => withClient(args.bootstrapServer, (client) => acceptLoss(client, args)).finally(() => progress('')),

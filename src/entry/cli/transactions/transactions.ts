@@ -66,7 +66,9 @@ async function describe({ bootstrapServer, transactionalIds }: ArgumentsOf<typeo
 }
 
 const terminateOptions = (yargs: ClusterArgv) =>
-  yargs.positional('transactional-id', { type: 'string', demandOption: true, describe: 'id of the producer' })
+  yargs
+    .positional('transactional-id', { type: 'string', describe: 'id of the producer' })
+    .demandOption('transactional-id')
 
 async function terminate({ bootstrapServer, transactionalId }: ArgumentsOf<typeof terminateOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
@@ -112,7 +114,7 @@ export const transactionsCommand = commandGroup(
     command('find-hanging', 'find open transactions that no coordinator will end', findHangingOptions, findHanging),
     command('abort', 'abort a hanging transaction in one partition', abortOptions, abort),
     command(
-      'terminate <transactional-id>',
+      'terminate [transactional-id]',
       'abort an open transaction, and fence its producer',
       terminateOptions,
       terminate,
