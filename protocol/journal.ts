@@ -1,6 +1,7 @@
 // The facts in a broker's journal, as they travel to the tools. Each holds only what this one broker has seen. A Fetch
 // names no group, so src/journal/account.ts joins the journals of all brokers to find it.
 
+import type { Denial } from './denial.ts'
 import type { Offsets } from './offsets.ts'
 
 export interface OfClient {
@@ -66,6 +67,7 @@ export interface FactFields {
     readonly topic?: string | undefined
     readonly groupId?: string | undefined
     readonly transactionalId?: string | undefined
+    readonly denial?: Denial | undefined
     readonly count: number
     readonly lastMs: number
   }

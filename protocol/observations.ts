@@ -1,6 +1,7 @@
 // This file defines the diagnostic data that an Odradek broker collects. observation-requests.ts says how a tool asks
 // for it. Times are in milliseconds since 1970, according to the broker's clock.
 
+import type { Denial } from './denial.ts'
 import type { Offsets } from './offsets.ts'
 
 /** A client that the broker has seen. Connections with the same client id, host and listener count as one client. */
@@ -73,8 +74,8 @@ export interface LoginRefusal {
 }
 
 /**
- * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. The
- * broker forgets the series when a retry succeeds.
+ * A series of failed requests from one client, all with the same API, error, topic, group, transactional id and
+ * denial. The broker forgets the series when a retry succeeds.
  */
 export interface Refusal {
   readonly api: string
@@ -87,6 +88,7 @@ export interface Refusal {
   readonly groupId?: string | undefined
   readonly transactionalId?: string | undefined
   readonly message?: string | undefined
+  readonly denial?: Denial | undefined
   /** True if a Metadata request allowed the creation of the topic, which an admin client never does. */
   readonly mayCreate?: boolean | undefined
   /** The time between the last two failures. */
@@ -521,7 +523,18 @@ export interface Mismatch {
   readonly command?: readonly string[]
 }
 
+export interface AuthorizerEvidence {
+  readonly isOn: boolean
+  /** Whether the cluster stores ACLs. */
+  readonly hasAcls: boolean
+  /** Sorted. */
+  readonly superUsers: readonly string[]
+  readonly allowsUnlisted: boolean
+}
+
 export interface SetupEvidence {
+  /** Earlier releases do not send it. */
+  readonly authorizer?: AuthorizerEvidence
   /** Whether the node takes itself for a voter. */
   readonly isVoter: boolean
   readonly isStopping: boolean

@@ -1,10 +1,15 @@
 // What to change when a client gets an error, for the broker's log and for findings.
+import { isDenialError } from './denial.ts'
 import { LOGIN_ERROR } from './observations.ts'
 
 const acl = (what: string): string => `Use "odradek acls add" to allow the client's user ${what}, or correct the name.`
 export const FENCED =
   'Another producer has started with the same transactional.id, or a transaction took longer than ' +
   'transaction.timeout.ms. Give each running producer its own transactional.id, and replace a producer that is fenced.'
+
+/** The message of ILLEGAL_SASL_STATE on a connection that has logged in. */
+export const SECOND_LOGIN = 'the client logs in again, but its session has no end, or began less than a second ago'
+const LONGER_TOKENS = "Let the client renew its token earlier, and check its clock against the issuer's."
 
 /** The errors that a retry cannot fix, each with advice for the user on how to fix it. */
 export const REMEDIES: Readonly<Record<string, string>> = {
@@ -76,14 +81,19 @@ const HARMLESS_APIS = /^(Describe|List(?!Offsets)|Delete|ApiVersions|LeaveGroup)
 const ALREADY_DONE = ['TOPIC_ALREADY_EXISTS', 'INVALID_PARTITIONS', 'NO_REASSIGNMENT_IN_PROGRESS']
 
 /** Returns whether an error only answers what the client has asked. */
-export const isAnswer = (api: string, error: string): boolean => HARMLESS_APIS.test(api) || ALREADY_DONE.includes(error)
+export const isAnswer = (api: string, error: string): boolean =>
+  (HARMLESS_APIS.test(api) && !isDenialError(error)) || ALREADY_DONE.includes(error)
 
 /** Returns the advice for a single refusal. */
-export const remedyFor = (error: string): string =>
-  REMEDIES[error] ?? IF_LASTING[error] ?? 'A retry does not cure this error: correct the request.'
+export const remedyFor = (error: string, message?: string): string =>
+  (message === SECOND_LOGIN ? LONGER_TOKENS : undefined) ??
+  REMEDIES[error] ??
+  IF_LASTING[error] ??
+  'A retry does not cure this error: correct the request.'
 
 /** Returns the advice for an error that a client keeps getting. */
-export const adviceFor = (error: string): string =>
+export const adviceFor = (error: string, message?: string): string =>
+  (message === SECOND_LOGIN ? LONGER_TOKENS : undefined) ??
   REMEDIES[error] ??
   IF_LASTING[error] ??
   'Retries do not cure this error. Mend the findings about the cluster first, if there are any. Then look in the logs of the client and the broker.'

@@ -36,6 +36,7 @@ export interface ClientConnection {
   readonly hostForPeer?: string | undefined
   /** The client's principal. The authenticator sets it; on listeners without authentication it is ANONYMOUS. */
   principal: Readonly<DefaultPrincipalData>
+  hasSaslLogin?: boolean
   /** The name of the client library, which the client reports in ApiVersions v3 and later (KIP-511). */
   softwareName?: string
   softwareVersion?: string

@@ -1,6 +1,8 @@
 import type { OfPartition } from '../../protocol/journal.ts'
 import { LOGIN, LOGIN_ERROR } from '../../protocol/observations.ts'
+import { clusterCommands } from '../base/advice.ts'
 import { count, listed, offsetRange } from '../base/words.ts'
+import { explainDenial } from './denial-text.ts'
 import type { ClusterEvent, EventKind } from './events.ts'
 
 const nameOf = ({ topic, partition }: OfPartition): string => `${topic}-${partition}`
@@ -72,12 +74,13 @@ function departedText(event: ClusterEvent<'departed'>): string {
 }
 
 function refusedText(event: ClusterEvent<'refused'>): string {
-  const { api, error, topic, groupId, transactionalId, message, count: times } = event
+  const { api, error, topic, groupId, transactionalId, message, denial, count: times } = event
   const subject = topic ?? (groupId && `group ${groupId}`) ?? (transactionalId && `transaction ${transactionalId}`)
   if (api === LOGIN && error === LOGIN_ERROR.OTHER)
     return `the broker closed a connection from ${event.host}: ${message}`
   const often = times > 1 ? `, ${count(times, 'time')}` : ''
-  return `${clientOf(event)} got ${error} for ${api}${subject ? ` of ${subject}` : ''}${often}${message ? `: ${message}` : ''}`
+  const reason = denial ? explainDenial(denial, clusterCommands()) : message
+  return `${clientOf(event)} got ${error} for ${api}${subject ? ` of ${subject}` : ''}${often}${reason ? `: ${reason}` : ''}`
 }
 
 function replicasText(event: ClusterEvent<'replicas'>): string {

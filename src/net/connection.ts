@@ -72,6 +72,7 @@ export class Connection implements ClientConnection {
   softwareVersion?: string
   isEndedByClient = false
   isOfNode = false
+  hasSaslLogin = false
   /** Monotonic time of the last received or sent bytes. */
   lastActiveMs: number
   readonly #options: ConnectionOptions

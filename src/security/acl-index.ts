@@ -145,6 +145,13 @@ export class AclIndex implements MapIndex<Acl> {
     return decision
   }
 
+  /** Returns a DENY entry that forbids the operation, if there is one. */
+  denying({ principals, host }: AclClient, operation: number, resourceType: number, name: string): Acl | undefined {
+    return [...(this.#types.get(resourceType)?.of(name) ?? [])]
+      .flatMap((byPrincipal) => principals.flatMap((principal) => byPrincipal.get(principal) ?? NONE))
+      .find((rule) => !rule.allows && matchesHost(rule, host) && matchesOperation(rule, operation))?.acl
+  }
+
   /**
    * Returns whether a resource of this type could have no ACLs at all. That is impossible once there is a wildcard
    * (`*`) ACL.

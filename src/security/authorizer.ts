@@ -1,4 +1,6 @@
+import type { DenyRule } from '../../protocol/denial.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { shortened } from '../base/bounded.ts'
 import { canonicalAddress } from '../base/ip-address.ts'
 import { ACL_CODES, type Acl } from '../metadata/acls.ts'
 import type { SecurityImage } from '../metadata/image.ts'
@@ -7,7 +9,7 @@ import { type AclClient, AclIndex } from './acl-index.ts'
 import { type SecurityConfig, superUsersOf } from './config.ts'
 import { type Principal, principalText } from './principal.ts'
 
-const { OPERATION, RESOURCE_TYPE } = ACL_CODES
+const { OPERATION, PATTERN_TYPE, RESOURCE_TYPE } = ACL_CODES
 /** An operation that a request may need permission for. `ALL` is excluded, because it occurs only in ACLs. */
 export type Operation = Exclude<keyof typeof OPERATION, 'ANY' | 'ALL' | 'LAST'>
 export type ResourceType = Exclude<keyof typeof RESOURCE_TYPE, 'ANY' | 'LAST'>
@@ -71,6 +73,24 @@ export class Authorizer {
     const type = RESOURCE_TYPE[resourceType]
     if (this.#options.allowsUnlisted && acls.allowsUnlistedResource(type)) return true
     return acls.isAllowedSomewhere(aclClientOf(requester), OPERATION[operation], type)
+  }
+
+  get isLoaded(): boolean {
+    return this.#options.acls() !== undefined
+  }
+
+  /** Returns the rule by which an operation is denied, or undefined if it only lacks one that allows it. */
+  denyRuleOf(requester: Requester, operation: Operation, type: ResourceType, name: string): DenyRule | undefined {
+    const acl = this.#currentIndex()?.denying(aclClientOf(requester), OPERATION[operation], RESOURCE_TYPE[type], name)
+    return (
+      acl && {
+        principal: shortened(acl.principal),
+        host: acl.host,
+        operation: acl.operation === OPERATION.ALL ? 'ALL' : operation,
+        name: shortened(acl.resourceName),
+        isPrefix: acl.patternType === PATTERN_TYPE.PREFIXED,
+      }
+    )
   }
 
   #isSuperUser({ principal }: Requester): boolean {

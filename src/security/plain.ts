@@ -6,9 +6,18 @@ import { isSameSecret } from './secrets.ts'
  * bytes: an optional authorization id, the user name and the password. The server takes the same time to refuse an
  * unknown user as to refuse a wrong password.
  */
-export const plainExchange = (passwords: ReadonlyMap<string, string>): SaslExchange<SaslStep> => ({
-  step: (token) => check(token.toString('utf8').split('\0'), passwords),
-})
+export const plainExchange = (passwords: ReadonlyMap<string, string>): SaslExchange<SaslStep> => {
+  const exchange = {
+    claimedUser: undefined as string | undefined,
+    step(token: Buffer) {
+      const parts = token.toString('utf8').split('\0')
+      // In a malformed message, the password may be anywhere.
+      if (parts.length === 3) exchange.claimedUser = parts[1]
+      return check(parts, passwords)
+    },
+  }
+  return exchange
+}
 
 function check(parts: readonly string[], passwords: ReadonlyMap<string, string>): SaslStep {
   if (parts.length !== 3)

@@ -23,6 +23,8 @@ export type SaslStep =
 /** Server side of one SASL exchange. `step` handles the client's tokens in order. */
 export interface SaslExchange<Step = SaslStep | Promise<SaslStep>> {
   step(token: Buffer): Step
+  /** The user that the client has named so far. It is not verified, and serves only to report a failure. */
+  readonly claimedUser?: string | undefined
 }
 
 export const OTHER_AUTHORIZATION_ID =

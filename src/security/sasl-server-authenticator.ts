@@ -8,6 +8,7 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { buffersOf } from '../base/chunks.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
 import type { Clock, Timers } from '../base/time.ts'
+import { quoted } from './claimed.ts'
 import { isSamePrincipal, type Principal, userPrincipal } from './principal.ts'
 import type { SaslExchange, SaslStep } from './sasl-exchange.ts'
 
@@ -166,6 +167,7 @@ export class SaslServerAuthenticator implements Authenticator {
       return { kind: 'failed', message }
     }
     connection.principal = principal
+    connection.hasSaslLogin = true
     this.#exchange = undefined
     this.#state = 'complete'
     this.#beginSession(step.expiresMs)
@@ -191,7 +193,8 @@ export class SaslServerAuthenticator implements Authenticator {
 
   /** Fails the authentication, and closes the connection after a delay. The delay slows down password guessing. */
   #fail(problem: string, chunks: readonly Uint8Array[] = []): Promise<Reply> {
-    const reason = this.refusal ?? problem
+    const user = this.#exchange?.claimedUser
+    const reason = this.refusal ?? (user ? `${problem} (claimed user: ${quoted(user)})` : problem)
     this.refusal = undefined
     return new Promise((resolve) => {
       this.#options.timers.after(this.#options.failureDelayMs, () => {

@@ -66,6 +66,7 @@ export class ScramServer implements SaslExchange {
       }
     | undefined
   #isOver = false
+  claimedUser: string | undefined
 
   constructor(options: ScramServerOptions) {
     this.#options = options
@@ -82,6 +83,7 @@ export class ScramServer implements SaslExchange {
     const [, authorizationName, bare, name, clientNonce, extensions = ''] = CLIENT_FIRST.exec(message) ?? []
     const user = name === undefined ? undefined : nameOf(name)
     const authorizationId = nameOf(authorizationName ?? '')
+    this.claimedUser = user
     if (user === undefined || authorizationId === undefined) return failed()
     if (authorizationId !== '' && authorizationId !== user) return failed(OTHER_AUTHORIZATION_ID)
     const isToken = /(?:^|,)tokenauth=true(?:,|$)/i.test(extensions)

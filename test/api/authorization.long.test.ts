@@ -1,10 +1,12 @@
 import { inspect } from 'node:util'
 import t, { type Test } from 'tap'
 import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
+import { isDenialError } from '../../protocol/denial.ts'
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { Dispatcher } from '../../src/api/dispatch/dispatcher.ts'
 import type { Services } from '../../src/api/services.ts'
+import { errorIn } from '../../src/api/witness/first-error.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { ACL_CODES } from '../../src/metadata/acls.ts'
 import { setUp } from '../../src/node/config/options.ts'
@@ -62,6 +64,29 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
       await node.allow(...enough)
       t.same(await ask(), [], `${nameOf(one)} with ${enough.join(' and ')}`)
     }
+  }
+})
+
+t.test('every API serves a client that gets the rights which its denials name, one after another', async (t) => {
+  const node = await GuardedNode.start(t)
+  for (const name of ['t', 'goes-broker', '__consumer_offsets']) await node.createTopic(name)
+  const { observer } = node.broker.components!.broker!
+  for (const one of CASES.filter(({ on = 'broker', refusal }) => on === 'broker' && refusal !== undefined)) {
+    await node.allowNothing()
+    const given: Grant[] = []
+    const ask = async () => errorName(errorIn(await node.ask(one.key, one.version, one.body as never)))
+    for (observer.clear(); isDenialError(await ask()); ) {
+      const denial = observer.refusals().at(-1)?.denial
+      if (!denial || denial.isUnconfirmed) throw new Error(`${nameOf(one)}: ${inspect(denial)} after ${given}`)
+      given.push([denial.operation, denial.resourceType, denial.name] as Grant)
+      await node.allow(given.at(-1)!)
+    }
+    const needed = one.grants!.flat().map(String)
+    t.same(
+      given.filter((grant) => !needed.includes(String(grant))),
+      [],
+      nameOf(one),
+    )
   }
 })
 

@@ -120,9 +120,13 @@ t.test(
     const now = 1_800_000_000
     const validate = validatorWith(jwk, new ManualTime(now * 1000))
     t.match(await validate(await sign({ exp: now - 29 })), { user: 'alice', expiresAt: (now - 29) * 1000 })
-    for (const seconds of [31, 8 * 3600]) await t.rejects(validate(await sign({ exp: now - seconds })), /"exp" claim/)
+    for (const seconds of [31, 8 * 3600])
+      await t.rejects(
+        validate(await sign({ exp: now - seconds })),
+        /claim "exp" is \d+, and the broker's clock is at 1800000000/,
+      )
     await t.resolves(validate(await sign({ exp: now + 600, nbf: now + 29 })))
-    await t.rejects(validate(await sign({ exp: now + 600, nbf: now + 31 })), /"nbf" claim/)
+    await t.rejects(validate(await sign({ exp: now + 600, nbf: now + 31 })), /claim "nbf"/)
   },
 )
 
@@ -274,4 +278,14 @@ t.test('the OAuth HTTP client refuses a response that is too large, is cut off, 
   await t.rejects(readUrl(new URL(`${url}/large`)), /more than 1048576 bytes/)
   await t.rejects(readUrl(new URL(`${url}/cut`)), /aborted|hang up|ECONNRESET/)
   await t.rejects(readUrl(new URL(url)), /HTTP status 503/)
+})
+
+t.test('a refused token is described by the claim that it has, and the one that is expected', async (t) => {
+  const { jwk, sign } = await signingKey('key')
+  const validate = validatorWith(jwk)
+  await t.rejects(validate(await sign({ aud: ['account'] })), {
+    message:
+      'its claim "aud" is ["account"], but sasl.oauthbearer.expected.audience is ["kafka"] (claimed user: "alice")',
+  })
+  await t.rejects(validate(await sign({ iss: undefined })), /"iss" is missing, but .*expected.issuer is "issuer"/)
 })

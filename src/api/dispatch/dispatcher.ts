@@ -141,7 +141,14 @@ export class Dispatcher {
     const decoded = { handler, request, incoming, context }
     const response = await this.#respond(decoded)
     connection.isOfNode ||= isOfNode(this.#services, decoded, this.kind)
-    this.#witness?.answered(incoming, request, response, startedMs, context.usage?.throttleMs)
+    this.#witness?.answered(
+      incoming,
+      request,
+      response,
+      handler.requiredClusterAccess,
+      startedMs,
+      context.usage?.throttleMs,
+    )
     if (response instanceof CloseConnection) return { kind: 'close', reason: response.message }
     if (response === null) return { kind: 'none' }
     this.onResponse?.(apiKey, response)
@@ -166,7 +173,7 @@ export class Dispatcher {
     const reply = await this.#forwarding!.forward(handler, incoming, context)
     if (reply?.kind !== 'reply') return reply ?? this.#notServed(incoming, versions)
     const response = smallResponse(handler, context.apiVersion, reply.chunks)
-    this.#witness?.answered(incoming, undefined, response)
+    this.#witness?.answered(incoming, undefined, response, handler.requiredClusterAccess)
     this.onResponse?.(handler.key, response)
     return reply
   }

@@ -1,6 +1,6 @@
 import { type Observations, observationKey, observationValues } from '../../../protocol/observation-requests.ts'
 import { CONFIG_SOURCE, type ConfigEntry } from '../../metadata/effective-config.ts'
-import { demand, rightTo } from '../authorize.ts'
+import { demand, mayOnCluster, rightTo } from '../authorize.ts'
 import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 import type { Extension } from './extension.ts'
@@ -35,6 +35,7 @@ export function serveExtension(
       group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
       topic: rightTo(services, context, 'DESCRIBE', 'TOPIC'),
       transactionalId: rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID'),
+      acls: () => mayOnCluster(services, context, 'DESCRIBE'),
     }
     const answer = row.answer(argument, { services, context, may })
     if (answer === undefined) return undefined

@@ -1,3 +1,4 @@
+import { denialKey } from '../../../protocol/denial.ts'
 import type { Entry, JournalPage } from '../../../protocol/journal.ts'
 import { LOGIN, type LoginRefusal } from '../../../protocol/observations.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
@@ -115,14 +116,19 @@ export class JournalRecorder implements Facts {
     for (const part of [this.#notebook, this.#records, this.groups]) part.clear()
   }
 
-  #refused(link: Link, api: string, { error, message, topic, groupId, transactionalId }: Failure): void {
+  #refused(link: Link, api: string, { error, message, topic, groupId, transactionalId, denial }: Failure): void {
     const notebook = this.#notebook
-    const key = JSON.stringify([link.client, api, error, topic, groupId, transactionalId])
+    // Several users can share a client. The message of a login names its user.
+    const ofUser = api === LOGIN ? message : denialKey(denial)
+    const key = JSON.stringify([link.client, api, error, topic, groupId, transactionalId, ofUser])
     const last = this.#refusals.get(key)
     if (last !== undefined && notebook.extends(last, RUN.ageMs)) last.count++
     else {
       const fields = { api, error, message, topic, groupId, transactionalId, count: 1, lastMs: notebook.nowMs }
-      this.#refusals.set(key, notebook.note('rare', { kind: 'refused', ...clientOf(link), ...fields }))
+      this.#refusals.set(
+        key,
+        notebook.note('rare', { kind: 'refused', ...clientOf(link), ...fields, ...(denial && { denial }) }),
+      )
     }
   }
 }

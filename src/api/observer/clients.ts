@@ -1,14 +1,17 @@
 import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
+import { isLook } from '../../../protocol/denial.ts'
 import {
   type ClientEvidence,
   LOGIN,
   type ObservedClient,
   type ObservedRequests,
   RECENT_MS,
+  type Refusal,
 } from '../../../protocol/observations.ts'
 import { BoundedMap, pushBounded, shortened } from '../../base/bounded.ts'
 import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
+import { claimedRole, DUMP_CLIENT_ID } from '../../clients/identity.ts'
 import type { Link } from '../../clients/link.ts'
 import { principalText } from '../../security/principal.ts'
 import { apiName, type Failure, isVisible, type Rights, visibleOf, withVisibleMessage } from '../witness/failure.ts'
@@ -38,6 +41,13 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
   API_KEY.GET_TELEMETRY_SUBSCRIPTIONS,
   API_KEY.PUSH_TELEMETRY,
 ])
+
+/**
+ * The console, `doctor` and `dump` ask for all that they can show, whatever their user may see. Any client can take
+ * their ids, so the log and the journal still have these denials. Only the findings leave them out.
+ */
+export const isLookOfTool = (clientId: string, api: string, { denial }: Failure): boolean =>
+  denial !== undefined && isLook(api, denial) && (claimedRole(clientId) === 'tool' || clientId === DUMP_CLIENT_ID)
 
 /** Statistics about the requests that one client has sent to one listener. */
 export class ClientHistory {
@@ -106,7 +116,7 @@ export class ClientHistory {
 
   #failed(api: string, version: number, failure: Failure, atMs: number): void {
     pushBounded(this.#failures, { atMs, api, version, failure }, MAX_FAILURES)
-    this.refusals.add(api, failure, atMs)
+    if (!isLookOfTool(this.clientId, api, failure)) this.refusals.add(api, failure, atMs)
   }
 
   throttled(apiKey: number, forMs: number, nowMs: number): void {
@@ -172,7 +182,8 @@ export class ClientHistory {
     return { clientId: this.clientId, host: this.host, apis, failures }
   }
 
-  evidence(may: Rights, nowMs: number): ClientEvidence {
+  /** @param refusals those that still hold */
+  evidence(may: Rights, refusals: readonly Refusal[], nowMs: number): ClientEvidence {
     const { clientId, host, listener, hasArrived } = this
     const search = hasArrived || nowMs - this.#lastMs > RECENT_MS ? undefined : this.#search
     const unknownTopics = [...this.#unknownTopics]
@@ -188,7 +199,7 @@ export class ClientHistory {
       metadataMs: this.metadataMs,
       firstMetadataMs: this.#firstMetadataMs,
       throttle: this.#throttleAt(nowMs),
-      refusals: visibleOf(this.refusals.recent(nowMs), may),
+      refusals: visibleOf(refusals, may),
       ...this.topics.evidence(may.topic, nowMs),
       ...(search && { search }),
       ...(unknownTopics.length > 0 && { unknownTopics }),

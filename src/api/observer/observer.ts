@@ -24,9 +24,11 @@ import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { Authorizer } from '../../security/authorizer.ts'
+import { rechecked } from '../witness/denials.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
-import { apiName, hasTopic, type Rights, visibleOf } from '../witness/failure.ts'
-import { ClientHistories, type ClientHistory } from './clients.ts'
+import { apiName, type Failure, hasTopic, type Rights, visibleOf } from '../witness/failure.ts'
+import { ClientHistories, type ClientHistory, isLookOfTool } from './clients.ts'
 import { Consumers } from './consumers.ts'
 import { EarlyAcks } from './early-acks.ts'
 import { GroupHistories } from './groups.ts'
@@ -48,6 +50,7 @@ export interface ObserverOptions {
   /** Returns less than 1 in a small heap. */
   scale(): number
   image(): MetadataImage
+  authorizer?(): Authorizer | undefined
   quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
   connections(): Iterable<ClientConnection>
@@ -119,8 +122,7 @@ export class Observer implements Facts {
     const nowMs = this.#options.clock.wallMs()
     client.count(incoming, failure, nowMs)
     if (failure !== undefined && error === ErrorCode.NONE) return
-    if (failure !== undefined && !client.isInspector)
-      this.#refusalLog.add(client, apiName(apiKey), error, failure, nowMs)
+    if (failure !== undefined) this.#logRefusal(client, apiName(apiKey), error, failure, nowMs)
     // A wait for the coordinator is no error of the client, but it must end.
     if (
       failure === undefined &&
@@ -135,6 +137,20 @@ export class Observer implements Facts {
       this.#earlyAcks.answered(request as ProduceRequest, response as never, client.clientId, this.#options)
   }
 
+  #logRefusal(client: ClientHistory, api: string, code: number, failure: Failure, nowMs: number): void {
+    if (isLookOfTool(client.clientId, api, failure)) this.#refusalLog.addLook(client, api, failure, nowMs)
+    else if (!client.isInspector || failure.denial) this.#refusalLog.add(client, api, code, failure, nowMs)
+  }
+
+  #rechecked<One extends Pick<Refusal, 'api' | 'denial'>>(refusals: readonly One[]): One[] {
+    const authorizer = this.#options.authorizer?.()
+    return refusals.map((one) => (one.denial ? { ...one, denial: rechecked(authorizer, one.api, one.denial) } : one))
+  }
+
+  #lastingRefusals({ refusals }: ClientHistory, nowMs: number): Refusal[] {
+    return this.#rechecked(refusals.recent(nowMs)).filter(({ denial }) => !denial?.isLifted)
+  }
+
   #clientOf(link: Link): ClientHistory {
     const client = this.#clients.of(link)
     client.isInspector = link.isTool
@@ -143,8 +159,9 @@ export class Observer implements Facts {
 
   #succeeded({ refusals }: ClientHistory, apiKey: number, request: unknown, response: unknown): void {
     const isAbout = (topic: string) => hasTopic(response, topic, this.#nameOf)
-    if (apiKey === API_KEY.METADATA) refusals.loggedIn(this.#options.clock.wallMs())
-    refusals.succeeded(apiName(apiKey), isAbout, (request as { groupId?: unknown } | undefined)?.groupId)
+    const nowMs = this.#options.clock.wallMs()
+    if (apiKey === API_KEY.METADATA) refusals.loggedIn(nowMs)
+    refusals.succeeded(apiName(apiKey), isAbout, (request as { groupId?: unknown } | undefined)?.groupId, nowMs)
   }
 
   readonly #nameOf = (topicId: string): string | undefined => this.#options.image().topics.byId.get(topicId)?.name
@@ -209,11 +226,10 @@ export class Observer implements Facts {
   refusals(): (Refusal & { readonly clientId: string; readonly host: string })[] {
     const nowMs = this.#options.clock.wallMs()
     const clients = [...this.#clients.all([]).keys()].filter(({ isInspector }) => !isInspector)
-    return clients.flatMap(({ clientId, host, refusals, metadataMs = 0 }) =>
-      refusals
-        .recent(nowMs)
-        .filter(({ api, lastMs }) => api !== LOGIN || lastMs > metadataMs)
-        .map((one) => ({ ...one, clientId, host })),
+    return clients.flatMap((client) =>
+      this.#lastingRefusals(client, nowMs)
+        .filter(({ api, lastMs }) => api !== LOGIN || lastMs > (client.metadataMs ?? 0))
+        .map((one) => ({ ...one, clientId: client.clientId, host: client.host })),
     )
   }
 
@@ -252,8 +268,8 @@ export class Observer implements Facts {
       nowMs,
       judgesRepeats: judgesRepeats(),
       transactors: this.#transactors.evidence(may),
-      clients: clients.map((client) => client.evidence(may, nowMs)),
-      refusals: visibleOf(this.#refusalLog.recent(nowMs), may),
+      clients: clients.map((client) => client.evidence(may, this.#lastingRefusals(client, nowMs), nowMs)),
+      refusals: visibleOf(this.#rechecked(this.#refusalLog.recent(nowMs)), may),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()

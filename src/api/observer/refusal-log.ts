@@ -1,9 +1,12 @@
+import { type Denial, denialKey } from '../../../protocol/denial.ts'
 import { isRetriable } from '../../../protocol/errors.ts'
 import { type LoggedRefusal, RECENT_MS } from '../../../protocol/observations.ts'
 import { isAnswer, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
+import { clusterCommands } from '../../base/advice.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
 import { clientKey } from '../../clients/identity.ts'
+import { denialText, operationWord, remedyOfDenial, resourceText } from '../../journal/denial-text.ts'
 import type { Failure } from '../witness/failure.ts'
 
 const MAX_REFUSALS = 200
@@ -30,30 +33,66 @@ function isIncurable(api: string, code: number, { error, isInjected }: Failure):
   return Object.hasOwn(REMEDIES, error) || !(isRetriable(code) || RECOVERED.includes(error))
 }
 
+type Client = Pick<LoggedRefusal, 'clientId' | 'host'>
+
+const defined = (fields: object) =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
+
+const fieldsOf = (denial: Denial) => ({
+  user: denial.principal,
+  operation: operationWord(denial.operation),
+  resource: resourceText(denial),
+})
+
 /** Logs each refusal that no retry cures, once for a client, error and subject, and keeps the recent ones for `doctor`. */
 export class RefusalLog {
   readonly #logger: Logger
   readonly #refusals = new BoundedMap<string, LoggedRefusal>(MAX_REFUSALS)
+  readonly #looks = new BoundedMap<string, LoggedRefusal>(MAX_REFUSALS)
   #lines = { count: 0, sinceMs: 0 }
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
-  add(client: { clientId: string; host: string }, api: string, code: number, failure: Failure, nowMs: number): void {
+  add(client: Client, api: string, code: number, failure: Failure, nowMs: number): void {
     if (!isIncurable(api, code, failure)) return
+    const { error, topic, groupId, transactionalId, message, denial } = failure
+    if (!this.#isNew(this.#refusals, client, api, failure, nowMs) || !this.#mayLog(nowMs)) return
     const { clientId, host } = client
-    const { error, topic, groupId, transactionalId, message } = failure
-    const key = JSON.stringify([clientKey(client), error, topic, groupId, transactionalId])
-    const count = (this.#refusals.get(key)?.count ?? 0) + 1
+    const fields = { client: clientId, host, topic, group: groupId, transactionalId }
+    if (denial === undefined)
+      this.#logger.warn(
+        `refused ${api} with ${error}. ${remedyFor(error, message)}`,
+        defined({ ...fields, reason: message }),
+      )
+    else {
+      const { advice, command } = remedyOfDenial(denial, clusterCommands())
+      const remedy = command === undefined ? advice : `${advice} "${command}"`
+      this.#logger.warn(
+        `refused ${api} with ${error}: ${denialText(denial)}. ${remedy}`,
+        defined({ ...fields, ...fieldsOf(denial) }),
+      )
+    }
+  }
+
+  /** Logs what a tool was denied to look at. It has asked by itself and goes on without, so nothing is to be done. */
+  addLook(client: Client, api: string, failure: Failure, nowMs: number): void {
+    if (!this.#isNew(this.#looks, client, api, failure, nowMs) || !this.#mayLog(nowMs)) return
+    const fields = { client: client.clientId, host: client.host, ...fieldsOf(failure.denial!) }
+    this.#logger.info(`refused ${api} of a tool: ${denialText(failure.denial!)}`, fields)
+  }
+
+  /** Counts a refusal. A denial is new again after a pause, since its user may have had the right meanwhile. */
+  #isNew(known: Map<string, LoggedRefusal>, client: Client, api: string, failure: Failure, nowMs: number): boolean {
+    const { clientId, host } = client
+    const { error, topic, groupId, transactionalId, message, denial } = failure
+    const key = JSON.stringify([clientKey(client), error, denialKey(denial) ?? [topic, groupId, transactionalId]])
+    const last = known.get(key)
+    const count = last === undefined || (denial && nowMs - last.lastMs > RECENT_MS) ? 1 : last.count + 1
     const subjects = { topic, groupId, transactionalId }
-    this.#refusals.set(key, { clientId, host, api, error, ...subjects, message, count, lastMs: nowMs })
-    if (count > 1 || !this.#mayLog(nowMs)) return
-    const fields = { client: clientId, host, topic, group: groupId, transactionalId, reason: message }
-    this.#logger.warn(
-      `refused ${api} with ${error}. ${remedyFor(error)}`,
-      Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)),
-    )
+    known.set(key, { clientId, host, api, error, ...subjects, message, denial, count, lastMs: nowMs })
+    return count === 1
   }
 
   recent(nowMs: number): LoggedRefusal[] {
@@ -62,6 +101,7 @@ export class RefusalLog {
 
   clear(): void {
     this.#refusals.clear()
+    this.#looks.clear()
   }
 
   #mayLog(nowMs: number): boolean {

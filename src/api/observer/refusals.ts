@@ -1,3 +1,4 @@
+import { denialKey } from '../../../protocol/denial.ts'
 import { LOGIN, RECENT_MS, RETRY_PAUSE_MS, type Refusal } from '../../../protocol/observations.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Failure } from '../witness/failure.ts'
@@ -13,6 +14,11 @@ const FENCING = /FENCED$|_INSTANCE_ID$|^INVALID_PRODUCER_EPOCH$/
 /** Counts how many times in a row a client's requests have failed in the same way. */
 export class Refusals {
   readonly #series = new BoundedMap<string, Refusal>(MAX_REFUSALS)
+  /**
+   * The denials since which the client has succeeded. It may have been corrected, or be another process with another
+   * user. So such a denial ends only if it does not come again.
+   */
+  readonly #overtaken = new WeakSet<Refusal>()
 
   get isEmpty(): boolean {
     return this.#series.size === 0
@@ -20,7 +26,7 @@ export class Refusals {
 
   add(api: string, { isInjected, ...failure }: Failure, nowMs: number): void {
     if (isInjected) return
-    const key = `${api} ${failure.error} ${failure.topic} ${failure.groupId} ${failure.transactionalId}`
+    const key = `${api} ${failure.error} ${failure.topic} ${failure.groupId} ${failure.transactionalId} ${denialKey(failure.denial)}`
     const known = this.#series.get(key)
     const { count = 0, sinceMs = nowMs } = known && nowMs - known.lastMs <= RECENT_MS ? known : {}
     this.#series.set(key, {
@@ -38,11 +44,17 @@ export class Refusals {
    * errors are kept.
    * @param isAbout tells whether the successful request named a given topic
    */
-  succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown): void {
+  succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown, nowMs: number): void {
     for (const [key, one] of this.#series) {
       if (one.api !== api || FENCING.test(one.error)) continue
-      const isSame = (one.topic === undefined || isAbout(one.topic)) && (one.groupId ?? groupId) === groupId
-      if (isSame) this.#series.delete(key)
+      if (one.topic !== undefined && !isAbout(one.topic)) continue
+      const isOfGroup = (one.groupId ?? groupId) === groupId
+      if (one.denial === undefined) {
+        if (isOfGroup) this.#series.delete(key)
+      } else if (isOfGroup || groupId === undefined) {
+        if (nowMs - one.lastMs > RETRY_PAUSE_MS) this.#series.delete(key)
+        else this.#overtaken.add(one)
+      }
     }
   }
 
@@ -53,6 +65,8 @@ export class Refusals {
   }
 
   recent(nowMs: number): Refusal[] {
-    return [...this.#series.values()].filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS)
+    return [...this.#series.values()].filter(
+      (one) => nowMs - one.lastMs <= (this.#overtaken.has(one) ? RETRY_PAUSE_MS : RECENT_MS),
+    )
   }
 }

@@ -1,9 +1,11 @@
 import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
+import type { Denial } from '../../../protocol/denial.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { LOGIN } from '../../../protocol/observations.ts'
 import { shortened } from '../../base/bounded.ts'
 import { RESOURCE } from '../../metadata/image.ts'
 import { EVERYTHING, type Right } from '../authorize.ts'
+import { KEY_TYPE } from '../internal-topics.ts'
 import { ownError } from './first-error.ts'
 
 /** Describes a failed request, or a connection that was closed before the client had logged in. */
@@ -14,6 +16,7 @@ export interface Failure {
   readonly groupId?: string | undefined
   readonly transactionalId?: string | undefined
   readonly message?: string | undefined
+  readonly denial?: Denial | undefined
   readonly mayCreate?: boolean | undefined
   /** True if the failure may have been caused by a fault that a test has injected. */
   readonly isInjected?: boolean
@@ -26,9 +29,11 @@ export interface Rights {
   readonly group: Right
   readonly topic: Right
   readonly transactionalId: Right
+  /** Whether the client may list the ACLs. */
+  readonly acls?: () => boolean
 }
 
-type Subjects = Pick<Failure, 'topic' | 'groupId' | 'transactionalId' | 'message'>
+type Subjects = Pick<Failure, 'topic' | 'groupId' | 'transactionalId' | 'message' | 'denial'>
 
 export const isVisible = ({ topic, groupId, transactionalId }: Subjects, may: Rights): boolean =>
   (topic === undefined || may.topic(topic)) &&
@@ -36,7 +41,8 @@ export const isVisible = ({ topic, groupId, transactionalId }: Subjects, may: Ri
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /** A message without a known subject may name anything, so it is left out where ACLs apply. That of a login stays. */
-export function withVisibleMessage<One extends Subjects & { readonly api: string }>(one: One, may: Rights): One {
+export function withVisibleMessage<One extends Subjects & { readonly api: string }>(whole: One, may: Rights): One {
+  const one = whole.denial?.rule && !may.acls?.() ? { ...whole, denial: { ...whole.denial, rule: 'hidden' } } : whole
   const hasSubject = (one.topic ?? one.groupId ?? one.transactionalId) !== undefined
   return hasSubject || one.api === LOGIN || may.topic === EVERYTHING ? one : { ...one, message: undefined }
 }
@@ -91,10 +97,13 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
   const around = [...path, (request ?? {}) as Fields]
   const first = (read: (fields: Fields) => unknown, among = around) => among.map(read).map(textOf).find(Boolean)
   const [record] = (path[0]?.recordErrors ?? []) as Fields[]
+  const keyOf = (type: number) =>
+    (request as Fields | undefined)?.keyType === type ? first(({ key }) => key) : undefined
   return {
     topic: first((fields) => topicOf(fields, nameOf), path),
-    groupId: first((fields) => fields.groupId || resourceOf(fields, RESOURCE.GROUP)),
-    transactionalId: first((fields) => fields.transactionalId ?? fields.v3AndBelowTransactionalId),
+    groupId: first((fields) => fields.groupId || resourceOf(fields, RESOURCE.GROUP)) ?? keyOf(KEY_TYPE.GROUP),
+    transactionalId:
+      first((fields) => fields.transactionalId ?? fields.v3AndBelowTransactionalId) ?? keyOf(KEY_TYPE.TRANSACTION),
     message:
       textOf(record?.batchIndexErrorMessage) ?? textOf(path[0]?.errorMessage ?? path[0]?.acknowledgeErrorMessage),
   }

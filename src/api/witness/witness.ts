@@ -1,7 +1,9 @@
 import type { ApiVersionsRequest } from '../../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { isDenialError } from '../../../protocol/denial.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { LoginRefusal } from '../../../protocol/observations.ts'
+import { SECOND_LOGIN } from '../../../protocol/remedies.ts'
 import { shortened } from '../../base/bounded.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode, NODE_SOFTWARE_NAME } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
@@ -11,9 +13,10 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { Operation } from '../../security/authorizer.ts'
 import type { RequestLog } from '../activity/request-log.ts'
 import { type Authorizing, mayOnCluster, rightTo } from '../authorize.ts'
-import { CloseConnection } from '../handler.ts'
+import { CloseConnection, type ClusterAccess } from '../handler.ts'
+import { withDenial } from './denials.ts'
 import { allOf, type Facts } from './facts.ts'
-import { type Failure, isNormalStep, subjectOf } from './failure.ts'
+import { apiName, type Failure, isNormalStep, subjectOf } from './failure.ts'
 import { Fetches, type Replicas } from './fetches.ts'
 import { firstError } from './first-error.ts'
 import { GROUP_READINGS } from './group-readings.ts'
@@ -78,7 +81,14 @@ export class Witness {
   }
 
   /** @param response null if the client gets none, or a CloseConnection */
-  answered(incoming: IncomingRequest, request: unknown, response: unknown, startedMs = 0, throttleMs = 0): void {
+  answered(
+    incoming: IncomingRequest,
+    request: unknown,
+    response: unknown,
+    clusterAccess: ClusterAccess,
+    startedMs = 0,
+    throttleMs = 0,
+  ): void {
     const scene = this.#sceneOf(incoming)
     if (scene === undefined && this.#options.services.requests === undefined) return
     if (response instanceof CloseConnection) {
@@ -90,7 +100,8 @@ export class Witness {
     const error = firstError(apiKey, response)
     this.#log(incoming, scene, startedMs, error)
     if (scene === undefined) return
-    const failure = error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error)
+    const failure =
+      error === ErrorCode.NONE ? undefined : this.#failure(incoming, request, response, error, clusterAccess)
     scene.tell.answered(scene.link, { incoming, request, response, error, failure })
     if (throttleMs > 0) scene.tell.throttled(scene.link, apiKey, throttleMs)
     if (request !== undefined && (response !== null || apiKey === API_KEY.PRODUCE))
@@ -175,12 +186,22 @@ export class Witness {
   }
 
   /** Errors that a test has injected are always described. */
-  #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
+  #failure(
+    { header: { apiKey }, connection }: IncomingRequest,
+    request: unknown,
+    response: unknown,
+    code: number,
+    clusterAccess: ClusterAccess,
+  ): Failure | undefined {
     const isInjected = this.#options.isInjected(code)
     if (!isInjected && isNormalStep(apiKey, code)) return undefined
     const mayCreate = (request as { allowAutoTopicCreation?: boolean } | undefined)?.allowAutoTopicCreation
     const subject = subjectOf(request, response, code, (topicId) => this.#topicOf(undefined, topicId)?.name)
-    return { error: errorName(code), ...subject, mayCreate, isInjected }
+    const failure = { error: errorName(code), ...subject, mayCreate, isInjected }
+    if (code === ErrorCode.ILLEGAL_SASL_STATE && connection.hasSaslLogin) return { ...failure, message: SECOND_LOGIN }
+    if (isInjected || !isDenialError(failure.error)) return failure
+    const denied = { api: apiName(apiKey), clusterAccess, connection, request, response }
+    return withDenial(this.#options.services.authorizer, failure, denied)
   }
 }
 

@@ -18,7 +18,7 @@ type Time = Pick<System, 'clock' | 'timers'>
 export function createDiagnostics(resources: NodeResources, services: Services, broker: BrokerPart, time: Time) {
   const { live, logger, quorum, setup, system } = resources
   const clients = setup.clients ?? new ConnectedClients(system.clock, live.values)
-  const observer = createObserver(resources, broker, clients, time)
+  const observer = createObserver(resources, services, broker, clients, time)
   let journals = 0
   const journal = new JournalRecorder({
     nodeId: live.values['node.id'],
@@ -50,6 +50,7 @@ export function createDiagnostics(resources: NodeResources, services: Services, 
 
 function createObserver(
   resources: NodeResources,
+  services: Pick<Services, 'authorizer'>,
   broker: BrokerPart,
   clients: ConnectedClients,
   { clock, timers }: Time,
@@ -66,6 +67,7 @@ function createObserver(
     logger,
     scale: () => resources.memory.scaleOf('diagnostics'),
     image: () => quorum.loader.image,
+    authorizer: () => services.authorizer,
     quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
     replicas: () => broker.replicas,
     connections: () => broker.server.connections,

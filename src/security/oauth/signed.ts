@@ -1,7 +1,8 @@
 import { createLocalJWKSet } from 'jose/jwks/local'
 import { type JWTVerifyOptions, jwtVerify } from 'jose/jwt/verify'
 import { urlForLog } from '../../base/read-url.ts'
-import { userIn } from './claims.ts'
+import { quoted } from '../claimed.ts'
+import { type Claims, userIn } from './claims.ts'
 import { KeySource, type KeySourcePorts, type KeySourceSettings } from './key-source.ts'
 import type { SignedTokens } from './settings.ts'
 import type { TokenValidator } from './token-validator.ts'
@@ -48,12 +49,30 @@ export function signedValidator(settings: SignedTokens, ports: KeySourcePorts): 
       clockTolerance: skewSeconds,
       currentDate: new Date(ports.clock.wallMs()),
     }
-    const { payload } = await verify(token, keys, options).catch(async (error) => {
-      if (error.code !== 'ERR_JWKS_NO_MATCHING_KEY') throw error
-      return verify(token, await source.afterUnknownKey(), options)
-    })
+    const { payload } = await verify(token, keys, options)
+      .catch(async (error) => {
+        if (error.code !== 'ERR_JWKS_NO_MATCHING_KEY') throw error
+        return verify(token, await source.afterUnknownKey(), options)
+      })
+      .catch((error) => Promise.reject(withClaims(error, settings, options.currentDate!)))
     return { user: userIn(payload, userClaim), expiresAt: payload.exp! * 1000 }
   }
+}
+
+/** jose names only the claim that has failed. It checks the claims after the signature, so they are the issuer's. */
+function withClaims(error: Error & { claim?: string; payload?: Claims }, settings: SignedTokens, now: Date): Error {
+  const { claim, payload } = error
+  if (claim === undefined || payload === undefined) return error
+  const found = `its claim "${claim}" is ${payload[claim] === undefined ? 'missing' : quoted(payload[claim])}`
+  const clock = `the broker's clock is at ${Math.floor(now.getTime() / 1000)}`
+  const expected = {
+    aud: `expected.audience is ${quoted(settings.audience)}`,
+    iss: `expected.issuer is ${quoted(settings.issuer)}`,
+  }[claim]
+  const user = payload[settings.userClaim]
+  const claimed = user === undefined ? '' : ` (claimed user: ${quoted(user)})`
+  const against = expected ? `, but sasl.oauthbearer.${expected}` : payload[claim] === undefined ? '' : `, and ${clock}`
+  return new Error(found + against + claimed, { cause: error })
 }
 
 /** Verifies a token. A token without a key id can match several keys, and each of them is tried. */

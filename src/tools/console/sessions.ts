@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { HostPort } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import type { Timer } from '../../base/time.ts'
@@ -64,6 +65,8 @@ export class Sessions {
   /** All open Kafka clients. When a client is replaced, it stays open for a while so that its requests can finish. */
   readonly #open = new Map<Client, Timer>()
   readonly #knownBrokers = new Map<number, KnownBroker>()
+  /** The mechanism with which each login has last succeeded. A try with another one is a failed login in the broker's log. */
+  readonly #mechanisms = new BoundedMap<string, string>(MAX_SESSIONS)
   #isClosed = false
 
   constructor(target: Target) {
@@ -131,7 +134,9 @@ export class Sessions {
       metadataVersion,
       timeoutMs = TIMEOUT_MS,
     } = this.#target
-    const logins = login ? mechanisms.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
+    const known = this.#mechanisms.get(keyOf(login))
+    const inOrder = known === undefined ? mechanisms : [known, ...mechanisms.filter((one) => one !== known)]
+    const logins = login ? inOrder.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
     const options = {
       clientId: CONSOLE_CLIENT_ID,
       software: { name: 'odradek', version: VERSION },
@@ -148,7 +153,12 @@ export class Sessions {
         isRefused ||= code === 'EAUTH'
       }
       try {
-        return await Client.connect(system, servers, { ...options, security: { ...security, login: each, onRefused } })
+        const client = await Client.connect(system, servers, {
+          ...options,
+          security: { ...security, login: each, onRefused },
+        })
+        if (login) this.#mechanisms.set(keyOf(login), each!.mechanism)
+        return client
       } catch (error) {
         if (!login || !isRefused) throw new HttpError(503, (error as Error).message)
       }

@@ -10,6 +10,7 @@ export const FINDING_KINDS = [
   'controller-not-voting',
   'voter-unreachable',
   'controller-login',
+  'authorizer-differs',
   'stepped-back',
   'dns-failing',
   'certificate-expiring',

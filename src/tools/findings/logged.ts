@@ -1,3 +1,4 @@
+import { isFindingOf } from './checks/refusals.ts'
 import type { Finding, FindingKind } from './finding.ts'
 import type { Survey } from './survey.ts'
 
@@ -9,6 +10,7 @@ const LOGGED_KINDS: readonly FindingKind[] = [
   'controller-down',
   'controller-not-voting',
   'controller-login',
+  'authorizer-differs',
   'certificate-unusable',
   'setting-overruled',
   'stepped-back',
@@ -27,7 +29,7 @@ const LOGGED_KINDS: readonly FindingKind[] = [
 ]
 
 /** Returns whether the log of a node has told of a finding already. */
-export const isLogged = ({ refusals }: Survey, { kind, clientId = '', topic }: Finding): boolean =>
-  kind === 'client-refused'
-    ? refusals.some((one) => one.clientId === clientId && one.topic === topic)
-    : LOGGED_KINDS.includes(kind)
+export const isLogged = ({ refusals }: Survey, finding: Finding): boolean =>
+  finding.kind === 'client-refused'
+    ? refusals.some((one) => isFindingOf(finding, one))
+    : LOGGED_KINDS.includes(finding.kind)

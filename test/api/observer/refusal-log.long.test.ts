@@ -25,6 +25,23 @@ t.test('a refusal that no retry cures is logged once, with client, topic and rem
   t.match(log.recent(100_000), [{ count: 2 }, { count: 1 }])
 })
 
+t.test('each denial is logged once for its user, and again after half an hour without it', async (t) => {
+  const { lines, add } = refusalLog()
+  const deny = (principal: string, nowMs?: number) => {
+    const denial = { principal, host: '::1', operation: 'DELETE', resourceType: 'TOPIC', name: 'orders' }
+    add('DeleteTopics', ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic: 'orders', denial }, nowMs)
+  }
+  for (const user of ['User:alice', 'User:bruno', 'User:alice']) deny(user)
+  deny('User:alice', 3_600_000)
+  t.match(
+    lines,
+    ['User:alice', 'User:bruno', 'User:alice'].map((user) => [
+      `"odradek acls add --allow-principal ${user} --operation Delete --topic orders"`,
+      { user, operation: 'Delete', resource: 'topic orders' },
+    ]),
+  )
+})
+
 t.test('errors that clients retry or expect, and injected ones, are not logged', async (t) => {
   const { lines, add } = refusalLog()
   add('Produce', ErrorCode.NOT_LEADER_OR_FOLLOWER)

@@ -29,7 +29,10 @@ t.test(
       producerOf(t, impatient(broker, { sasl: { mechanism: 'scram-sha-256', username: 'alice', password } }))
     t.match(await afterFailures(t, broker, () => login('wrong')), {
       summary: /^Client shop keeps failing to log in at listener \w+: SASL_AUTHENTICATION_FAILED\.$/,
-      evidence: [/refused 5 connections/, /invalid credentials with SASL mechanism SCRAM-SHA-256\.$/],
+      evidence: [
+        /refused 5 connections/,
+        /invalid credentials with SASL mechanism SCRAM-SHA-256 \(claimed user: "\w+"\)\.$/,
+      ],
     })
     const [message, briefly] = [/the login of client shop was refused \(Authentication failed/, { timeoutMs: 1 }]
     await t.rejects(broker.waitForMessages('orders', 1, briefly), { message })
@@ -92,8 +95,8 @@ t.test(
     const producer = await producerOf(t, impatient(broker))
     t.match(await afterFailures(t, broker, () => send(producer, 'orders')), {
       summary: 'Client shop keeps getting TOPIC_AUTHORIZATION_FAILED for topic orders.',
-      evidence: [/refused/, "The client's user is User:ANONYMOUS."],
-      advice: /odradek acls add/,
+      evidence: [/refused/, 'User:ANONYMOUS is denied Describe on topic orders.'],
+      advice: /without a login.* odradek acls add --allow-principal User:ANONYMOUS --operation Describe --topic orders/,
     })
     await allow('User:ANONYMOUS')
     await send(producer, 'orders')

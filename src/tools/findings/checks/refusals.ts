@@ -1,9 +1,17 @@
-import { type ClientEvidence, LOGIN, RETRY_PAUSE_MS, type Refusal } from '../../../../protocol/observations.ts'
+import { denialKey, isDenialError, isLook } from '../../../../protocol/denial.ts'
+import {
+  type ClientEvidence,
+  LOGIN,
+  type LoggedRefusal,
+  RETRY_PAUSE_MS,
+  type Refusal,
+} from '../../../../protocol/observations.ts'
 import { PROXY_HEADER_PROBLEM } from '../../../../protocol/proxy-header.ts'
 import { adviceFor, FENCED, isAnswer, REMEDIES } from '../../../../protocol/remedies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { UNKNOWN_HOST } from '../../../base/network.ts'
-import { hostKey } from '../../../clients/identity.ts'
+import { CLI_CLIENT_ID, hostKey } from '../../../clients/identity.ts'
+import { denialText, remedyOfDenial } from '../../../journal/denial-text.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { aboutSubjects, count, duration, listed, sentence } from '../words.ts'
@@ -37,7 +45,7 @@ export function refusedClients(survey: Survey): Finding[] {
     const sameId = byId.get(client.clientId)!
     if (api === LOGIN || error === 'ILLEGAL_SASL_STATE')
       return !mayBeCured(one) || (client.clientId === '' && nowMs - one.lastMs <= NAMELESS_MS)
-    if (error === 'TOPIC_AUTHORIZATION_FAILED') return !hasUsedTopic(one, sameId)
+    if (isDenialError(error)) return isLastingDenial(one, sameId, nowMs)
     // A reader gets CORRUPT_MESSAGE from a damaged log, which is not its fault, and has a finding of its own.
     if (error === 'CORRUPT_MESSAGE') return api === 'Produce'
     // One takeover can fail a heartbeat, a commit and a leave of the former member.
@@ -50,19 +58,33 @@ export function refusedClients(survey: Survey): Finding[] {
   const refused = clients
     .flatMap((client) => client.refusals.map((refusal): Refused => ({ ...refusal, client })))
     .filter(isProblem)
-  const keyOf = ({ client, error, topic, transactionalId }: Refused) =>
+  const keyOf = ({ client, error, topic, transactionalId, denial }: Refused) =>
     REMEDIES[error] === FENCED
       ? `${client.clientId} fenced ${transactionalId}`
-      : `${client.clientId || hostKey(client.host)} ${error} ${topic}`
+      : `${client.clientId || hostKey(client.host)} ${error} ${denialKey(denial) ?? topic}`
   return [...groupBy(withLikelyHosts(refused), keyOf).values()].flatMap((series): Finding | [] => {
     const times = series.reduce((sum, one) => sum + one.count, 0)
     const forMs = nowMs - series.reduce((first, { sinceMs }) => Math.min(first, sinceMs), nowMs)
     if (times < MIN_REFUSALS || forMs < SETUP_MS) return []
-    const finding = findingOf(series, times, nowMs)
+    const finding = findingOf(series, times, survey)
     if (!series.every((one) => one.api === LOGIN && mayBeCured(one))) return finding
     return { ...finding, severity: 'warning', evidence: [...finding.evidence, MAY_BE_CURED] }
   })
 }
+
+function isLastingDenial(one: Refused, sameId: readonly ClientEvidence[], nowMs: number): boolean {
+  const { client, api, error, denial, lastMs } = one
+  // A command tells its user what it could not see, and many ask for more than they need.
+  if (denial && client.clientId === CLI_CLIENT_ID && api !== 'Metadata' && isLook(api, denial)) return false
+  if (error !== 'TOPIC_AUTHORIZATION_FAILED') return Object.hasOwn(REMEDIES, error)
+  // While a denial goes on, a success with the same client id is that of another user.
+  return (denial !== undefined && nowMs - lastMs <= RETRY_PAUSE_MS) || !hasUsedTopic(one, sameId)
+}
+
+/** Returns whether a finding of this check covers a refusal. */
+export const isFindingOf = ({ clientId = '', topic, key }: Finding, refusal: LoggedRefusal): boolean =>
+  clientId === refusal.clientId &&
+  (refusal.denial ? key?.at(-1) === denialKey(refusal.denial) : topic === refusal.topic)
 
 /** Counts the failures of connections without an address for a client that fails in the same way. */
 function withLikelyHosts(refused: readonly Refused[]): Refused[] {
@@ -122,15 +144,15 @@ function isHarmful(
   return mayCreate === true && sameId.some(({ writes, reads }) => writes.length + reads.length > 0)
 }
 
-function findingOf(series: readonly Refused[], times: number, nowMs: number): Finding {
+function findingOf(series: readonly Refused[], times: number, { nowMs, client: { commands } }: Survey): Finding {
   const last = series.reduce((latest, one) => (one.lastMs > latest.lastMs ? one : latest))
-  const { client, api, error, topic, groupId, transactionalId, message, lastMs } = last
+  const { client, api, error, topic, groupId, transactionalId, message, denial, lastMs } = last
   const { clientId, host, listener, user } = client
   const who = clientId === '' ? `A client on ${host === UNKNOWN_HOST ? 'an unknown host' : host}` : `Client ${clientId}`
   const what = api === LOGIN ? 'connection' : `${listed(series.map(({ api }) => api))} request`
   return {
     kind: 'client-refused',
-    key: [who, error, topic, groupId, transactionalId],
+    key: [who, error, topic, groupId, transactionalId, denialKey(denial)],
     severity: 'error',
     summary:
       api === LOGIN
@@ -138,10 +160,13 @@ function findingOf(series: readonly Refused[], times: number, nowMs: number): Fi
         : `${who} keeps getting ${error}${aboutSubjects(last)}.`,
     evidence: [
       `The brokers have refused ${count(times, what)} from ${listed(series.map(({ client }) => client.host))}, the last ${duration(nowMs - lastMs)} ago.`,
-      ...(error.endsWith('_AUTHORIZATION_FAILED') ? [`The client's user is ${user}.`] : []),
-      ...(message === undefined ? [] : [sentence(message)]),
+      ...(denial ? [`${denialText(denial)}.`] : []),
+      // A broker of an earlier release knows only this.
+      ...(!denial && isDenialError(error) ? [`The last user with this client id on ${host} was ${user}.`] : []),
+      ...(denial || message === undefined ? [] : [sentence(message)]),
     ],
-    advice: message?.includes(PROXY_HEADER_PROBLEM) ? NO_PROXY_PROTOCOL : adviceFor(error),
+    advice: message?.includes(PROXY_HEADER_PROBLEM) ? NO_PROXY_PROTOCOL : adviceFor(error, message),
+    ...(denial && remedyOfDenial(denial, commands)),
     ...(clientId !== '' && { clientId }),
     ...(topic !== undefined && { topic }),
     ...(groupId !== undefined && { groupId }),
