@@ -22,6 +22,11 @@ const doctorOptions = (yargs: Argv) =>
       describe: 'time limit for an answer: milliseconds, or a duration [default: 5s for the state of a node, else 30s]',
     })
     .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .option('cluster-only', {
+      type: 'boolean',
+      default: false,
+      describe: 'judge only nodes, quorum, disks and replicas, and no client, group or setting of a topic',
+    })
     .option('watch', {
       type: 'string',
       describe: 'look again after this time, such as 1m, to find stuck groups on brokers other than Odradek',
@@ -43,10 +48,18 @@ export const doctorCommand = command(
   doctor,
 )
 
-async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<typeof doctorOptions>): Promise<void> {
+async function doctor({
+  bootstrapServer,
+  json,
+  clusterOnly,
+  watch,
+  ignore,
+}: ArgumentsOf<typeof doctorOptions>): Promise<void> {
   const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
   if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
     throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
+  if (clusterOnly && watch !== undefined)
+    throw new CommandError('--watch looks at groups: leave out it or --cluster-only.')
   const { examine } = await import('../../tools/findings/examine.ts')
   const report = await withClient(
     bootstrapServer,
@@ -54,6 +67,7 @@ async function doctor({ bootstrapServer, json, watch, ignore }: ArgumentsOf<type
       examine(client, {
         isLikeApplications: true,
         isThorough: true,
+        onlyCluster: clusterOnly,
         watchMs,
         ignore,
         timeoutMs: bootstrapServer.timeoutMs,

@@ -1,4 +1,5 @@
 // Collects what a node knows to be amiss between its configuration and its cluster, for its log and for `doctor`.
+
 import type { Mismatch, SetupEvidence } from '../../../protocol/observations.ts'
 import { RESOURCE } from '../../metadata/image.ts'
 import { securityProtocolOf, usesSasl } from '../../net/listener.ts'
@@ -6,6 +7,7 @@ import { isBroker, isController } from '../config/listeners.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { metadataDirOf } from '../storage/data-dirs.ts'
 import { otherMetadataDir } from '../storage/other-metadata-dir.ts'
+import { authorizerEvidence, IGNORED_ACLS } from './authorizer.ts'
 import { MANUAL, mismatchText } from './mismatch.ts'
 import { overruledByDynamic, overruledByTopics } from './stored-configs.ts'
 import { replacedVoter, standbyControllers, votersMissing, votersOverruled } from './voters.ts'
@@ -24,9 +26,9 @@ export class Mismatches {
     this.#log()
     let seen: readonly unknown[] = []
     const onImage = () => {
-      const { configs, cluster } = quorum.loader.image
+      const { configs, cluster, security } = quorum.loader.image
       const dynamic = ['', String(live.values['node.id'])].map((name) => configs.of(RESOURCE.BROKER, name))
-      const inputs = [...dynamic, cluster.brokers.size, quorum.voters.length]
+      const inputs = [...dynamic, cluster.brokers.size, quorum.voters.length, security.acls.size > 0]
       if (inputs.some((input, index) => input !== seen[index])) this.#log()
       seen = inputs
     }
@@ -41,6 +43,7 @@ export class Mismatches {
     const { quorum, live, tls } = this.#resources
     const standby = this.#isCaughtUp ? standbyControllers(live.values, quorum) : []
     return {
+      authorizer: authorizerEvidence(live.values, quorum.loader.image),
       isVoter: quorum.state !== 'observer',
       isStopping: this.#resources.isStopping(),
       autoJoins: live.values['controller.quorum.auto.join.enable'],
@@ -65,6 +68,9 @@ export class Mismatches {
 
   #log(): void {
     const found = new Map(this.#find().map((one) => [mismatchText(one), one.isUnsafe]))
+    const { isOn, hasAcls } = authorizerEvidence(this.#resources.live.values, this.#resources.quorum.loader.image)
+    // It is no mismatch of the evidence, since only `doctor` sees whether the other nodes have an authorizer.
+    if (this.#isCaughtUp && hasAcls && !isOn) found.set(IGNORED_ACLS, true)
     for (const [text, isUnsafe] of found)
       if (!this.#logged.has(text)) this.#resources.logger[isUnsafe ? 'warn' : 'info'](text)
     this.#logged = new Set(found.keys())

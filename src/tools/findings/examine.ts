@@ -62,6 +62,16 @@ export async function examine(
   { isLikeApplications, isThorough, watchMs, ignore = [], omitsLogged, ...options }: ExamineOptions = {},
 ): Promise<Report> {
   const take = () => Survey.take(client, options)
+  const isWanted = (survey: Survey) => (one: Finding) =>
+    !ignore.includes(one.kind) && !(omitsLogged && isLogged(survey, one))
+  if (options.onlyCluster) {
+    const survey = await take()
+    const checks = {
+      ...(isLikeApplications && { 'Advertised addresses': unreachableBrokers }),
+      ...ofCluster(isThorough),
+    }
+    return reportOf((await findingsOf(survey, checks)).filter(isWanted(survey)), survey.unchecked)
+  }
   const watch = watchMs === undefined ? undefined : await firstLook(await take(), watchMs)
   // A broker that restarts at this moment must not waste the time of the watch.
   const survey = await (watch ? retrying(client, take) : take())
@@ -81,9 +91,7 @@ export async function examine(
     Assignments: unreadPartitions,
     'Unassigned partitions': unassignedPartitions,
     Commits: async () => [...commitsOutOfOrder(survey), ...(await offsetsBeyondEnd(survey))],
-    'Damaged disks': damagedDisks,
-    ...(isThorough && { 'The addresses of the voters': unreachableVoters, 'Replication throttles': idleThrottles }),
-    'Lost records': lostRecords,
+    ...ofCluster(isThorough),
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,
     'Missed records': async () => [...(await missedRecords(survey)), ...(abandoned?.findings ?? [])],
@@ -100,13 +108,9 @@ export async function examine(
     Transactions: openTransactionsOf,
     'Hot partitions': hotPartitions,
     Compaction: compactionBehind,
-    'Tiered storage': tieredStorage,
     'The setting min.insync.replicas': minInSyncReplicas,
   }
-  const found: (readonly Finding[])[] = [survey.state.findings]
-  for (const [about, check] of Object.entries(checks))
-    found.push((await survey.attempt(about, () => check(survey))) ?? [])
-  const wanted = found.flat().filter((one) => !ignore.includes(one.kind) && !(omitsLogged && isLogged(survey, one)))
+  const wanted = (await findingsOf(survey, checks)).filter(isWanted(survey))
   const maybeStuck = ignore.includes('group-stuck')
     ? []
     : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted, failing?.undecided))
@@ -121,6 +125,21 @@ export async function examine(
     ...(undecided.length > 0 ? { undecided } : {}),
     ...(refused.length > 0 && { refused }),
   }
+}
+
+/** Returns the checks that judge no application. */
+const ofCluster = (isThorough = false): Record<string, Check> => ({
+  'Damaged disks': damagedDisks,
+  ...(isThorough && { 'The addresses of the voters': unreachableVoters, 'Replication throttles': idleThrottles }),
+  'Lost records': lostRecords,
+  'Tiered storage': tieredStorage,
+})
+
+async function findingsOf(survey: Survey, checks: Record<string, Check>): Promise<Finding[]> {
+  const found: (readonly Finding[])[] = [survey.state.findings]
+  for (const [about, check] of Object.entries(checks))
+    found.push((await survey.attempt(about, () => check(survey))) ?? [])
+  return found.flat()
 }
 
 async function firstLook(earlier: Survey, forMs: number) {

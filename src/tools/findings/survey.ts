@@ -44,6 +44,8 @@ export interface SurveyOptions extends Pick<StateOptions, 'canAsk'> {
   readonly timeoutMs?: number | undefined
   /** That of an earlier look with the same client, so that only the new events are read. */
   readonly chronicle?: Chronicle
+  /** Leaves out the applications: their clients, groups and offsets, and the settings of their topics. */
+  readonly onlyCluster?: boolean
 }
 
 /**
@@ -103,7 +105,7 @@ export class Survey {
 
   /** Takes a snapshot of a cluster's state by querying all its brokers. Throws only if the bootstrap server fails. */
   static async take(client: Client, options: SurveyOptions = {}): Promise<Survey> {
-    const { canAsk, timeoutMs = 0, chronicle = new Chronicle(client) } = options
+    const { canAsk, onlyCluster = false, timeoutMs = 0, chronicle = new Chronicle(client) } = options
     const state = await clusterState(client, { withinMs: Math.max(NODES_WITHIN_MS, timeoutMs), canAsk })
     const survey = new Survey(client, state, chronicle)
     survey.unchecked.include(state)
@@ -116,7 +118,10 @@ export class Survey {
         `The partitions, groups and clients of broker ${nodeId}`,
         new ClientError('The broker is down.'),
       )
-    await Promise.all(ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions)))
+    await Promise.all(
+      ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions, onlyCluster)),
+    )
+    if (onlyCluster) return survey
     for (const event of await chronicle.update(survey.#withJournal))
       if (event.kind === 'gap' && event.cause === 'unreachable')
         survey.unchecked.add(`The journal of broker ${event.nodeId}`, new ClientError(event.message!))
@@ -219,9 +224,14 @@ export class Survey {
     return items.slice(0, limit)
   }
 
-  async #ask(nodeId: number, partitions: readonly LedPartition[]): Promise<void> {
+  async #ask(nodeId: number, partitions: readonly LedPartition[], onlyCluster: boolean): Promise<void> {
     const connection = await this.attempt(`Broker ${nodeId}`, () => this.client.broker(nodeId))
     if (connection === undefined) return
+    const askHistory = (groupIds: readonly string[]) =>
+      this.attempt('The history of clients and groups', async () =>
+        this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
+      )
+    if (onlyCluster) return askHistory([])
     const groups = (await this.attempt(`The groups of broker ${nodeId}`, () => groupsOf(this.client, connection))) ?? []
     for (const group of groups) this.groups.set(group.groupId, group)
     const groupIds = groups.map(({ groupId }) => groupId)
@@ -230,9 +240,7 @@ export class Survey {
     await this.attempt(`The offsets of broker ${nodeId}`, () => this.#addSpans(led))
     // An Odradek broker keeps a history of what its clients and groups have done, such as rebalances. Request the
     // history last, so that it is at least as recent as the groups and offsets fetched above.
-    await this.attempt('The history of clients and groups', async () =>
-      this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
-    )
+    await askHistory(groupIds)
   }
 
   async #addSpans(led: readonly LedPartition[]): Promise<void> {

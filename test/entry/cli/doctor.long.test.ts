@@ -19,6 +19,7 @@ t.test(
     t.match(stdout, /^warning \[missed-records\] Group red\\u001b\[31m began.*\n {2}- .*Errors: 0, warnings: 1\.\n$/s)
     t.same(JSON.parse((await doctor(at, '--json')).stdout), { findings: [finding], unchecked: [] })
     t.equal((await doctor(at, '--ignore', 'missed-records')).code, 0)
+    t.same(await doctor(at, '--cluster-only'), { code: 0, stdout: 'No findings.\n', stderr: '' })
     t.match(await doctor(at, '--watch', '1h'), { code: 1, stderr: /--watch 1h: must be/ })
   },
 )

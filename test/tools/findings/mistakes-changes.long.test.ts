@@ -7,6 +7,7 @@ import { removeVoter } from '../../../src/tools/client/quorum-info.ts'
 import { setPassword } from '../../../src/tools/client/scram-users.ts'
 import { examine } from '../../../src/tools/findings/examine.ts'
 import { type Finding, paragraphOf } from '../../../src/tools/findings/finding.ts'
+import { aclOf, onTopic, STANDARD_AUTHORIZER } from '../../api/authorization.ts'
 import { type Config, type ScenarioCluster, scenario } from '../../scenarios/cluster.ts'
 import { okToStop, withClientOf } from './simulated.ts'
 
@@ -15,8 +16,8 @@ const THREE = { [VOTERS]: '1@n1:9093,2@n2:9093,3@n3:9093' }
 const SERVERS = { [VOTERS]: '', 'controller.quorum.bootstrap.servers': 'n1:9093,n2:9093,n3:9093' }
 const CLEAN = { findings: [], notes: [] }
 
-async function doctor(c: ScenarioCluster): Promise<{ findings: string[]; notes: string[] }> {
-  const { findings, notes = [] } = await withClientOf(c, (client) => examine(client, { isThorough: true }))
+async function doctor(c: ScenarioCluster, onlyCluster = false): Promise<{ findings: string[]; notes: string[] }> {
+  const { findings, notes = [] } = await withClientOf(c, (client) => examine(client, { isThorough: true, onlyCluster }))
   const text = (one: Finding) => `[${one.kind}] ${paragraphOf(one)}`
   return { findings: findings.map(text), notes: notes.map(text) }
 }
@@ -213,4 +214,30 @@ t.test('a voter whose metadata directory has changed says where its log lay, and
   await restart(c, 1, { 'metadata.log.dir': '/new' })
   await logged(/the one in \S*data is not used/)
   t.match(await doctor(c), { findings: [/lay in \S*data before metadata.log.dir/], notes: [/Set metadata.log.dir=/] })
+})
+
+t.test('a node that ignores the ACLs is named, and a roll of the authorizer causes no finding', async (t) => {
+  const c = await scenario(t, { brokers: 3, topics: {} })
+  const guarded = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': 'User:ANONYMOUS' }
+  for (const id of [1, 2, 3]) {
+    await restart(c, id, guarded)
+    t.same(await doctor(c), CLEAN)
+  }
+  const creations = [aclOf(onTopic('READ', 'orders'), 'User:shop')]
+  await withClientOf(c, (client) => client.send(API_KEY.CREATE_ACLS, { creations }))
+  await restart(c, 1, { 'super.users': 'User:admin;User:ANONYMOUS', 'allow.everyone.if.no.acl.found': 'true' })
+  t.match(await doctor(c), {
+    findings: [],
+    notes: [
+      /differ in allow.everyone.*true on node 1\./,
+      /differ in super.users.*It is User:ANONYMOUS on nodes 2, 3\./,
+    ],
+  })
+  const logged = watchLogs(c)
+  await restart(c, 1, { 'authorizer.class.name': '' })
+  await logged(/this node has no authorizer.class.name/)
+  for (const onlyCluster of [false, true])
+    t.match(await doctor(c, onlyCluster), { findings: [/authorizer-differs.*is missing on node 1\./], notes: [] })
+  for (const id of [2, 3]) await restart(c, id, { 'authorizer.class.name': '' })
+  t.match(await doctor(c), { findings: [], notes: [/no node has authorizer.class.name/] })
 })

@@ -7,6 +7,7 @@ export const EXAMPLES: readonly string[] = [
   'chaos --feed orders --expect orders:invoices -- node billing.js',
   'compose compose.yaml --write',
   'doctor',
+  'doctor --cluster-only',
   'doctor -b kafka:9092 --ignore idle-members',
   'watch --group billing',
   'trace order-17',

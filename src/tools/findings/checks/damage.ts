@@ -9,6 +9,7 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { uncheckedGapLines } from '../unchecked-gaps.ts'
 import { count, duration, listed, offsetRange, sentence } from '../words.ts'
+import { differingAuthorizers } from './authorizers.ts'
 import { expiringCertificates } from './certificates.ts'
 import { failingNames } from './names.ts'
 import { mismatches, uncountedVoters } from './setup.ts'
@@ -43,6 +44,7 @@ export async function damagedDisks(survey: Survey): Promise<Finding[]> {
     ...failingNames(nodes, survey.state.down.length > 0),
     ...expiringCertificates(nodes),
     ...mismatches(nodes, survey),
+    ...differingAuthorizers(nodes),
     ...uncountedVoters(nodes, survey),
     ...(nodes[0] ? stoppedCleaning(nodes[0], commands) : []),
   ]
