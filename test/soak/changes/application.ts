@@ -8,6 +8,8 @@ import { until } from '../waiting.ts'
 import type { Site } from './site.ts'
 
 export const PARTITIONS = 4
+/** A topic with one partition, and its group of two members. */
+export const STANDBY = 'alerts'
 const WITHIN_MS = 120_000
 
 /** An idempotent producer and a consumer group, whose records are counted over all procedures of a cluster. */
@@ -16,6 +18,7 @@ export class Application {
   readonly #random: SeededRandom
   readonly #ledger = new Ledger('orders', PARTITIONS, true)
   readonly #groups: KafkaJsGroup[] = []
+  #standby: KafkaJsGroup[] = []
   #loads: KafkaJsLoad[] = []
 
   constructor(site: Site, random: SeededRandom) {
@@ -34,13 +37,14 @@ export class Application {
     const group = new KafkaJsGroup([...servers], 'billing', ['orders'], options)
     this.#loads.push(load)
     this.#groups.push(group)
-    await Promise.all([load.start(), group.start()])
+    this.#standby = [1, 2].map(() => new KafkaJsGroup([...servers], STANDBY, [STANDBY], options))
+    await Promise.all([load, group, ...this.#standby].map((client) => client.start()))
   }
 
   /** Restarts the clients, with the site's present settings. */
   async restart(servers?: readonly string[]): Promise<void> {
     await this.#loads.at(-1)!.stop()
-    await this.#groups.at(-1)!.stop()
+    await this.#stopConsumers()
     await this.start(servers)
   }
 
@@ -67,6 +71,10 @@ export class Application {
       const read = async () => new Set(this.#groups.flatMap(({ seen }) => [...seen])).size
       await until(WITHIN_MS, 'it did not', read, (size) => size === stored, 500)
     })
-    await this.#groups.at(-1)!.stop()
+    await this.#stopConsumers()
+  }
+
+  async #stopConsumers(): Promise<void> {
+    await Promise.all([this.#groups.at(-1)!, ...this.#standby].map((group) => group.stop()))
   }
 }

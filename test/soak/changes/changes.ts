@@ -6,7 +6,7 @@ import { hostOf, inNamespaces, type Namespaces } from '../namespaces.ts'
 import { ODRADEK } from '../nodes.ts'
 import { type Checks, chosen, type Outcome, type SoakRun, say, total, withNodes } from '../outcome.ts'
 import { until } from '../waiting.ts'
-import { Application, PARTITIONS } from './application.ts'
+import { Application, PARTITIONS, STANDBY } from './application.ts'
 import { Section } from './page.ts'
 import { PROCEDURES } from './procedures.ts'
 import { MACHINES, Site } from './site.ts'
@@ -41,6 +41,7 @@ const DYNAMIC = 'From static to dynamic voters'
 /** Each case starts a cluster, and takes it through some procedures. */
 const CASES: Readonly<Record<string, readonly [Start, ...(keyof typeof PROCEDURES)[]]>> = {
   development: [development, 'From one node to three'],
+  rolling: [threeNodes, DYNAMIC, 'A rolling restart'],
   addresses: [oneNode, 'From one node to three', 'New names or ports', 'A replaced machine'],
   'dynamic-tls': [threeNodes, DYNAMIC, 'TLS and logins'],
   voters: [threeNodes, DYNAMIC, 'More voters', 'Fewer voters', 'Dedicated controllers'],
@@ -83,7 +84,7 @@ async function runCase({ random }: SoakRun, name: string, site: Site, checks: Ch
   execFileSync('mount', ['--bind', hosts, '/etc/hosts'])
   await start(site)
   site.clusterId = /^Cluster: (.*)/.exec(await site.shell('odradek cluster'))![1]!
-  await site.shell(`odradek topics create orders:${PARTITIONS}`)
+  await site.shell(`odradek topics create orders:${PARTITIONS} ${STANDBY}:1`)
   const application = new Application(site, random)
   for (const heading of headings) {
     say(`## ${heading}`)
@@ -94,7 +95,7 @@ async function runCase({ random }: SoakRun, name: string, site: Site, checks: Ch
     await application.writes()
     say(`slowest write: ${Math.round(application.slowestMs)} ms`)
     await checks.run('doctor has no finding and no note', async () => {
-      const ask = () => site.shell('odradek doctor || true')
+      const ask = () => site.shell('odradek doctor --ignore idle-members || true')
       await until(30_000, 'it had', ask, (text) => text === 'No findings.\n', 1000)
     })
     await checks.run('writes go on without each node, and after a full stop', () => failInTurn(site, application))

@@ -5,13 +5,21 @@ import { expect } from '../content.ts'
 
 type Language = 'sh' | 'diff' | 'properties'
 
+const textOf = (page: string): string => readFileSync(join(ROOT, 'docs', page), 'utf8')
+
+export const shellBlocks = (): string[][] =>
+  Array.from(textOf('changes.md').matchAll(/^```sh\n(.*?)\n```/gms), ([, text]) => text!.split('\n'))
+
+export const stoppingBlocks = (): string[][] =>
+  shellBlocks().filter((block) => /systemctl (stop|restart)/.test(block.join()))
+
 /** Hands out the code blocks below one heading of the manual, in their order. */
 export class Section {
   readonly #heading: string
   readonly #blocks: RegExpExecArray[]
 
   constructor(heading: string, page = 'changes.md') {
-    const text = readFileSync(join(ROOT, 'docs', page), 'utf8').split(`# ${heading}\n`)[1] ?? ''
+    const text = textOf(page).split(`# ${heading}\n`)[1] ?? ''
     this.#heading = heading
     this.#blocks = [...text.split(/^#+ /m)[0]!.matchAll(/^```(\w+)\n(.*?)\n```/gms)]
   }

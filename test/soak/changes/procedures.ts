@@ -1,12 +1,14 @@
 // Does what the text of docs/changes.md says between its blocks. The keys are the page's headings.
+
 import { readdirSync } from 'node:fs'
 import { type KeyAndCertificate, makeCertificate } from '../../../src/security/tls/local-ca.ts'
 import { expect } from '../content.ts'
+import { say } from '../outcome.ts'
 import { PASSWORD, writeAccess } from '../secured.ts'
 import { until } from '../waiting.ts'
-import type { Application } from './application.ts'
+import { type Application, STANDBY } from './application.ts'
 import type { Machine } from './machine.ts'
-import { Section } from './page.ts'
+import { Section, stoppingBlocks } from './page.ts'
 import type { Site } from './site.ts'
 
 type Procedure = (page: Section, site: Site, application: Application) => Promise<void>
@@ -50,14 +52,35 @@ async function expectVoters(site: Site, ids: string): Promise<void> {
 const partitionsIn = (machine: Machine, dir: string): string[] =>
   readdirSync(machine.local(dir)).filter((name) => /^(orders|later)-\d+$/.test(name))
 
+/** With one of three nodes down, each block that would stop another one must end before it does so. */
+async function expectRefusals(site: Site): Promise<void> {
+  const [down, other] = site.machines(3, 1) as [Machine, Machine]
+  await down.node.stop()
+  const calls = site.systemd.calls.length
+  for (const block of stoppingBlocks()) {
+    const { code, stdout, stderr } = await site.paste(block.join('\n'), other, { WAIT: '2s' })
+    const hasStopped = site.systemd.calls.length > calls
+    expect(code !== 0 && !hasStopped, () => `${block[0]} did not keep node 1 from a stop:\n${stdout}${stderr}`)
+    say(`no stop after: ${(stderr + stdout).split('\n')[0]}`)
+  }
+  await down.node.start()
+}
+
 export const PROCEDURES = {
+  async 'A rolling restart'(page, site) {
+    const ask = () => site.shell('odradek doctor || true')
+    await until(180_000, 'doctor did not report the standby consumer', ask, (text) => /\[idle-members/.test(text), 5000)
+    await site.run(page.next('sh'), site.running)
+    await expectRefusals(site)
+  },
   async 'From one node to three'(page, site, application) {
     if (isStatic(site)) await site.shell('odradek features set kraft.version=1')
     const file = page.next('properties')
     for (const machine of site.machines(1, 2, 3)) machine.configure(file)
     await site.run(['systemctl restart odradek'])
     await site.run(page.next('sh'), site.machines(2, 3))
-    for (const line of page.next('sh')) await site.run(['odradek doctor', line])
+    await site.shell('odradek doctor --cluster-only')
+    await site.run(page.next('sh'))
     await expectVoters(site, '1,2,3')
     await application.restart()
   },
@@ -100,6 +123,8 @@ export const PROCEDURES = {
   async ACLs(page, site) {
     await site.roll(page.next('diff'))
     await site.run(page.next('sh'))
+    await site.run(page.next('sh'))
+    await site.shell(`odradek acls add --allow-principal User:shop --consumer --topic ${STANDBY} --group ${STANDBY}`)
     await site.roll(page.next('diff'))
   },
   'A new certificate': (page, site) => renew(page, site, CA),
@@ -124,10 +149,10 @@ export const PROCEDURES = {
   },
   async 'A replaced machine'(page, site) {
     const machine = site.machine(2)
-    await site.run(['odradek cluster ok-to-stop $ID --wait', 'systemctl stop odradek'], [machine])
+    await site.run(page.next('sh'), [machine])
     machine.loseData()
-    const block = page.next('sh').filter((line) => !(isStatic(site) && line.startsWith('odradek quorum')))
-    await site.run(block, [machine])
+    const [ofDynamic, ofStatic] = [page.next('sh'), page.next('sh')]
+    await site.run(isStatic(site) ? ofStatic : ofDynamic, [machine])
     await expectVoters(site, '1,2,3')
   },
   async 'A new broker'(page, site) {
@@ -146,7 +171,7 @@ export const PROCEDURES = {
     await site.roll([], [machine])
     const partitions = [{ topic: 'orders', partition: 0, replicas: [1, 2, 3], log_dirs: ['/mnt/disk2', 'any', 'any'] }]
     machine.write('plan.json', machine.local(JSON.stringify({ partitions })))
-    await site.run(['odradek topics create later', 'odradek reassign start --file plan.json'], [machine])
+    await site.run(['odradek topics create later &&', 'odradek reassign start --file plan.json'], [machine])
     expect(partitionsIn(machine, '/mnt/disk2').includes('orders-0'), () => 'the new disk lacks orders-0')
   },
   async 'A retired disk'(page, site) {

@@ -11,6 +11,7 @@ import type { Access } from '../secured.ts'
 import { within } from '../waiting.ts'
 import { Machine } from './machine.ts'
 import { Section } from './page.ts'
+import { Systemd } from './systemd.ts'
 
 export const MACHINES = 6
 const COMMAND_MS = 180_000
@@ -23,6 +24,7 @@ const IGNORED = ['disk-slow', 'disk-behind', 'disk-nearly-full', 'dns-failing']
 export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'odradek-changes-'))
   readonly #machines: readonly Machine[]
+  readonly systemd = new Systemd(this.dir, (id) => this.machine(id).node)
   /** Set once the clients have moved to the secured listener. */
   access: Access | undefined
   clusterId = ''
@@ -30,6 +32,7 @@ export class Site {
   constructor(namespaces: Namespaces) {
     this.#machines = Array.from({ length: MACHINES }, (_, i) => new Machine(i + 1, this.dir, namespaces))
     const script = `[ "$1" = doctor ] && set -- "$@" --timeout 30s ${IGNORED}
+[ "$2" = ok-to-stop ] && set -- "$@" $WAIT
 [ -n "$LOGIN" ] && [ "$1" != storage ] && set -- "$@" --command-config "$LOGIN"
 exec "${process.execPath}" "${PROGRAM}" "$@"`
     writeFileSync(join(this.dir, 'odradek'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
@@ -63,33 +66,34 @@ exec "${process.execPath}" "${PROGRAM}" "$@"`
     return this.brokers.filter(({ node }) => node.isReady).map(({ id }) => formatHostPort(this.node(id).address))
   }
 
-  /** Runs a line in the shell of a machine, and returns its output. The line must succeed. */
-  async shell(line: string, machine = this.brokers[0]!): Promise<string> {
+  /** Gives a text to a plain shell of a machine. `more` is added to its environment. */
+  paste(text: string, machine: Machine, more: Readonly<Record<string, string>> = {}) {
     const env = {
       PATH: `${this.dir}:${process.env.PATH}`,
       ODRADEK_BOOTSTRAP_SERVER: this.bootstrap.join(),
       LOGIN: this.access?.commandConfig ?? '',
       CLUSTER_ID: this.clusterId,
       ID: String(machine.id),
+      MACHINE: String(machine.id),
+      no_proxy: '*',
+      ...more,
     }
-    const running = run([machine.local(line)], { command: ['sh', '-c'], prefix: machine.prefix, cwd: machine.dir, env })
-    const { code, stdout, stderr } = await within(COMMAND_MS, `${line} did not end`, running)
-    expect(code === 0, () => `on machine ${machine.id}, ${line} exited with ${code}:\n${stdout}${stderr}`)
+    const running = run([machine.local(text)], { command: ['sh', '-c'], prefix: machine.prefix, cwd: machine.dir, env })
+    return within(COMMAND_MS, `${text} did not end`, running)
+  }
+
+  /** Runs a text that must succeed, and returns its output. */
+  async shell(text: string, machine = this.brokers[0]!): Promise<string> {
+    const { code, stdout, stderr } = await this.paste(text, machine)
+    expect(code === 0, () => `on machine ${machine.id}, ${text} exited with ${code}:\n${stdout}${stderr}`)
     return stdout
   }
 
-  /** Runs a block of the manual on each machine in turn. Like `systemctl`, a start does not hold up the next line. */
+  /** Runs a block of the manual on each machine in turn. */
   async run(block: readonly string[], machines: readonly Machine[] = this.brokers.slice(0, 1)): Promise<void> {
     for (const machine of machines) {
-      let started: Promise<void> | undefined
-      for (const line of block) {
-        const [, verb] = /^systemctl (start|stop|restart) odradek$/.exec(line) ?? []
-        if (verb === undefined) await this.shell(line, machine)
-        if (verb === 'stop' || verb === 'restart') await machine.node.stop()
-        if (verb === 'start' || verb === 'restart') started = machine.node.start()
-        started?.catch(() => {})
-      }
-      await started
+      await this.shell(block.join('\n'), machine)
+      await this.systemd.settled()
     }
   }
 
@@ -105,6 +109,7 @@ exec "${process.execPath}" "${PROGRAM}" "$@"`
   }
 
   end(): void {
+    this.systemd.close()
     for (const node of this.all) node.end()
   }
 
