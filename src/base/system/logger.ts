@@ -1,6 +1,7 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { LogLevels, ROOT } from '../log-levels.ts'
 import type { LogFields, Logger, LogLevel } from '../logger.ts'
+import { withoutPrivateKeys } from '../private-keys.ts'
 import { type WriteLine, withoutRepeats } from '../repeated-lines.ts'
 import { ignoreWriteErrors } from './output.ts'
 import { systemTimers } from './time.ts'
@@ -25,7 +26,7 @@ export function createLogger({
   sink = ignoreWriteErrors(process.stderr),
 }: LoggerSettings = {}): Logger {
   const lineOf = format === 'text' ? textLine : jsonLine
-  const write: WriteLine = (at, message, fields) => sink.write(lineOf(at, message, fields))
+  const write: WriteLine = (at, message, fields) => sink.write(withoutPrivateKeys(lineOf(at, message, fields)))
   return new LineLogger(new LogLevels(level), ROOT, {}, withoutRepeats(systemTimers, write))
 }
 

@@ -33,6 +33,12 @@ export const readUrl: ReadUrl = (url, post) =>
     if (response.statusCode === 200) return readStream(response, maxBytes)
     response.destroy()
     throw new Error(`the server answered with HTTP status ${response.statusCode}`)
+  }).catch((error: Error) => {
+    if (!/SELF_SIGNED|UNABLE_TO_/.test((error.cause as NodeJS.ErrnoException | undefined)?.code ?? '')) throw error
+    // Newer releases of Node add their own advice after a semicolon.
+    throw new Error(`${error.message.split(';')[0]}: name the server's CA in NODE_EXTRA_CA_CERTS`, {
+      cause: error.cause,
+    })
   })
 
 /**

@@ -1,4 +1,5 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { withoutPrivateKeys } from '../../base/private-keys.ts'
 import { kafkaTool } from './kafka-tools/names.ts'
 import { createProgram } from './program.ts'
 
@@ -18,9 +19,8 @@ export async function runProgram(args: readonly string[]): Promise<boolean> {
     return true
   } catch (thrown) {
     const error = thrown as Error
-    process.stderr.write(
-      `odradek: ${error instanceof ExpectedError ? error.message : (error.stack ?? error.message)}\n`,
-    )
+    const text = error instanceof ExpectedError ? error.message : (error.stack ?? error.message)
+    process.stderr.write(`odradek: ${withoutPrivateKeys(text)}\n`)
     return false
   }
 }

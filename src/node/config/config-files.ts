@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from './config-sources.ts'
+import { withoutStrayLines } from './stray-lines.ts'
 
 /**
  * The size limit for a file that the configuration refers to. For comparison, a bundle of all public CA certificates is
@@ -28,7 +29,9 @@ export const readPropertiesFile = (path: string): Record<string, string> => read
  */
 export const readNodeConfig = (path: string): Record<'file' | 'environment', Record<string, string>> =>
   readConfig(path, (text) =>
-    isEnvFile(text) ? { file: {}, environment: variablesIn(text) } : { file: propertiesIn(text), environment: {} },
+    isEnvFile(text)
+      ? { file: {}, environment: variablesIn(text) }
+      : { file: withoutStrayLines(propertiesIn(text), text), environment: {} },
   )
 
 /**

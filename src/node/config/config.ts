@@ -40,6 +40,7 @@ import { ConfigError, type ConfigSources, mergeSources } from './config-sources.
 import { consoleConfig } from './console.ts'
 import { withDefaultsFor } from './defaults.ts'
 import { jaasFileIn } from './jaas-file.ts'
+import { revocationWarning } from './java-options.ts'
 import { applyKeyRules } from './key-rules.ts'
 import { PROFILES } from './profiles.ts'
 import { providedValues, providersConfig } from './providers.ts'
@@ -214,6 +215,7 @@ export function resolveConfig(sources: {
     ...settingWarnings(brokerConfig, settings, environment),
     ...brokenRules,
     jaasFile?.problem,
+    revocationWarning(environment),
     warningOfControls(values),
   ]
   return {

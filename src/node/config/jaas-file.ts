@@ -1,12 +1,8 @@
 import { type JaasFile, parseJaasFile } from '../../security/jaas.ts'
 import { readReferredFile } from './config-files.ts'
+import { systemProperties } from './java-options.ts'
 
 const JAAS_PROPERTY = 'java.security.auth.login.config'
-/**
- * Matches a JVM option of the form `-Dname=value`. The whole option or just the value may be in quotation marks, as
- * often happens in Compose files.
- */
-const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)["']?(?=\s|$))/g
 
 /**
  * Reads the JAAS file that is named in a string of JVM options. Returns undefined if no file is named. If the file
@@ -16,8 +12,7 @@ const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)[
  * @param javaOptions the value of the environment variable KAFKA_OPTS
  */
 export function jaasFileIn(javaOptions = ''): JaasFile | undefined {
-  const options = [...javaOptions.matchAll(SYSTEM_PROPERTY)]
-  const properties = new Map(options.map(([, name, double, single, bare]) => [name!, double ?? single ?? bare!]))
+  const properties = systemProperties(javaOptions)
   // Strip two prefixes that Java accepts before the path. One is the URL scheme `file:`. The other is an extra `=`,
   // which tells Java to use this file instead of the JVM's own JAAS files.
   const path = properties.get(JAAS_PROPERTY)?.replace(/^=?(file:(\/\/(?=\/))?)?/, '')

@@ -4,6 +4,7 @@ import { parseOverrides } from '../../net/config.ts'
 import { acceptedKeys, isRemovedKey } from './accepted-keys.ts'
 import { keyOfVariable } from './config-sources.ts'
 import { isProviderSetting } from './providers.ts'
+import { isStrayLine, strayLinesWarning } from './stray-lines.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -42,10 +43,12 @@ export function settingWarnings(
   const keyOf = (name: string) => ownKey(table, name) ?? ownKey(acceptedKeys(), name)
   const variables = new Map(Object.keys(environment).map((name) => [keyOfVariable(name), name]))
   const hasPlugins = [...settings].some(([name, value]) => isPluginClass(name, keyOf(name), value))
-  const warnings: string[] = []
+  const warnings = strayLinesWarning(settings.keys())
   const withoutEffect: string[] = []
-  for (const [name, value] of [...settings].filter(([name]) => !isProviderSetting(settings, name))) {
-    if (name === 'max.connections.per.ip.overrides') warnings.push(...hostNameWarnings(name, value))
+  for (const [name, value] of [...settings].filter(
+    ([name]) => !isProviderSetting(settings, name) && !isStrayLine(name),
+  )) {
+    warnings.push(...valueWarnings(name, value))
     const key = keyOf(name)
     if (key !== undefined || isRemovedKey(name)) {
       const hasEffect = key !== undefined && (!key.inert || isDefault(key, name, value))
@@ -56,6 +59,7 @@ export function settingWarnings(
       withoutEffect.push(name)
       continue
     }
+    if (isKnownForListener(name, keyOf)) continue
     const isForPlugin = hasPlugins || PLUGIN_PREFIXES.some((prefix) => name.startsWith(prefix))
     const warning = unknownKey(table, name, variables.get(name), isForPlugin)
     if (warning !== undefined) warnings.push(warning)
@@ -76,6 +80,20 @@ function isIgnoredForListener(name: string, value: string, keyOf: (name: string)
     if (key === undefined) return false
     return key.inert ? !isDefault(key, own, value) : prefix === LISTENER_PREFIX && !FOR_ONE_LISTENER.test(own)
   })
+}
+
+const isKnownForListener = (name: string, keyOf: (name: string) => ConfigKey | undefined): boolean =>
+  [LISTENER_PREFIX, OF_LISTENER].some((prefix) => keyOf(name.replace(prefix, '')) !== undefined)
+
+const ISSUER_TRUST_STORE =
+  "the option ssl.truststore has no effect here. Name the file of the token issuer's CA in the variable NODE_EXTRA_CA_CERTS"
+
+const hasIssuerTrustStore = (name: string, value: string): boolean =>
+  name.endsWith('sasl.jaas.config') && /OAuthBearerLoginModule.*\sssl\.truststore\./s.test(value)
+
+function valueWarnings(name: string, value: string): string[] {
+  if (name === 'max.connections.per.ip.overrides') return hostNameWarnings(name, value)
+  return hasIssuerTrustStore(name, value) ? [`${name}: ${ISSUER_TRUST_STORE}`] : []
 }
 
 /** Given the config overrides of a topic or group, returns the keys that Odradek accepts but ignores. */
