@@ -40,7 +40,7 @@ export interface EntryArguments extends ResourceArguments {
   idempotent: boolean
 }
 
-const nameIn = (codes: Readonly<Record<string, unknown>>, code: number): string =>
+export const nameIn = (codes: Readonly<Record<string, unknown>>, code: number): string =>
   Object.keys(codes).find((name) => codes[name] === code && name !== 'LAST') ?? String(code)
 
 /** Returns a resource pattern as AdminClient prints it. */

@@ -1,3 +1,4 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { printable } from '../../base/words.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../tools/client/acls.ts'
@@ -12,6 +13,7 @@ import {
   resourcesOf,
   resourceText,
 } from './acl-words.ts'
+import { keptRights } from './acls-kept.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { bootstrapServer } from './common/options.ts'
@@ -51,7 +53,8 @@ const changeOptions = (patterns: readonly string[]) => (yargs: ClusterArgv) =>
     .option('deny-host', { ...several, describe: 'deny connections from this address only' })
     .option('operation', {
       ...several,
-      describe: 'Read, Write, Create, Delete, Alter, Describe, ...; all unless given',
+      describe:
+        'Read, Write, Create, Delete, Alter, Describe, ...; default: All, with which remove takes only an ACL for All',
     })
     .option('producer', { ...flag, describe: 'the operations that a producer to --topic needs' })
     .option('consumer', { ...flag, describe: 'the operations that a consumer of --topic in --group needs' })
@@ -97,8 +100,16 @@ async function remove({ bootstrapServer, ...args }: ChangeArguments): Promise<vo
   const filters = bindingsOf(args).flatMap(({ resource, entries }) =>
     entries.length > 0 ? entries.map((entry) => ({ ...patternOf(resource), ...entry })) : [patternOf(resource)],
   )
-  const removed = await withClient(bootstrapServer, (client) => deleteAcls(client, filters))
-  process.stdout.write(`Removed ${removed.length} ACL${removed.length === 1 ? '' : 's'}.\n`)
+  await withClient(bootstrapServer, async (client) => {
+    const removed = await deleteAcls(client, filters)
+    process.stdout.write(`Removed ${removed.length} ACL${removed.length === 1 ? '' : 's'}.\n`)
+    if (allowPrincipal.length === 0 && denyPrincipal.length > 0) return
+    const kept = await keptRights(client, resourcesOf(args), allowPrincipal.map(principalOf)).catch((error) => {
+      if (!(error instanceof ExpectedError)) throw error
+      return [`The remaining ACLs could not be listed. ${error.message}`]
+    })
+    for (const line of kept) process.stderr.write(`${printable(line)}\n`)
+  })
 }
 
 const byText = (one: Entry, other: Entry): number => (entryText(one) < entryText(other) ? -1 : 1)

@@ -1,11 +1,15 @@
 import { buffer } from 'node:stream/consumers'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { SCRAM_ITERATIONS, type ScramMechanism } from '../../metadata/scram.ts'
+import { ClientError } from '../../tools/client/client-error.ts'
 import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../../tools/client/scram-users.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { bootstrapServer, table } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
+
+const OPEN_CONNECTIONS =
+  "Open connections stay logged in, for ever unless connections.max.reauth.ms is set. To shut them out now, remove the user's ACLs.\n"
 
 const listOptions = (yargs: ClusterArgv) => yargs.option('json', { type: 'boolean', describe: 'print JSON' })
 
@@ -38,8 +42,15 @@ async function set(args: ArgumentsOf<typeof setOptions>): Promise<void> {
     throw new CommandError(`--iterations ${iterations}: expected ${min} to ${max}.`)
   const password = args.password ?? (await passwordFromInput())
   if (password === '') throw new CommandError('Missing: --password, or a password on standard input.')
-  await withClient(args.bootstrapServer, (client) => setPassword(client, name, password, args.mechanism, iterations))
-  process.stdout.write(`The password of ${name} is set.\n`)
+  await withClient(args.bootstrapServer, async (client) => {
+    // A user may be allowed to change passwords, and denied to list them.
+    const known = await credentialsOf(client).catch((error) =>
+      error instanceof ClientError ? [] : Promise.reject(error),
+    )
+    await setPassword(client, name, password, args.mechanism, iterations)
+    process.stdout.write(`The password of ${name} is set.\n`)
+    if (known.some(({ user }) => user === name)) process.stderr.write(OPEN_CONNECTIONS)
+  })
 }
 
 async function passwordFromInput(): Promise<string> {
@@ -57,6 +68,7 @@ async function remove({ bootstrapServer, name, mechanism: only }: ArgumentsOf<ty
   const existed = await withClient(bootstrapServer, (client) => removePasswords(client, name, only))
   if (!existed) throw new CommandError(`${what} does not exist.`)
   process.stdout.write(`${what} is removed.\n`)
+  process.stderr.write(OPEN_CONNECTIONS)
 }
 
 /**

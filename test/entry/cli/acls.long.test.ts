@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { GuardedNode, onCluster } from '../../api/authorization.ts'
-import { runCommand } from './command.ts'
+import { runCommand, wordsOf } from './command.ts'
 
 const current = (type: string, name: string, pattern: string, ...entries: string[]) =>
   `ACLs for resource \`ResourcePattern(resourceType=${type}, name=${name}, patternType=${pattern})\`: \n ` +
@@ -15,9 +15,9 @@ t.test(
     await node.allow(onCluster('DESCRIBE'), onCluster('ALTER'))
     const { host, port } = node.broker.listeners[0]!.advertised
     const acls = (...args: string[]) => runCommand(['acls', ...args, '--bootstrap-server', `${host}:${port}`])
-    const fine = async (t: Test, args: string[], stdout: string) => {
+    const fine = async (t: Test, args: string[], stdout: string, stderr = '') => {
       const done = await acls(...args)
-      t.strictSame([done.code, done.stdout, done.stderr], [0, stdout, ''], args.join(' '))
+      t.strictSame([done.code, done.stdout, done.stderr], [0, stdout, stderr], args.join(' '))
     }
     const refused = async (t: Test, args: string[], stderr: RegExp) => {
       const done = await acls(...args)
@@ -81,8 +81,9 @@ t.test(
         `Adding ${current('TRANSACTIONAL_ID', 'x', 'LITERAL', ...['WRITE', 'DESCRIBE'].map((one) => of('User:carol', one)))}`,
     )
     await fine(t, ['remove', '--topic', 'sales'], 'Removed 3 ACLs.\n')
-    await fine(t, ['remove', ...alice, '--operation', 'Read', '--topic', 'orders'], 'Removed 1 ACL.\n')
-    await fine(t, ['remove', ...alice, '--operation', 'Read', '--topic', 'orders'], 'Removed 0 ACLs.\n')
+    const kept = 'User:alice is still allowed DescribeConfigs on topic orders.\n'
+    for (const count of ['1 ACL', '0 ACLs'])
+      await fine(t, ['remove', ...alice, '--operation', 'Read', '--topic', 'orders'], `Removed ${count}.\n`, kept)
 
     await refused(t, ['add', '--topic', 't'], /add --allow-principal or --deny-principal/)
     await refused(t, ['add', ...alice], /No resource given/)
@@ -123,3 +124,27 @@ t.test(
     })
   },
 )
+
+t.test('acls remove says what the principal still may do on the resource', async (t) => {
+  const node = await GuardedNode.start(t, { 'super.users': 'User:ANONYMOUS', 'allow.everyone.if.no.acl.found': 'true' })
+  const { host, port } = node.broker.listeners[0]!.advertised
+  const acls = (line: string) => runCommand(['acls', ...wordsOf(line), '-b', `${host}:${port}`])
+  const prefixed = '--resource-pattern-type prefixed'
+  for (const line of [
+    '--allow-principal User:alice --producer --topic orders',
+    `--allow-principal User:* --operation Read --topic ord ${prefixed}`,
+    '--deny-principal User:alice --operation Create --topic *',
+    '--allow-principal User:alice --topic other --group billing',
+  ])
+    await acls(`add ${line}`)
+  t.same(await acls('remove --allow-principal User:alice --topic orders'), {
+    code: 0,
+    stdout: 'Removed 0 ACLs.\n',
+    stderr:
+      'User:alice is still allowed Describe, Write on topic orders.\n' +
+      'User:alice is still allowed Read on topic ord (prefixed), as User:*.\n',
+  })
+  t.match((await acls(`remove --allow-principal User:alice --topic ot ${prefixed}`)).stderr, 'All on topic other.')
+  t.match((await acls('remove --group billing')).stderr, /^No ACL is left on group billing, so allow.everyone/)
+  t.match((await acls('remove --allow-principal User:ANONYMOUS --topic x')).stderr, /is a super user/)
+})
