@@ -13,32 +13,44 @@
  *   retention time.
  * - v9 allows member epochs of the consumer protocol (KIP-848). v10 identifies topics by id.
  */
+
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../protocol/api/08-offset-commit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { auditedOffsets, resetDetector } from './audit-groups.ts'
 import { demand, rightTo, split } from './authorize.ts'
 import { groupContext } from './group-context.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { topicNaming } from './topics.ts'
 
 const TOPIC_IDS_SINCE = 10
 
-export const offsetCommit = (services: Services) =>
-  handlerFor(OffsetCommitRequest, OffsetCommitResponse, {
+export const offsetCommit = (services: Services) => {
+  const mayBeReset = resetDetector()
+  return handlerFor(OffsetCommitRequest, OffsetCommitResponse, {
     versions: [0, 10],
     requiredClusterAccess: 'per resource',
     async handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
       const nameOf = topicNaming(services, context.apiVersion >= TOPIC_IDS_SINCE)
       const [topics, refused] = split(request.topics, rightTo(services, context, 'READ', 'TOPIC'), nameOf)
-      const committed = await services.groups.offsets.commitOffsets(
-        { ...request, topics },
-        groupContext(services, context),
-      )
+      const allowed = { ...request, topics }
+      const committed = await (request.memberId === '' && mayBeReset(context, request.groupId)
+        ? commitAndLog(services, allowed, context)
+        : commit(services, allowed, context))
       return { topics: [...committed.topics, ...failed(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] }
     },
     refuse: (request, errorCode) => ({ topics: failed(request.topics, errorCode) }),
   })
+}
+
+const commit = (services: Services, request: OffsetCommitRequest, context: RequestContext) =>
+  services.groups.offsets.commitOffsets(request, groupContext(services, context))
+
+const commitAndLog: typeof commit = (services, request, context) =>
+  auditedOffsets(services, context, request.groupId, 'set offsets from outside a group', () =>
+    commit(services, request, context),
+  )
 
 const failed = (topics: OffsetCommitRequest['topics'], errorCode: ErrorCode) =>
   topics.map(({ name, topicId, partitions }) => ({

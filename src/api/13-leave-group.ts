@@ -7,7 +7,9 @@
  * Version notes:
  * - v3 can remove several members at once (KIP-345). v5 adds the reason for leaving (KIP-800).
  */
+
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../protocol/api/13-leave-group.ts'
+import { logRemovedMembers } from './audit-groups.ts'
 import { demand } from './authorize.ts'
 import { groupContext } from './group-context.ts'
 import { handlerFor } from './handler.ts'
@@ -17,9 +19,11 @@ export const leaveGroup = (services: Services) =>
   handlerFor(LeaveGroupRequest, LeaveGroupResponse, {
     versions: [0, 5],
     requiredClusterAccess: 'per resource',
-    handle(request, context) {
+    async handle(request, context) {
       demand(services, context, 'READ', 'GROUP', request.groupId)
-      return services.groups.membership.leaveGroup(request, groupContext(services, context))
+      const response = await services.groups.membership.leaveGroup(request, groupContext(services, context))
+      logRemovedMembers(services, context, request, response)
+      return response
     },
     refuse: (_request, errorCode) => ({ errorCode, members: [] }),
   })

@@ -10,9 +10,11 @@
  * Version notes:
  * - v2 uses the flexible encoding. IncrementalAlterConfigs supersedes this API (KIP-339).
  */
+
 import { AlterConfigsRequest, AlterConfigsResponse } from '../../protocol/api/33-alter-configs.ts'
 import { errorMessage } from '../../protocol/errors.ts'
 import { checkedByBroker, checkedByController, refusedConfigs, whereAllowed } from './alter-configs.ts'
+import { audited } from './audit.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -25,6 +27,8 @@ export const alterConfigs = (services: Services) =>
     splitRequest: (request, context) => checkedByBroker(services, context, request),
     splitUnforwarded: (request, context) => checkedByController(services, context, request),
     handle: (request, context) =>
-      whereAllowed(services, context, request, (allowed) => services.controller.alterConfigs(allowed)),
+      whereAllowed(services, context, request, (allowed) =>
+        audited(services, context, (controller) => controller.alterConfigs(allowed)),
+      ),
     refuse: ({ resources }, errorCode) => refusedConfigs(resources, errorCode, errorMessage(errorCode)),
   })

@@ -9,12 +9,14 @@
  * - v2 uses the flexible encoding. v3 can create tokens for other principals (KIP-373). Apache Kafka 4 serves v1 and
  *   later.
  */
+
 import {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponse,
 } from '../../protocol/api/38-create-delegation-token.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { principalText } from '../security/principal.ts'
+import { audited } from './audit.ts'
 import { rightTo } from './authorize.ts'
 import { ownerFields, textOf, tokenChangeHandler } from './delegation-tokens.ts'
 import type { RequestContext } from './handler.ts'
@@ -34,7 +36,9 @@ export const createDelegationToken = (services: Services) =>
       if ([owner, ...renewers].some((principal) => !principal.startsWith('User:')))
         throw new ProtocolError(ErrorCode.INVALID_PRINCIPAL_TYPE)
       const wanted = { owner, requester, renewers, maxLifetimeMs: request.maxLifetimeMs }
-      const { token, hmac } = await services.controller.settings.createToken(wanted, services.clock.wallMs())
+      const { token, hmac } = await audited(services, context, ({ settings }) =>
+        settings.createToken(wanted, services.clock.wallMs()),
+      )
       return {
         errorCode: ErrorCode.NONE,
         ...ownerFields(token, context.apiVersion),

@@ -22,6 +22,7 @@ import {
 import { API_KEY } from '../../protocol/api/index.ts'
 import { errorMessage } from '../../protocol/errors.ts'
 import { checkedByBroker, checkedByController, refusedConfigs, whereAllowed } from './alter-configs.ts'
+import { audited } from './audit.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -35,6 +36,8 @@ export const incrementalAlterConfigs = (services: Services) =>
     splitUnforwarded: (request, context) =>
       checkedByController(services, context, request, API_KEY.INCREMENTAL_ALTER_CONFIGS),
     handle: (request, context) =>
-      whereAllowed(services, context, request, (allowed) => services.controller.incrementalAlterConfigs(allowed)),
+      whereAllowed(services, context, request, (allowed) =>
+        audited(services, context, (controller) => controller.incrementalAlterConfigs(allowed)),
+      ),
     refuse: ({ resources }, errorCode) => refusedConfigs(resources, errorCode, errorMessage(errorCode)),
   })

@@ -6,8 +6,10 @@
  * - Fails with GROUP_SUBSCRIBED_TO_TOPIC for topics that members of a consumer group subscribe to, and with
  *   NON_EMPTY_GROUP if a group of another protocol type has members.
  */
+
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../protocol/api/47-offset-delete.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { auditedOffsets } from './audit-groups.ts'
 import { demand, rightTo, split } from './authorize.ts'
 import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
@@ -22,7 +24,9 @@ export const offsetDelete = (services: Services) =>
       const mayRead = rightTo(services, context, 'READ', 'TOPIC')
       const [topics, refused] = split(request.topics, mayRead, ({ name }) => name)
       await removeGoneMembers(services, context, 'change', [request.groupId])
-      const deleted = await services.groups.offsets.deleteOffsets({ ...request, topics })
+      const deleted = await auditedOffsets(services, context, request.groupId, 'deleted offsets of a group', () =>
+        services.groups.offsets.deleteOffsets({ ...request, topics }),
+      )
       if (deleted.errorCode !== ErrorCode.NONE) return deleted
       return { ...deleted, topics: [...deleted.topics, ...refused.map(forbidden)] }
     },

@@ -9,8 +9,10 @@
  * Version notes:
  * - v1 uses the flexible encoding.
  */
+
 import { AlterClientQuotasRequest, AlterClientQuotasResponse } from '../../protocol/api/49-alter-client-quotas.ts'
 import { errorMessage } from '../../protocol/errors.ts'
+import { audited } from './audit.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -20,7 +22,7 @@ export const alterClientQuotas = (services: Services) =>
     requiredClusterAccess: 'ALTER_CONFIGS',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    handle: (request) => services.controller.settings.alterClientQuotas(request),
+    handle: (request, context) => audited(services, context, ({ settings }) => settings.alterClientQuotas(request)),
     refuse: ({ entries }, errorCode) => ({
       throttleTimeMs: 0,
       entries: entries.map(({ entity }) => ({ errorCode, errorMessage: errorMessage(errorCode), entity })),

@@ -6,11 +6,13 @@
  *   sends a salted password; the controller stores the two keys derived from it.
  * - SASL_PLAINTEXT and SASL_SSL listeners authenticate clients by these credentials (src/security/scram-server.ts).
  */
+
 import {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
 } from '../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errorMessage } from '../../protocol/errors.ts'
+import { audited } from './audit.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -20,7 +22,8 @@ export const alterUserScramCredentials = (services: Services) =>
     requiredClusterAccess: 'ALTER',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    handle: (request) => services.controller.settings.alterUserScramCredentials(request),
+    handle: (request, context) =>
+      audited(services, context, ({ settings }) => settings.alterUserScramCredentials(request)),
     refuse({ deletions, upsertions }, errorCode) {
       const users = new Set([...deletions, ...upsertions].map(({ name }) => name))
       const results = [...users].map((user) => ({ user, errorCode, errorMessage: errorMessage(errorCode) }))

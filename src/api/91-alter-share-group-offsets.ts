@@ -6,6 +6,7 @@
  *   (KIP-932). Creates the group if it does not exist. Returns NON_EMPTY_GROUP if the group has members.
  * - Requires READ on the group and on each topic.
  */
+
 import {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
@@ -13,6 +14,7 @@ import {
 import { ErrorCode } from '../../protocol/errors.ts'
 import { idOf } from '../../protocol/share/state.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { senderOf } from './audit.ts'
 import { demand, rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
 import { removeGoneMembers } from './group-context.ts'
@@ -56,6 +58,12 @@ export const alterShareGroupOffsets = (services: Services) =>
       const altered = await services.groups.shares.offsets.alter(groupId, valid, client)
       if (!Array.isArray(altered)) return offsetsFailed(altered.errorCode, altered.errorMessage)
       const codes = new Map(altered.map((result) => [idOf(result), result.errorCode]))
+      for (const { topicName: topic, valid } of asked) {
+        const set = valid.filter((one) => codes.get(idOf(one)) === ErrorCode.NONE)
+        const offsets = set.map(({ partition, startOffset }) => `${partition}:${startOffset}`).join()
+        if (set.length > 0)
+          services.logger.info('set offsets of a share group', { group: groupId, topic, offsets, ...senderOf(context) })
+      }
       const responses = asked.map(({ topicName, topicId, starts, ifNone }) => ({
         topicName,
         topicId,

@@ -6,12 +6,14 @@
  *   would. Returns NON_EMPTY_GROUP while the group has members.
  * - Requires DELETE on the group and READ on each topic.
  */
+
 import {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponse,
 } from '../../protocol/api/92-delete-share-group-offsets.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { senderOf } from './audit.ts'
 import { demand, rightTo } from './authorize.ts'
 import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
@@ -41,6 +43,9 @@ export const deleteShareGroupOffsets = (services: Services) =>
         const message = topicId ? 'There is no offset information to delete.' : null
         return { ...unknown, ...errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message) }
       })
+      for (const { topicName: topic, errorCode } of responses)
+        if (errorCode === ErrorCode.NONE)
+          services.logger.info('deleted offsets of a group', { group: groupId, topic, ...senderOf(context) })
       return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses }
     },
     refuse: (_request, errorCode) => offsetsFailed(errorCode),

@@ -1,4 +1,5 @@
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
+import { audited } from './audit.ts'
 import { type AnyMessage, type Handler, handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -24,10 +25,10 @@ export const aclChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     requiredClusterAccess: 'ALTER',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    handle: (body) =>
+    handle: (body, context) =>
       services.authorizer === undefined
         ? refuse(body, ErrorCode.SECURITY_DISABLED, aclErrorMessage(ErrorCode.SECURITY_DISABLED))
-        : change(body),
+        : audited(services, context, () => change(body)),
     refuse: (body, errorCode) => refuse(body, errorCode, aclErrorMessage(errorCode)),
   })
 

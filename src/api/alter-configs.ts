@@ -4,6 +4,7 @@ import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { CORDONED_LOG_DIRS, itemsOf } from '../metadata/broker-values.ts'
 import { problemOfSubscription } from '../metadata/client-metrics.ts'
 import { BROKER_LOGGER, RESOURCE, resourceKey } from '../metadata/image.ts'
+import { senderOf } from './audit.ts'
 import { refusalOfConfigs } from './authorize.ts'
 import { alterLoggers } from './broker-loggers.ts'
 import type { RequestContext, SplitRequest } from './handler.ts'
@@ -197,7 +198,16 @@ function setBy({ configs }: Resource): ReadonlyMap<string, string> {
 function changeLevels(services: Services, context: RequestContext, resource: Resource, validateOnly: boolean): Outcome {
   const refusal = refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource)
   if (refusal !== NONE) return { errorCode: refusal, errorMessage: errorMessage(refusal) }
-  return alterLoggers(services.logger.levels, resource.configs, validateOnly)
+  const { logger } = services
+  const levels = () => resource.configs.map(({ name }) => logger.levels?.has(name) && logger.levels.of(name))
+  const before = levels()
+  const outcome = alterLoggers(logger.levels, resource.configs, validateOnly)
+  for (const [at, value] of levels().entries()) {
+    const fields = { logger: resource.configs[at]!.name, was: before[at], value, ...senderOf(context) }
+    // A warning still appears when this change has turned the other lines off.
+    if (value !== before[at]) logger.warn('set a log level', fields)
+  }
+  return outcome
 }
 
 /** Calls `alter` with the resources that the client is authorized to change. The other resources get an error. */

@@ -173,6 +173,11 @@ export class Controller {
     return this.#decisions.image
   }
 
+  /** Starts an operation, and also returns the records that it has appended before its first wait. */
+  withRecords<Response>(start: () => Response): { response: Response; records: readonly MetadataRecord[] } {
+    return this.#decisions.withRecords(start)
+  }
+
   /**
    * Starts this controller's term by writing its first metadata records, and resolves when they are committed. It must
    * be called once, before any operation.

@@ -52,6 +52,7 @@ export class DecisionLog {
    */
   #lastAppend: Promise<unknown> = Promise.resolve()
   #active = true
+  #collected: MetadataRecord[] | undefined
   /** The reject callbacks of the operations that are waiting for a commit. */
   readonly #waiting = new Set<() => void>()
 
@@ -94,6 +95,17 @@ export class DecisionLog {
     return response
   }
 
+  /** Starts an operation, and also returns the records that it has appended before its first wait. */
+  withRecords<Response>(start: () => Response): { response: Response; records: readonly MetadataRecord[] } {
+    const records: MetadataRecord[] = []
+    this.#collected = records
+    try {
+      return { response: start(), records }
+    } finally {
+      this.#collected = undefined
+    }
+  }
+
   /** Appends the records of an operation, and returns the operation's response. */
   #write<Response>({ records, response, mayBeSplit, onAppended }: Decision<Response>): Response {
     const batches = batchesOf(records)
@@ -102,6 +114,7 @@ export class DecisionLog {
     const isRefused = (batches.length > 1 && !mayBeSplit) || batches.some((batch) => sizeOf(batch) > MAX_BATCH_BYTES)
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)
+    if (this.#collected) for (const record of records) this.#collected.push(record)
     onAppended?.()
     return response
   }

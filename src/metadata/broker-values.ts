@@ -38,6 +38,10 @@ const LISTENER_PREFIXES = [/^listener\.name\.[^.]+\./, /^listener\.name\.[^.]+\.
 export const withoutListener = (table: ConfigTable, name: string): string | undefined =>
   LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
 
+/** An unknown key may be the password of a plug-in. */
+export const mayBeSecret = (table: ConfigTable, name: string): boolean =>
+  table[withoutListener(table, name) ?? '']?.sensitive ?? true
+
 /** Returns the key in `listener.name.<listener>.<key>`, if it is known and may be changed at runtime. */
 function dynamicKeyOfListener(table: ConfigTable, name: string): string | undefined {
   const key = /^listener\.name\.[^.]+\.(ssl\..+|max\.connection\.creation\.rate)$/.exec(name)?.[1]

@@ -8,7 +8,7 @@ import {
   parseValue,
   synonymOf,
 } from '../base/config.ts'
-import { problemOfBrokerValues, withoutListener } from './broker-values.ts'
+import { mayBeSecret, problemOfBrokerValues, withoutListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
@@ -187,6 +187,11 @@ export class EffectiveConfig {
     }
     const others = [...names].flatMap((name) => this.#ofListener(image, name) ?? this.#unknown([name], sourceOf(name)))
     return [...known, ...others]
+  }
+
+  /** Returns whether the value of a broker's key must not be shown. */
+  mayBeSecret(name: string): boolean {
+    return mayBeSecret(this.#allKeys(), name)
   }
 
   /** Describes a key that is set for one listener. Apache Kafka calls all of these read-only, also those that are not. */

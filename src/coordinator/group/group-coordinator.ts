@@ -232,6 +232,13 @@ export class GroupCoordinator {
           yield { groupId, topic, partition, offset: Number(offset) }
   }
 
+  /** Yields the committed offsets of one group, if this node coordinates it. */
+  *offsetsOf(groupId: string): Iterable<{ topic: string; partition: number; offset: number }> {
+    for (const { offsets } of this.#runtime.states())
+      for (const { topic, partition, offset } of offsets.committedOf(groupId))
+        yield { topic, partition, offset: Number(offset) }
+  }
+
   /** Yields the groups that this node coordinates, except share groups, which commit no offsets. */
   *positions(): Iterable<GroupPosition> {
     for (const shard of this.#runtime.states())

@@ -1,5 +1,7 @@
 import { printable } from '../../base/words.ts'
 import { RESOURCE } from '../../metadata/image.ts'
+import { brokerConfig } from '../../node/config/config.ts'
+import { settingWarnings } from '../../node/config/setting-warnings.ts'
 import type { Client } from '../../tools/client/client.ts'
 import { alterConfigs, CONFIG_SOURCE, type Config, describeConfigs } from '../../tools/client/configs.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
@@ -109,6 +111,11 @@ async function alter({
   const what =
     resourceName === '' ? 'default config for brokers in the cluster' : `config for ${entity} ${resourceName}`
   process.stdout.write(`Completed updating ${what}.\n`)
+  if (entity !== 'broker') return
+  // A broker stores any key, since it may be for a plug-in.
+  const added = new Map(configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])))
+  for (const warning of settingWarnings(brokerConfig, added).filter((text) => text.startsWith('unknown')))
+    process.stderr.write(`Warning: ${printable(warning)}\n`)
 }
 
 function setting(pair: string) {

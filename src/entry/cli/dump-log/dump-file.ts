@@ -13,6 +13,7 @@ export interface DumpOptions {
   readonly disk: Disk
   /** If true, the records of each batch are printed too. */
   readonly records: boolean
+  readonly showSecrets?: boolean
   write(text: string | Buffer): void
 }
 
@@ -54,7 +55,7 @@ function dumpSegment(file: string, options: DumpOptions): void {
   dumpBatches(file, options)
 }
 
-function dumpBatches(path: string, { disk, records, write }: DumpOptions): void {
+function dumpBatches(path: string, { disk, records, showSecrets, write }: DumpOptions): void {
   const file = disk.open(path, { readOnly: true })
   try {
     const size = file.size()
@@ -62,7 +63,7 @@ function dumpBatches(path: string, { disk, records, write }: DumpOptions): void 
       file,
       eachBatch(0, size, (batch, position) => {
         write(`${batchLine(batch, position)}\n`)
-        if (records && batch.magic === 2) writeRecords(path, batch, write)
+        if (records && batch.magic === 2) writeRecords(path, batch, write, showSecrets)
         return true
       }),
     )
@@ -76,9 +77,9 @@ function dumpBatches(path: string, { disk, records, write }: DumpOptions): void 
  * Prints the records of a batch. After a damaged record, the rest of this batch is skipped, but later batches are still
  * printed.
  */
-function writeRecords(path: string, batch: BatchView, write: DumpOptions['write']): void {
+function writeRecords(path: string, batch: BatchView, write: DumpOptions['write'], showSecrets = false): void {
   try {
-    for (const line of recordLines(path, batch)) write(line)
+    for (const line of recordLines(path, batch, showSecrets)) write(line)
   } catch (error) {
     if (!(error instanceof ProtocolError || error instanceof DecodeError)) throw error
     write(`| the other records of this batch cannot be read: ${error.message}\n`)

@@ -22,6 +22,11 @@ const dumpLogOptions = (yargs: Argv) =>
       describe: 'files such as 00000000000000000000.log, or directories',
     })
     .option('records', { type: 'boolean', default: false, describe: 'also print the records' })
+    .option('show-secrets', {
+      type: 'boolean',
+      default: false,
+      describe: 'with --records, also print the passwords and SCRAM keys of the metadata log',
+    })
     .option('verify', {
       type: 'boolean',
       default: false,
@@ -36,21 +41,21 @@ export const dumpLogCommand = command(
   'dump-log <files..>',
   'print the files of logs, or check them',
   dumpLogOptions,
-  ({ files, records, verify }) => (verify ? verifyAll(files) : dumpAll(files, records)),
+  ({ files, records, showSecrets, verify }) => (verify ? verifyAll(files) : dumpAll(files, records, showSecrets)),
 )
 
 /**
  * Prints the log files at or below `paths`. A damaged, unreadable or unrecognized file does not stop the rest: all
  * problems are thrown together at the end, as one CommandError.
  */
-function dumpAll(paths: readonly string[], records: boolean): void {
+function dumpAll(paths: readonly string[], records: boolean, showSecrets: boolean): void {
   const disk = createSystemDisk()
   const write = (text: string | Buffer) => void process.stdout.write(text)
   const problems: string[] = []
   for (const path of paths) {
     for (const file of filesBelow(path, problems)) {
       try {
-        if (isKnownFile(file)) dumpFile(file, { disk, records, write })
+        if (isKnownFile(file)) dumpFile(file, { disk, records, showSecrets, write })
         else if (file === path) {
           problems.push(`${path} is not a file of a log: expected a name such as 00000000000000000000.log.`)
         }
