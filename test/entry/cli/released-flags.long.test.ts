@@ -56,7 +56,11 @@ async function readHelp(command: string): Promise<Help> {
   }))
   if (subcommand !== undefined)
     return { words: [subcommand, ...(await helpOf(`${command} ${subcommand}`)).words], options }
-  return { words: [...text.split('\n', 1)[0]!.matchAll(/<[^>]+>/g)].map(() => '7'), options }
+  // A required positional has square brackets in the usage if it may also be given as an option.
+  const isRequired = (word: string) =>
+    word.startsWith('<') || new RegExp(`^ +${word.slice(1, -1)} .*\\[required\\]`, 'm').test(text)
+  const positionals = text.split('\n', 1)[0]!.match(/<[^>]+>|\[[\w-]+\]/g) ?? []
+  return { words: positionals.filter(isRequired).map(() => '7'), options }
 }
 
 function valuesOf(description: string): string[] {
