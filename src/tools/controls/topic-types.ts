@@ -36,7 +36,7 @@ export interface TypedMessage<Value> extends Omit<StoredMessage, 'key' | 'value'
 
 /**
  * A topic whose values are objects. They are encoded by the topic's format, or by the subject `TOPIC-value` if the schema
- * registry has it, and otherwise as JSON. A record that does not parse, or does not fit the topic's Standard Schema, is an error.
+ * registry has it, and otherwise as JSON. A copy of a message keeps its own schema where the topic has none. A record that does not parse, or does not fit the topic's Standard Schema, is an error.
  */
 export interface TypedTopic<Input, Output = Input> {
   readonly name: string

@@ -3,13 +3,12 @@ import { isUtf8 } from 'node:buffer'
 import { isObject, JsonText } from '../../base/json/value.ts'
 import { jsonText, refuseOpaque, type Warn } from './json-text.ts'
 import type { Message, StoredMessage } from './message-types.ts'
-import { dataOf, exactJsonOf, type ReadParts } from './read-parts.ts'
+import { dataOf, exactJsonOf, type ReadPart, type ReadParts } from './read-parts.ts'
+import { hasEncodingField } from './record-json.ts'
 import { PARTS } from './stated-formats.ts'
 
 type Fields = Record<string, unknown>
 type Part = (typeof PARTS)[number]
-
-const ENCODING_FIELDS = ['Subject', 'Version', 'Message', 'Format']
 
 interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes'> {
   parts?: ReadParts
@@ -43,7 +42,10 @@ const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from
 
 function isUnchanged({ bytes, parts }: Origin, part: Part, data: unknown): boolean {
   const read = parts?.[part]
-  return read === undefined ? data === textOf(bytes[part]) : printOf(data) === printOf(dataOf(read))
+  if (read === undefined) return data === textOf(bytes[part])
+  // Most values are printed as they were read, which spares a second parse.
+  const print = printOf(data)
+  return print === read.json || print === printOf(dataOf(read))
 }
 
 /**
@@ -51,8 +53,9 @@ function isUnchanged({ bytes, parts }: Origin, part: Part, data: unknown): boole
  * @param schema undoes only a conversion by this schema
  */
 export function beforeConversion(record: Fields, schema?: object): Fields {
-  const { converted, parts } = originOf(record) ?? {}
-  if (!converted || !parts?.value || (schema ?? converted.schema) !== converted.schema) return record
+  const { converted, parts, offset } = originOf(record) ?? {}
+  if (record.offset !== offset || !converted || !parts?.value || (schema ?? converted.schema) !== converted.schema)
+    return record
   const print = printOf(record.value)
   return print !== undefined && print === converted.print ? { ...record, value: dataOf(parts.value) } : record
 }
@@ -60,7 +63,8 @@ export function beforeConversion(record: Fields, schema?: object): Fields {
 /** Returns the fields of a record. If it is a message or a copy of one, they have the bytes of what is unchanged. */
 export function withOriginals(given: Fields, warn: Warn): Fields {
   const origin = originOf(given)
-  if (origin === undefined) return { ...given, ...(given.bytes as object) }
+  if (origin === undefined || (given.bytes ?? origin.bytes) !== origin.bytes)
+    return given.bytes === undefined ? given : { ...given, ...(given.bytes as object) }
   const record = given.bytes === undefined ? given : beforeConversion(given)
   const { offset: _, ...fields } = record
   const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
@@ -75,18 +79,30 @@ function partOf(origin: Origin, part: Part, record: Fields, warn: Warn): Fields 
   const isCopy = record.offset === origin.offset
   const isChanged = !isUnchanged(origin, part, data)
   const isTyped = record.typed === true
-  const isKept = !isChanged && ENCODING_FIELDS.every((name) => record[part + name] === undefined)
-  // Reading binary data as text has garbled it. A key for `topic()` may have to take the format of another topic.
-  const isFinal = read
-    ? isCopy && (!isTyped || read.by === 'bytes')
-    : isBinary(bytes) || (isCopy && !(isTyped && part === 'key'))
-  if (isKept && isFinal) return { [part]: bytes }
-  const original = { topic: origin.topic, base64: Buffer.from(bytes).toString('base64'), isChanged }
-  if (read === undefined) return isKept && isCopy ? { [`${part}Original`]: original } : {}
+  const isKept = !isChanged && !hasEncodingField(record, part)
+  if (isKept && isFinal(bytes, read, part, isCopy, isTyped)) return { [part]: bytes }
+  const original = () => ({
+    [`${part}Original`]: { topic: origin.topic, base64: Buffer.from(bytes).toString('base64'), isChanged },
+  })
+  if (read === undefined) return isKept && isCopy ? original() : {}
   if (ArrayBuffer.isView(data) || (typeof data === 'string' && !isTyped && (isChanged || !isCopy))) return {}
   refuseOpaque(data, part)
-  const json = new JsonText(jsonText(data, part, warn, exactJsonOf(read)))
-  return { [part]: json, ...(isCopy && { [`${part}Original`]: original }) }
+  const json = new JsonText(isCopy && !isChanged ? read.json : jsonText(data, part, warn, exactJsonOf(read)))
+  // Plain JSON is its own original.
+  return { [part]: json, ...(isCopy && read.by !== 'guess' && original()) }
+}
+
+/** Whether an unchanged part is written as its bytes, whatever the topic holds. Only `topic()` converts between formats. */
+function isFinal(
+  bytes: Uint8Array,
+  read: ReadPart | undefined,
+  part: Part,
+  isCopy: boolean,
+  isTyped: boolean,
+): boolean {
+  // Reading binary data as text has garbled it.
+  if (read === undefined) return isBinary(bytes) || (isCopy && !(isTyped && part === 'key'))
+  return isCopy && (!isTyped || read.by === 'bytes' || (read.by === 'guess' && !isUtf8(bytes)))
 }
 
 const isBinary = (bytes: Uint8Array): boolean => !isUtf8(bytes) || bytes.some((byte) => byte < 9)

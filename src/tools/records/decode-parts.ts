@@ -26,7 +26,14 @@ export async function decodeParts(
   const decoded: ReadParts[] = []
   for (const message of messages) {
     const key = serdes && (await partOf(serdes, message, 'key'))
-    const value = serdes && (await partOf(serdes, message, 'value'))
+    const value =
+      serdes &&
+      (await partOf(serdes, message, 'value').catch((error) => {
+        // A service may have passed on the header with the schema id of its input.
+        if (decoding === 'typed' && !subject && !serdes.formatOf(message.topic, 'value') && guessed(message, true))
+          return undefined
+        throw error
+      }))
     const isPlain = value === undefined && message.value !== null && decoding !== 'schemas'
     if (isPlain && subject)
       throw new RangeError(

@@ -1,6 +1,15 @@
 // Chooses the format of a key or value that is given as text or JSON, and encodes it.
 import { isUtf8 } from 'node:buffer'
-import { entriesOf, isList, isNumber, isObject, type Json, objectOf, own } from '../../base/json/value.ts'
+import {
+  entriesOf,
+  isList,
+  isNumber,
+  isObject,
+  type Json,
+  type JsonNumber,
+  objectOf,
+  own,
+} from '../../base/json/value.ts'
 import { compareNumbers, fitsDouble } from '../../registry/formats/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { encodeText } from '../../registry/records/codec.ts'
@@ -10,7 +19,7 @@ import type { PlainFormat } from './format-types.ts'
 import { PLAIN, parseValue } from './plain-formats.ts'
 import type { PlacedRecord } from './record-file.ts'
 import type { Given, Original } from './record-json.ts'
-import { type Reading, type Serdes, schemaOfFile } from './serdes.ts'
+import { exactTextOf, type Reading, type Serdes, schemaOfFile } from './serdes.ts'
 import { formatName, isFile, isSubject, type LoadedFile, type StatedFormat } from './stated-formats.ts'
 
 /** Calls `encode` with the JSON of the key or value, and a second time if text may also be a string without quotes. */
@@ -42,7 +51,7 @@ class PartEncoder {
     try {
       const target = await this.#target()
       const isCopy = original !== undefined && (subject ?? format ?? version ?? message) === undefined
-      return await (isCopy ? this.#copy(original, target) : this.#by(target, this.#input()))
+      return await (isCopy ? this.#copy(original, target) : this.#by(target, this.#input(typeof target === 'object')))
     } catch (cause) {
       if (!(cause instanceof ValueError)) throw cause
       const what = this.#tried === undefined ? '' : `the ${this.#part} cannot be encoded by ${this.#tried}: `
@@ -71,12 +80,16 @@ class PartEncoder {
     return bytes.toString()
   }
 
-  #input(): Input {
+  /** @param isForSchema whether a number or a boolean may stand for its text, as for a key whose schema is a string */
+  #input(isForSchema = false): Input {
     const { form } = this.#given
-    return (encode) =>
-      form === 'text'
-        ? encodeText(this.#text(), encode)
-        : encode(form === 'json' ? parseValue(this.#text()) : this.#text())
+    return (encode) => {
+      const text = this.#text()
+      if (form === 'string') return encode(text)
+      return form === 'text' || (isForSchema && /^[\w-]/.test(text))
+        ? encodeText(text, encode)
+        : encode(parseValue(text))
+    }
   }
 
   #with(bytes: Buffer): PlacedRecord {
@@ -96,11 +109,13 @@ class PartEncoder {
   }
 
   #plain(format: PlainFormat, input: Input): Buffer {
-    const { form } = this.#given
+    const { form, original, isTyped } = this.#given
     const bytes = this.#record[this.#part]!
     if (form === 'text' && (format === 'text' || format === 'bytes')) return bytes
     // Finished JSON keeps its blanks and escapes.
-    if (format === 'json' && form === 'text' && /^\s*["[{]/.test(this.#text())) return input(() => bytes)
+    if (format === 'json' && form !== 'string' && !original && /^\s*["[{]/.test(this.#text())) return input(() => bytes)
+    // Node has bytes of its own, so its strings are text and not Base64.
+    if (format === 'bytes' && isTyped) return input(PLAIN.text.encode)
     return input(PLAIN[format].encode)
   }
 
@@ -142,19 +157,35 @@ class PartEncoder {
   async #copy(original: Original, target: StatedFormat | undefined): Promise<PlacedRecord> {
     const { topic, bytes, isChanged } = original
     const reading = await orUndefined(() => this.#serdes.read(topic, this.#part, bytes, this.#record.headers))
+    // A record from another cluster may have the id of another schema, and then is written anew.
+    if (!isChanged && this.#given.form === 'json' && (reading && exactTextOf(reading)) !== this.#text())
+      return this.#by(target, this.#input())
     const stays = target === undefined || topic === this.#topic || (await this.#isLike(reading, target))
     if (stays && !isChanged) return this.#with(bytes)
     const before = reading?.json ?? (await orUndefined(async () => PLAIN.json.decode(bytes)))
-    const input: Input = (encode) => this.#input()((json) => encode(withSpellings(json, before)))
+    const input: Input = (encode) => this.#input()((json) => encode(withSpellings(json, before, wasString(reading))))
     if (!stays) return this.#by(target, input)
     if (reading === undefined) return this.#by(target ?? (this.#given.form === 'json' ? 'json' : undefined), input)
     try {
       return await this.#like(reading, bytes, input)
     } catch (error) {
-      // The change may need a newer version, or make the record one of another topic's kind.
-      if (!(error instanceof ValueError) || (target === undefined && topic === this.#topic)) throw error
-      return this.#by(target, input)
+      if (!(error instanceof ValueError)) throw error
+      return this.#unlike(error, topic, target, input)
     }
+  }
+
+  /** The change may need a newer version, or make the record one of another topic's kind, or a bad one on purpose. */
+  async #unlike(
+    error: ValueError,
+    from: string,
+    target: StatedFormat | undefined,
+    input: Input,
+  ): Promise<PlacedRecord> {
+    const { form, isTyped } = this.#given
+    if (form === 'json' && !isTyped && this.#serdes.formatOf(this.#topic, this.#part) === undefined)
+      return (await orUndefined(() => this.#by(target, input))) ?? this.#record
+    if (target === undefined && (from === this.#topic || form === 'text')) throw error
+    return this.#by(target, input)
   }
 
   async #isLike(reading: Reading | undefined, target: StatedFormat): Promise<boolean> {
@@ -184,15 +215,20 @@ const fileEncoder = (format: LoadedFile) => (json: Json) =>
 const orUndefined = <T>(read: () => Promise<T>): Promise<T | undefined> =>
   read().catch((error) => (error instanceof ValueError ? undefined : Promise.reject(error)))
 
-/**
- * Gives each number that has its value from the original the original's spelling, such as `10.0`. A test has read a
- * number that no double holds as a string, which becomes that number again.
- */
-function withSpellings(json: Json, before: Json | undefined): Json {
-  if (isList(json) && isList(before)) return json.map((item, at) => withSpellings(item, before[at]))
+type NumberTest = (number: JsonNumber) => boolean
+
+/** Tells the numbers that a test has got as strings, since its language or the HTTP controls have no type for them. */
+const wasString =
+  (reading: Reading | undefined): NumberTest =>
+  (number) =>
+    reading !== undefined && (typeof number === 'bigint' ? reading.format === undefined : !fitsDouble(number))
+
+/** Gives each number that has its value from the original the original's spelling, such as `10.0`. */
+function withSpellings(json: Json, before: Json | undefined, isString: NumberTest): Json {
+  if (isList(json) && isList(before)) return json.map((item, at) => withSpellings(item, before[at], isString))
   if (isObject(json) && isObject(before))
-    return objectOf(entriesOf(json).map(([key, item]) => [key, withSpellings(item, own(before, key))]))
+    return objectOf(entriesOf(json).map(([key, item]) => [key, withSpellings(item, own(before, key), isString)]))
   if (!isNumber(before)) return json
-  if (isNumber(json)) return compareNumbers(json, before) === 0 ? before : json
-  return json === String(before) && (typeof before === 'bigint' || !fitsDouble(before)) ? before : json
+  const isSame = isNumber(json) ? compareNumbers(json, before) === 0 : json === String(before) && isString(before)
+  return isSame ? before : json
 }

@@ -8,6 +8,7 @@ import { withOriginals } from './copies.ts'
 import { jsonText, RecordJsonError, refuseOpaque, type Warn } from './json-text.ts'
 import type { PlacedRecord } from './record-file.ts'
 import { fromRecordJson } from './record-json.ts'
+import { PARTS } from './stated-formats.ts'
 
 /**
  * Record conversion yields to the event loop after this many units of work, which takes a few milliseconds. A record
@@ -93,17 +94,14 @@ function recordAsJson(record: unknown, warn: Warn): unknown {
   const { bytes: _, ...fields } = withOriginals(record, warn)
   const { headers, timestamp } = fields
   refuseOpaque(headers, 'headers')
-  const part = (name: 'key' | 'value') => {
-    refuseOpaque(types.isAnyArrayBuffer(fields[name]) || ArrayBuffer.isView(fields[name]) ? null : fields[name], name)
-    return fields[`${name}Encoding`] ? {} : encoded(name, fields[name], warn)
+  if (types.isDate(timestamp)) fields.timestamp = timestamp.getTime()
+  for (const name of PARTS) {
+    const data = fields[name]
+    if (!types.isAnyArrayBuffer(data) && !ArrayBuffer.isView(data)) refuseOpaque(data, name)
+    if (!(name === 'key' ? fields.keyEncoding : fields.valueEncoding)) Object.assign(fields, encoded(name, data, warn))
   }
-  return {
-    ...fields,
-    ...part('key'),
-    ...part('value'),
-    headers: headersAsJson(headers, warn),
-    timestamp: types.isDate(timestamp) ? timestamp.getTime() : timestamp,
-  }
+  fields.headers = headersAsJson(headers, warn)
+  return fields
 }
 
 function headersAsJson(headers: unknown, warn: Warn): unknown {

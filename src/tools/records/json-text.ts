@@ -1,6 +1,6 @@
 // Prints the JavaScript data that a test wants to write as JSON, and refuses what would lose its content.
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { isNumber, type Json } from '../../base/json/value.ts'
+import { isNumber, type Json, withNumbers } from '../../base/json/value.ts'
 
 /** The error for JSON that does not describe a valid record. */
 export class RecordJsonError extends ExpectedError {
@@ -26,9 +26,10 @@ export function jsonText(json: unknown, field: string, warn?: Warn, original?: J
   if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
   const refuse = (what: string) => refusal(field, what)
   if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
+  const wholes = original === undefined ? undefined : largeWholesOf(original)
   const checked = (name: string, value: unknown, before: Json | undefined): unknown => {
     if (typeof value === 'bigint') return new Digits(value)
-    if (typeof value === 'number') return checkedNumber(value, before, field)
+    if (typeof value === 'number') return checkedNumber(value, before, field, wholes)
     const loss = warn && lossOf(value)
     if (loss) warn(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
     return value
@@ -44,8 +45,27 @@ export function jsonText(json: unknown, field: string, warn?: Warn, original?: J
 const refusal = (field: string, what: string) =>
   new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
 
-function checkedNumber(value: number, before: Json | undefined, field: string): number | Digits {
-  if (isNumber(before) && Number(before) === value) return typeof before === 'number' ? value : new Digits(before)
+/** Maps each double to the one whole number that is rounded to it, or to null if there are several. */
+function largeWholesOf(json: Json): ReadonlyMap<number, bigint | null> {
+  const wholes = new Map<number, bigint | null>()
+  withNumbers(json, (one) => {
+    const double = Number(one)
+    if (typeof one === 'bigint') wholes.set(double, wholes.has(double) && wholes.get(double) !== one ? null : one)
+    return one
+  })
+  return wholes
+}
+
+function checkedNumber(
+  value: number,
+  before: Json | undefined,
+  field: string,
+  wholes?: ReadonlyMap<number, bigint | null>,
+): number | Digits {
+  const whole = wholes?.get(value)
+  if (whole) return new Digits(whole)
+  if (isNumber(before) && typeof before !== 'bigint' && Number(before) === value)
+    return typeof before === 'number' ? value : new Digits(before)
   if (!Number.isFinite(value)) throw refusal(field, String(value))
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER || Math.abs(value) >= LEAST_EXPONENTIAL) return value
   throw new RecordJsonError(`"${field}" has a number above 2^53, which would lose digits; write it as a bigint`)
@@ -66,10 +86,10 @@ type Replace = (name: string, value: unknown, before: Json | undefined) => unkno
 function stringify(json: unknown, original: Json | undefined, replace: Replace): string {
   let hasDigits = false
   const print = (mark: string): string => {
-    const originals = new Map<unknown, Json | undefined>()
+    const originals = original === undefined ? undefined : new Map<unknown, Json | undefined>()
     return JSON.stringify(json, function (this: unknown, name: string, value: unknown) {
-      const before = originals.size === 0 ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
-      if (original !== undefined && typeof value === 'object') originals.set(value, before)
+      const before = !originals?.size ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
+      if (typeof value === 'object') originals?.set(value, before)
       const replaced = replace(name, value, before)
       if (!(replaced instanceof Digits)) return replaced
       hasDigits = true

@@ -174,10 +174,10 @@ function isPlainDocument(json: Fields): boolean {
 
 /** Returns the bytes of a key or value that no format encodes, and how a format must take them. */
 function partOf(json: Fields, part: RecordPart, warn?: Warn): { bytes: Buffer | null; given: Given | undefined } {
-  const [data, mark] = [json[part] ?? null, json[`${part}Encoding`] ?? undefined]
+  const [data, mark] = [json[part] ?? null, (part === 'key' ? json.keyEncoding : json.valueEncoding) ?? undefined]
   refuseOpaque(data, part)
   const encoding = encodingOf(json, part)
-  const original = originalOf(json[`${part}Original`], part)
+  const original = originalOf(part === 'key' ? json.keyOriginal : json.valueOriginal, part)
   const isTyped = json.typed === true
   if (mark !== 'json' && mark !== undefined) {
     const name = Object.keys(encoding ?? {})[0]?.replace(/^./, (first) => first.toUpperCase())
@@ -212,14 +212,20 @@ function textAndForm(
   return as('string', parseExactJson(data.text, { maxDepth: 0, fail }) as string)
 }
 
+/** Whether a record's JSON says how a part is encoded. The names are spelled out, since each record is asked. */
+export const hasEncodingField = (json: Fields, part: RecordPart): boolean =>
+  ((part === 'key'
+    ? (json.keySubject ?? json.keyVersion ?? json.keyMessage ?? json.keyFormat)
+    : (json.valueSubject ?? json.valueVersion ?? json.valueMessage ?? json.valueFormat)) ?? undefined) !== undefined
+
 function encodingOf(json: Fields, part: RecordPart): Encoding | undefined {
+  if (!hasEncodingField(json, part)) return undefined
   const [subject, message, format] = ['Subject', 'Message', 'Format'].map((name) => {
     const text = json[part + name] ?? undefined
     if (text !== undefined && typeof text !== 'string') throw new RecordJsonError(`"${part}${name}" must be a string`)
     return text
   })
   const version = json[`${part}Version`] ?? undefined
-  if ((subject ?? message ?? format ?? version) === undefined) return undefined
   if (version !== undefined && !isWhole(version, 1, MAX_INT32))
     throw new RecordJsonError(`"${part}Version" must be a whole number from 1, got ${shown(version)}`)
   if (format !== undefined && ![...PLAIN_FORMATS, 'file'].includes(format))

@@ -60,6 +60,12 @@ export function schemaOfFile({ texts }: LoadedFile): Schema {
 export const jsonTextOf = ({ json }: Pick<Reading, 'json'>): string =>
   printBounded(json, (problem) => new ValueError(`the value ${problem}`))
 
+/** Returns the JSON text that a test gets, in which a large double differs from a whole number. */
+export function exactTextOf(reading: Reading): string {
+  const text = jsonTextOf(reading)
+  return /\d{16}/.test(text) ? jsonTextOf({ json: withLargeDoubles(reading.json) }) : text
+}
+
 /** Returns a reading as a person sees it and types it: JSON, but text, a UUID and NaN without quotes. */
 export function shownTextOf(reading: Pick<Reading, 'json' | 'format'>): string {
   const { json, format } = reading
@@ -142,10 +148,9 @@ export class Serdes {
   async readPart(...args: Parameters<Serdes['read']>): Promise<ReadPart | undefined> {
     const reading = await this.read(...args)
     if (reading === undefined) return undefined
-    const { json, format, note } = reading
-    const text = jsonTextOf(reading)
+    const { format, note } = reading
     return {
-      json: /\d{16}/.test(text) ? jsonTextOf({ json: withLargeDoubles(json) }) : text,
+      json: exactTextOf(reading),
       by: format === undefined ? 'schema' : format === 'bytes' ? 'bytes' : 'format',
       note,
     }

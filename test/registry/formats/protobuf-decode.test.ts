@@ -94,6 +94,7 @@ t.test('an Any of an unknown type and a Timestamp out of range spoil only their 
   t.same(schema.decode(bytes), { data })
   t.same(schema.encode({ data }), bytes)
   t.throws(() => schema.encode({ data: { '@type': 'a/shop.Order', id: 1 } }), ValueError)
+  t.throws(() => schema.encode({ data: { '@type': 'a/google.protobuf.Duration', value: '1s' } }), ValueError)
   t.throws(() => schema.encode({ data: { '@type': 'a/Event', data } }), /inside another Any/)
   const late = varint(1, 10n ** 12n)
   const at = { '@type': 'type.googleapis.com/google.protobuf.Timestamp', value: late.toString('base64') }

@@ -82,6 +82,9 @@ t.test('a key is found as JSON in any spelling, and a trace follows it from one 
     'ship-0, offset 0',
     'ship-0, offset 3',
   ])
+  await broker.produce('windows', [{ key: Buffer.alloc(16), value: null }])
+  const fromPlace = await look(broker, 'trace', '--topic', 'pay', '--offset', '0', ...DECODE)
+  t.match(fromPlace, { code: 0, stderr: /windows-0/ }, 'a key that cannot be decoded is only named')
 })
 
 t.test('a trace names --decode if it has passed a schema id, but not for small integers', async (t) => {

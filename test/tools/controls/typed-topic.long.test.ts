@@ -86,6 +86,8 @@ for (const where of ['in this process', 'through connect']) {
     await controls.topic('copies', PRICED).produce([priced as never])
     await controls.produce('copies', [priced as never])
     await controls.topic('copies').produce([priced!])
+    const { value, headers } = priced!
+    await t.rejects(controls.topic('copies', PRICED).produce([{ value, headers } as never]), /cents: no number/)
     t.same(valuesOf(await broker.messages('copies')), ['{"cents":500}', '{"cents":500}', '{"euros":5}'])
     await broker.produce('orders', [{ value: wrong }])
     await t.rejects(orders.messages(), /the value at offset 2 of orders-0 does not fit the schema: cents: no number/)

@@ -184,6 +184,41 @@ for (const where of ['in this process', 'through connect']) {
     },
   )
 
+  t.test(`a copy to another broker takes the schema id of that broker, ${where}`, async (t) => {
+    const other = record('Other', { age: { type: 'long' }, name: { type: 'string' } })
+    const first = await open(t, { schemaRegistry: { schemas: { 'in-value': WITH_FAX } } })
+    const second = await open(t, { schemaRegistry: { schemas: { other, 'in-value': WITH_FAX } } })
+    await first.controls.topic('in').produce([{ value: { id: 1, fax: 'a' } }])
+    await second.controls.topic('in').produce(await first.controls.topic('in').messages())
+    t.same((await second.controls.topic('in').messages())[0]!.value, { id: 1, fax: 'a' })
+  })
+
+  t.test(`what a test says beside a message is not taken for the original, ${where}`, async (t) => {
+    warningsOf(t)
+    const schemas = { 'avro-key': { schema: '"string"' }, 'avro-value': WITH_FAX }
+    const formats = { exact: { key: 'bytes', value: 'json' } } as const
+    const { broker, controls } = await open(t, { schemaRegistry: { schemas }, formats })
+    const last = async (topic: string) => (await broker.messages(topic)).at(-1)!
+    await controls.produce('ids', [
+      { value: `[${ID},${ID + 1n}]`, headers: { __value_schema_id: Buffer.of(0, 0, 0, 0, 2) } },
+    ])
+    const [ids] = await controls.topic<number[]>('ids').messages()
+    await t.rejects(controls.topic('ids').produce([{ ...ids!, value: ids!.value!.slice(1) }]), /would lose digits/)
+    await controls.produce('ids', [{ ...ids, bytes: { ...ids!.bytes, value: Buffer.from('B') } } as never])
+    t.equal((await last('ids')).value, 'B')
+    await controls.topic('exact').produce([{ key: 'user', value: [ID] }])
+    const [exact] = await controls.topic('exact').messages()
+    await controls.topic('exact').produce([{ ...exact!, value: [String(ID)] }])
+    t.match(await last('exact'), { key: 'user', value: `["${ID}"]` })
+    await controls.topic('avro').produce([{ key: 17, value: { id: 1, fax: '' } }])
+    const [avro] = await controls.topic('avro').messages()
+    t.equal(avro!.key, '17')
+    await t.rejects(controls.topic('avro').produce([{ ...avro!, value: { bad: 1 } }]), /has no field "bad"/)
+    await controls.produce('avro', [{ ...avro, value: { bad: 1 } } as never])
+    t.equal((await last('avro')).value, '{"bad":1}')
+    await t.resolves(controls.produce('long', [{ value: Array(100_001).fill(1) }]))
+  })
+
   t.test(`a stated subject encodes a whole family of topics, and takes JavaScript's own types, ${where}`, async (t) => {
     const logical = (type: string, logicalType: string, more = {}) => ({ type: { type, logicalType, ...more } })
     const event = record('Event', {

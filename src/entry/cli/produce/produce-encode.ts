@@ -90,7 +90,7 @@ export class RecordEncoder {
       return
     const subject = `${topic}-value`
     try {
-      if (await registryClient(options, LOOK_MS).byVersion(subject, 'latest'))
+      if (typeof (await registryClient(options, LOOK_MS).byVersion(subject, 'latest'))?.schema === 'string')
         warn(
           `the lines are written as they are, although the registry has the subject ${subject}; to encode them, give --value-subject ${subject}.`,
         )

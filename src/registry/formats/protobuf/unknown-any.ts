@@ -10,7 +10,9 @@ export function fromJsonWithUnknownAny(type: DescMessage, json: JsonValue, regis
     wrapped++
     return Object.create(pb().BytesValueSchema, { typeName: { value: typeName } })
   }
-  const getMessage = (name: string) => registry.getMessage(name) ?? standIn(name)
+  // The library would read the value of a well-known name in the JSON form of that type.
+  const getMessage = (name: string) =>
+    registry.getMessage(name) ?? (name.startsWith('google.protobuf.') ? undefined : standIn(name))
   const message = pb().fromJson(type, json, { registry: { ...registry, getMessage } })
   const unwrap = (value: unknown): void => {
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return

@@ -61,7 +61,7 @@ export interface Trace {
   readonly remaining: number
   /** Sentences that say what was not searched, and why. */
   readonly unread: readonly string[]
-  /** Sentences that say what is not known of writers and groups. */
+  /** Sentences that say what is not known of writers, of groups, and of a key in another format. */
   readonly unknown: readonly string[]
   /** If nothing was found: a sentence on the offsets that the searched partitions no longer have. */
   readonly removed?: string
@@ -71,18 +71,25 @@ export interface Trace {
 
 type Options = TraceOptions & { readonly serdes: Serdes }
 type Match = KeptRecord & { readonly topic: string; readonly line: ShownRecord }
-type Matches = Omit<Trace, 'records' | 'unknown'> & { readonly matches: readonly Match[] }
+type Matches = Omit<Trace, 'records' | 'unknown'> & {
+  readonly matches: readonly Match[]
+  readonly doubts?: readonly string[]
+}
 
 /** Searches from the newest records back. Throws HttpError with status 404 if a wanted place has no record. */
 export async function trace(client: Client, wanted: Wanted, given: TraceOptions = {}): Promise<Trace> {
   const options = { serdes: serdesOf(NO_FORMATS, undefined), ...given }
-  const { matches, ...searched } = await BatchReader.use(paceOf(client.system, false), (reader) =>
+  const {
+    matches,
+    doubts = [],
+    ...searched
+  } = await BatchReader.use(paceOf(client.system, false), (reader) =>
     'topic' in wanted ? searchFrom(client, reader, wanted, options) : searchAll(client, reader, wanted, options),
   )
   const { fates, unknown } = await fatesOf(client, matches)
   const records = matches.map(({ topic, line }, at): TracedRecord => ({ topic, ...line, ...fates[at]! }))
   records.sort((one, other) => one.atMs - other.atMs || one.timestamp - other.timestamp || one.offset - other.offset)
-  return { records, ...searched, unknown }
+  return { records, ...searched, unknown: [...doubts, ...unknown] }
 }
 
 async function searchFrom(client: Client, reader: BatchReader, place: Place, options: Options): Promise<Matches> {
@@ -143,9 +150,13 @@ async function searchAll(client: Client, reader: BatchReader, criteria: Criteria
     matches.push({ ...record, topic: scan.from.topic, line: await scan.line(record, serdes) })
   const rest = scans.filter((scan) => scan.remaining > 0 && !failed.has(scan))
   const why = waiting.length > 0 ? 'The search has ended early' : `The limit of ${count(limit, 'record')} is reached`
+  // The bytes of each key have been compared, so an undecoded one could only be the same key in another format.
+  const [doubts, undecoded] = criteria.keyBytes
+    ? [undecodedOf(scans, criteria), []]
+    : [[], undecodedOf(scans, criteria)]
   const unread = [
     ...(rest.length > 0 ? [`${why}. Not searched: ${listed(rest.map(restOf))}.`] : []),
-    ...undecodedOf(scans, criteria),
+    ...undecoded,
     ...problems.slice(0, MAX_PROBLEMS),
     ...(problems.length > MAX_PROBLEMS ? [`And ${count(problems.length - MAX_PROBLEMS, 'more partition')}.`] : []),
   ]
@@ -154,6 +165,7 @@ async function searchAll(client: Client, reader: BatchReader, criteria: Criteria
     searched: total - left(),
     remaining: left(),
     unread,
+    doubts,
     ...(matches.length === 0 && removedOf(ranges)),
     ...(withSchemaIds.size > 0 && { withSchemaIds: [...withSchemaIds].sort() }),
   }

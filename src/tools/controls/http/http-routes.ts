@@ -137,7 +137,9 @@ async function checkTextsToEncode(records: readonly unknown[], stated: StatedTop
     for (const part of PARTS) {
       const [text, encoding, original] = ['', 'Encoding', 'Original'].map((name) => record?.[part + name])
       const subject = record?.[`${part}Subject`]
-      const isParsed = subject || record?.[`${part}Format`] || encoding === 'json' || (stated[part] && !encoding)
+      const isParsed =
+        encoding !== 'base64' &&
+        (subject || record?.[`${part}Format`] || original || stated[part] || (record?.typed && encoding))
       if (isParsed && typeof text === 'string')
         await checkEmbeddedJson(`a ${part} with a ${subject ? 'subject' : 'format'}`, text)
       const { base64 } = (original ?? {}) as { base64?: unknown }
