@@ -62,7 +62,8 @@ export function formatIfEmpty(log: MetadataLog, options: QuorumOptions, { static
     } else {
       logger.warn('this controller follows the quorum and does not vote until it is added to the voters', {
         servers: options.config['controller.quorum.bootstrap.servers'].join(', '),
-        remedy: 'the first voters are formatted with odradek storage format --initial-controllers or --standalone',
+        remedy:
+          'run odradek quorum add-controller on it; only the first voters are formatted with odradek storage format --initial-controllers or --standalone',
       })
     }
   }
