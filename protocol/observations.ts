@@ -89,6 +89,8 @@ export interface Refusal {
   readonly transactionalId?: string | undefined
   readonly message?: string | undefined
   readonly denial?: Denial | undefined
+  /** True if a denial has come again after a success, which then was that of another user with the same client id. */
+  readonly isShared?: boolean | undefined
   /** True if a Metadata request allowed the creation of the topic, which an admin client never does. */
   readonly mayCreate?: boolean | undefined
   /** The time between the last two failures. */

@@ -16,17 +16,17 @@
 
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../protocol/api/08-offset-commit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { auditedOffsets, resetDetector } from './audit-groups.ts'
+import { type OffsetChange, offsetsAudit, ResetDetector } from './audit-groups.ts'
 import { demand, rightTo, split } from './authorize.ts'
 import { groupContext } from './group-context.ts'
-import { handlerFor, type RequestContext } from './handler.ts'
+import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 import { topicNaming } from './topics.ts'
 
 const TOPIC_IDS_SINCE = 10
 
 export const offsetCommit = (services: Services) => {
-  const mayBeReset = resetDetector()
+  const resets = new ResetDetector()
   return handlerFor(OffsetCommitRequest, OffsetCommitResponse, {
     versions: [0, 10],
     requiredClusterAccess: 'per resource',
@@ -34,23 +34,43 @@ export const offsetCommit = (services: Services) => {
       demand(services, context, 'READ', 'GROUP', request.groupId)
       const nameOf = topicNaming(services, context.apiVersion >= TOPIC_IDS_SINCE)
       const [topics, refused] = split(request.topics, rightTo(services, context, 'READ', 'TOPIC'), nameOf)
-      const allowed = { ...request, topics }
-      const committed = await (request.memberId === '' && mayBeReset(context, request.groupId)
-        ? commitAndLog(services, allowed, context)
-        : commit(services, allowed, context))
+      const { groupId } = request
+      const mayBeReset = request.memberId === '' && resets.mayBeReset(context, groupId)
+      const log = mayBeReset && offsetsAudit(services, context, groupId, 'set offsets from outside a group')
+      const committed = await services.groups.offsets.commitOffsets(
+        { ...request, topics },
+        groupContext(services, context),
+      )
+      if (log) {
+        const accepted = acceptedOffsets(topics, committed.topics, nameOf)
+        if (accepted.length > 0) resets.accepted(context, groupId)
+        log(accepted)
+      }
       return { topics: [...committed.topics, ...failed(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] }
     },
     refuse: (request, errorCode) => ({ topics: failed(request.topics, errorCode) }),
   })
 }
 
-const commit = (services: Services, request: OffsetCommitRequest, context: RequestContext) =>
-  services.groups.offsets.commitOffsets(request, groupContext(services, context))
+type Topic = { readonly name?: string | undefined; readonly topicId?: string | undefined }
 
-const commitAndLog: typeof commit = (services, request, context) =>
-  auditedOffsets(services, context, request.groupId, 'set offsets from outside a group', () =>
-    commit(services, request, context),
+function acceptedOffsets(
+  asked: OffsetCommitRequest['topics'],
+  answered: (typeof OffsetCommitResponse.Input)['topics'] = [],
+  nameOf: (topic: { name: string; topicId: string }) => string | undefined,
+): OffsetChange[] {
+  const keyOf = ({ name = '', topicId = '' }: Topic, partition = 0) => `${nameOf({ name, topicId })} ${partition}`
+  const accepted = new Set(
+    answered.flatMap((topic) =>
+      (topic.partitions ?? []).flatMap((one) => (one.errorCode ? [] : keyOf(topic, one.partitionIndex))),
+    ),
   )
+  return asked.flatMap((topic) =>
+    topic.partitions.flatMap(({ partitionIndex: partition, committedOffset: offset }) =>
+      accepted.has(keyOf(topic, partition)) ? { topic: nameOf(topic)!, partition, offset } : [],
+    ),
+  )
+}
 
 const failed = (topics: OffsetCommitRequest['topics'], errorCode: ErrorCode) =>
   topics.map(({ name, topicId, partitions }) => ({

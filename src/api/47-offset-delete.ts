@@ -9,7 +9,7 @@
 
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../protocol/api/47-offset-delete.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { auditedOffsets } from './audit-groups.ts'
+import { offsetsAudit } from './audit-groups.ts'
 import { demand, rightTo, split } from './authorize.ts'
 import { removeGoneMembers } from './group-context.ts'
 import { handlerFor } from './handler.ts'
@@ -24,10 +24,14 @@ export const offsetDelete = (services: Services) =>
       const mayRead = rightTo(services, context, 'READ', 'TOPIC')
       const [topics, refused] = split(request.topics, mayRead, ({ name }) => name)
       await removeGoneMembers(services, context, 'change', [request.groupId])
-      const deleted = await auditedOffsets(services, context, request.groupId, 'deleted offsets of a group', () =>
-        services.groups.offsets.deleteOffsets({ ...request, topics }),
-      )
+      const log = offsetsAudit(services, context, request.groupId, 'deleted offsets of a group')
+      const deleted = await services.groups.offsets.deleteOffsets({ ...request, topics })
       if (deleted.errorCode !== ErrorCode.NONE) return deleted
+      log(
+        deleted.topics.flatMap(({ name: topic, partitions }) =>
+          partitions.flatMap(({ partitionIndex: partition, errorCode }) => (errorCode ? [] : { topic, partition })),
+        ),
+      )
       return { ...deleted, topics: [...deleted.topics, ...refused.map(forbidden)] }
     },
     refuse: (_, errorCode) => ({ errorCode, throttleTimeMs: 0, topics: [] }),

@@ -1,7 +1,8 @@
 // Logs what an administrator changes in a group. The protocol has the same requests for consumers, which get no line.
 import type { LeaveGroupRequest, LeaveGroupResponse } from '../../protocol/api/13-leave-group.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { BoundedMap, shortened } from '../base/bounded.ts'
+import { shortened } from '../base/bounded.ts'
+import { groupBy } from '../base/group-by.ts'
 import { type ClientConnection, hasSocket } from '../base/request.ts'
 import { CLI_CLIENT_ID, CONSOLE_CLIENT_ID } from '../clients/identity.ts'
 import { senderOf } from './audit.ts'
@@ -14,41 +15,47 @@ const isAdminTool = (clientId: string): boolean =>
   clientId === CLI_CLIENT_ID || clientId === CONSOLE_CLIENT_ID || clientId.startsWith('adminclient-')
 
 /**
- * Returns a function that says whether a commit from outside its group may be a reset. A consumer that uses assign()
- * commits in the same way all the time, so of a client that is no known tool only a connection's first commit counts.
+ * Tells which commits from outside their group may be resets. A consumer that uses assign() commits in the same way all
+ * the time, so of a client that is no known tool only a connection's first accepted commit counts.
  */
-export function resetDetector(): (context: RequestContext, groupId: string) => boolean {
-  const seen = new WeakMap<ClientConnection, BoundedMap<string, true>>()
-  return ({ connection, clientId }, groupId) => {
-    const groups = seen.get(connection)
-    if (groups?.has(groupId) && !isAdminTool(clientId)) return false
-    seen.set(connection, (groups ?? new BoundedMap(MAX_GROUPS_OF_CONNECTION)).set(groupId, true))
-    return hasSocket(connection)
+export class ResetDetector {
+  readonly #seen = new WeakMap<ClientConnection, Set<string>>()
+
+  mayBeReset({ connection, clientId }: RequestContext, groupId: string): boolean {
+    if (!hasSocket(connection)) return false
+    const groups = this.#seen.get(connection)
+    return (
+      groups === undefined || isAdminTool(clientId) || (!groups.has(groupId) && groups.size < MAX_GROUPS_OF_CONNECTION)
+    )
+  }
+
+  accepted({ connection }: RequestContext, groupId: string): void {
+    const groups = this.#seen.get(connection) ?? new Set()
+    if (groups.size < MAX_GROUPS_OF_CONNECTION) this.#seen.set(connection, groups.add(groupId))
   }
 }
 
-/** Runs `change`, and logs for each topic which committed offsets differ afterwards. */
-export async function auditedOffsets<Response>(
-  { groups, logger }: Services,
-  context: RequestContext,
-  groupId: string,
-  message: string,
-  change: () => Promise<Response>,
-): Promise<Response> {
-  const read = () => new Map(Array.from(groups.offsetsOf(groupId), (one) => [`${one.topic} ${one.partition}`, one]))
-  const before = read()
-  const response = await change()
-  const after = read()
-  const byTopic = new Map<string, string[]>()
-  for (const [key, { topic, partition }] of new Map([...before, ...after])) {
-    const [was = 'none', now = 'none'] = [before, after].map((offsets) => offsets.get(key)?.offset)
-    if (was === now) continue
-    if (!byTopic.has(topic)) byTopic.set(topic, [])
-    byTopic.get(topic)!.push(`${partition}:${was}->${now}`)
+/** An offset that a request has set, or without a number has deleted. */
+export interface OffsetChange {
+  readonly topic: string
+  readonly partition: number
+  readonly offset?: number | bigint | undefined
+}
+
+/**
+ * Call this before a request changes offsets. It returns a function that logs, for each topic, those of the request's
+ * changes that made a difference. Others may commit in the group meanwhile.
+ */
+export function offsetsAudit({ groups, logger }: Services, context: RequestContext, groupId: string, message: string) {
+  const before = new Map(Array.from(groups.offsetsOf(groupId), (one) => [`${one.topic} ${one.partition}`, one.offset]))
+  return (changes: readonly OffsetChange[]): void => {
+    const wasOf = ({ topic, partition }: OffsetChange) => before.get(`${topic} ${partition}`)
+    const real = changes.filter((change) => wasOf(change) !== change.offset)
+    for (const [topic, same] of groupBy(real, ({ topic }) => topic)) {
+      const offsets = same.map((one) => `${one.partition}:${wasOf(one) ?? 'none'}->${one.offset ?? 'none'}`).join()
+      logger.info(message, { group: groupId, topic, offsets, ...senderOf(context) })
+    }
   }
-  for (const [topic, changes] of byTopic)
-    logger.info(message, { group: groupId, topic, offsets: changes.join(), ...senderOf(context) })
-  return response
 }
 
 /** Logs the members that have not left by themselves. Java's admin client gives a reason, or only an instance id. */

@@ -36,6 +36,8 @@ const fitsCommand = (name: string): boolean =>
   !['', '*', 'User:*'].includes(name) &&
   name === name.trim() &&
   name === printable(name) &&
+  // A log in JSON doubles the backslash that quotes an apostrophe, and a shell would then run the rest.
+  !(name.includes("'") && /[;&|`$<>()]/.test(name)) &&
   !(name.length === MAX_TEXT && name.endsWith('...'))
 
 /** The command allows just what was denied. It is missing where no ACL would help, or one would allow more. */

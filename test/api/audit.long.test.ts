@@ -111,6 +111,24 @@ t.test('a consumer that commits from outside its group gets one line for its con
   t.same(changes(), ['deleted offsets of a group (group=g topic=orders offsets=0:3->none)'])
 })
 
+t.test('a line has only the offsets of its own request, and a client of many groups floods no log', async (t) => {
+  const { port, changes, command } = await startNode(t)
+  await command('topics create payroll')
+  const wires = [await Wire.open(port), await Wire.open(port)]
+  for (const wire of wires) t.teardown(() => wire.close())
+  await wires[0]!.send(API_KEY.FIND_COORDINATOR, 3, { key: 'g', keyType: 0 })
+  const commit = (wire: Wire, groupId: string, name: string, committedOffset: number) => {
+    const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
+    return wire.send(API_KEY.OFFSET_COMMIT, 8, { groupId, memberId: '', topics })
+  }
+  await commit(wires[0]!, 'g', 'missing', 1)
+  await Promise.all([commit(wires[0]!, 'g', 'orders', 1), commit(wires[1]!, 'g', 'payroll', 2)])
+  t.match(changes().sort(), [/topic=orders offsets=0:none->1/, /topic=payroll offsets=0:none->2/])
+  for (const offset of [1, 2])
+    for (let group = 0; group < 110; group++) await commit(wires[0]!, `${group}`, 'orders', offset)
+  t.equal(changes().length, 99)
+})
+
 t.test('a member that is removed gets a line, and one that leaves gets none', async (t) => {
   const { port, changes } = await startNode(t)
   const wire = await Wire.open(port)

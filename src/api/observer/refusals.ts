@@ -16,7 +16,7 @@ export class Refusals {
   readonly #series = new BoundedMap<string, Refusal>(MAX_REFUSALS)
   /**
    * The denials since which the client has succeeded. It may have been corrected, or be another process with another
-   * user. So such a denial ends only if it does not come again.
+   * user. So such a denial is left out, unless it comes again.
    */
   readonly #overtaken = new WeakSet<Refusal>()
 
@@ -31,6 +31,7 @@ export class Refusals {
     const { count = 0, sinceMs = nowMs } = known && nowMs - known.lastMs <= RECENT_MS ? known : {}
     this.#series.set(key, {
       ...failure,
+      ...(known && (known.isShared || this.#overtaken.has(known)) && { isShared: true }),
       api,
       pauseMs: nowMs - (known?.lastMs ?? nowMs),
       count: count + 1,
@@ -65,8 +66,8 @@ export class Refusals {
   }
 
   recent(nowMs: number): Refusal[] {
-    return [...this.#series.values()].filter(
-      (one) => nowMs - one.lastMs <= (this.#overtaken.has(one) ? RETRY_PAUSE_MS : RECENT_MS),
+    return [...this.#series.values()].filter((one) =>
+      this.#overtaken.has(one) ? one.isShared && nowMs - one.lastMs <= RETRY_PAUSE_MS : nowMs - one.lastMs <= RECENT_MS,
     )
   }
 }

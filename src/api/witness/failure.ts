@@ -40,9 +40,13 @@ export const isVisible = ({ topic, groupId, transactionalId }: Subjects, may: Ri
   (groupId === undefined || may.group(groupId)) &&
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
+const CLAIMED_USER = / \(claimed user: .*/s
+
 /** A message without a known subject may name anything, so it is left out where ACLs apply. That of a login stays. */
 export function withVisibleMessage<One extends Subjects & { readonly api: string }>(whole: One, may: Rights): One {
   const one = whole.denial?.rule && !may.acls?.() ? { ...whole, denial: { ...whole.denial, rule: 'hidden' } } : whole
+  // A claimed user may be a password that was typed into the wrong field.
+  if (one.api === LOGIN && may.acls?.() === false) return { ...one, message: one.message?.replace(CLAIMED_USER, '') }
   const hasSubject = (one.topic ?? one.groupId ?? one.transactionalId) !== undefined
   return hasSubject || one.api === LOGIN || may.topic === EVERYTHING ? one : { ...one, message: undefined }
 }

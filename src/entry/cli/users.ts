@@ -9,7 +9,7 @@ import { bootstrapServer, table } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
 const OPEN_CONNECTIONS =
-  "Open connections stay logged in, for ever unless connections.max.reauth.ms is set. To shut them out now, remove the user's ACLs.\n"
+  'Open connections stay logged in, for ever unless connections.max.reauth.ms is set. To shut them out now, add an ACL that denies the user; that needs an authorizer, and spares super users.\n'
 
 const listOptions = (yargs: ClusterArgv) => yargs.option('json', { type: 'boolean', describe: 'print JSON' })
 

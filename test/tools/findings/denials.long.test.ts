@@ -159,6 +159,14 @@ t.test('a finding names the denied user, while another one works with the same c
   t.equal((await examine()).code, 0, 'a client that has been given another user ends the finding')
 })
 
+t.test('a denial is no finding once the client works with the right user', async (t) => {
+  const { broker, write, examine } = await sharedCluster(t)
+  await every(broker, '5s', 4, () => t.rejects(write('alice', 'payroll')))
+  t.equal((await examine()).code, 2)
+  await write('bruno', 'payroll')
+  t.equal((await examine()).code, 0)
+})
+
 t.test('a Deny rule is named in place of a command, to those who may list ACLs', async (t) => {
   const { command, write, examine } = await sharedCluster(t)
   await command(
@@ -181,9 +189,9 @@ t.test('a Deny rule is named in place of a command, to those who may list ACLs',
 
 t.test('no command is printed for a name that an ACL would read as a wildcard', async (t) => {
   const { command, examine } = await sharedCluster(t)
-  for (const group of ['*', "' padded'"]) await command('alice', `groups delete ${group}`)
+  for (const group of ['*', "' padded'", "a';b"]) await command('alice', `groups delete ${group}`)
   const { stdout } = await examine()
-  t.equal(stdout.match(/No command can allow just this name/g)?.length, 2)
+  t.equal(stdout.match(/No command can allow just this name/g)?.length, 3)
   t.notMatch(stdout, 'acls add')
 })
 
@@ -205,10 +213,14 @@ t.test('a user without rights on the cluster causes no finding by looking', asyn
 })
 
 t.test('a failed login names the user that it has claimed, and no password', async (t) => {
-  const { kafkaOf, events } = await sharedCluster(t)
+  const { command, kafkaOf, events } = await sharedCluster(t)
   for (const user of ['alice', 'no\nbody']) await t.rejects(kafkaOf(user, 'wrong-password').admin().connect())
   t.match(await events(), /claimed user: "alice".*claimed user: "no\\nbody"/s)
   t.notMatch(await events(), 'wrong-password')
+  await command('admin', 'acls add --allow-principal User:bruno --operation DescribeConfigs --cluster')
+  t.match((await command('admin', 'watch --exit')).stdout, 'claimed user')
+  const { stdout } = await command('bruno', 'watch --exit')
+  t.same([/invalid username/i.test(stdout), stdout.includes('claimed user')], [true, false])
 })
 
 t.test('the console tries first the mechanism with which a login has succeeded', async (t) => {

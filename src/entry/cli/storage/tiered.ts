@@ -16,6 +16,7 @@ const lossOptions = (yargs: Argv) =>
   yargs
     .positional('topic', { type: 'string', describe: 'a tiered topic' })
     .demandOption('topic')
+    .requiresArg('topic')
     .options(bootstrapServer)
     .option('partition', { type: 'number', requiresArg: true, describe: 'only this partition' })
     .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })

@@ -69,6 +69,7 @@ const terminateOptions = (yargs: ClusterArgv) =>
   yargs
     .positional('transactional-id', { type: 'string', describe: 'id of the producer' })
     .demandOption('transactional-id')
+    .requiresArg('transactional-id')
 
 async function terminate({ bootstrapServer, transactionalId }: ArgumentsOf<typeof terminateOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {

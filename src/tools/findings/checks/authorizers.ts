@@ -16,19 +16,19 @@ export function differingAuthorizers(reports: readonly DamageEvidence[]): Findin
   const nodes = reports.flatMap(({ nodeId: id, setup }) => (setup?.authorizer ? { ...setup.authorizer, id } : []))
   const guarded = nodes.filter(({ isOn }) => isOn)
   const open = nodes.filter(({ isOn, hasAcls }) => !isOn && hasAcls)
-  // A node of an earlier release does not say whether it has an authorizer.
-  const isOffEverywhere = guarded.length === 0 && nodes.length === reports.length
+  // A node of an earlier release does not say whether it has an authorizer, and must not stop its own upgrade.
+  const isNote = guarded.length === 0
   return [
-    ...(open.length === 0 ? [] : [ignoredAcls(open, isOffEverywhere)]),
+    ...(open.length === 0 ? [] : [ignoredAcls(open, isNote, isNote && nodes.length === reports.length)]),
     ...differing(guarded, 'super.users', ({ superUsers }) => superUsers.join(';') || 'none'),
     ...differing(guarded, 'allow.everyone.if.no.acl.found', ({ allowsUnlisted }) => String(allowsUnlisted)),
   ]
 }
 
-const ignoredAcls = (open: readonly Node[], isOffEverywhere: boolean): Finding => ({
+const ignoredAcls = (open: readonly Node[], isNote: boolean, isOffEverywhere: boolean): Finding => ({
   ...BASE,
   key: ['authorizer.class.name'],
-  isNote: isOffEverywhere,
+  isNote,
   summary: isOffEverywhere
     ? 'The cluster stores ACLs, but no node has authorizer.class.name, so they have no effect.'
     : `The cluster has ACLs, but authorizer.class.name is missing on ${named(open)}.`,
@@ -37,7 +37,8 @@ const ignoredAcls = (open: readonly Node[], isOffEverywhere: boolean): Finding =
     : [
         'Such a broker serves every client. Such a controller, while it is the active one, lets every user change anything.',
       ],
-  advice: 'To enforce the ACLs, set authorizer.class.name and super.users on all nodes: see docs/changes.md.',
+  advice:
+    'To enforce the ACLs, set authorizer.class.name and super.users on all nodes: see docs/changes.md. While you roll that change, give --ignore authorizer-differs.',
   ...(open.length === 1 && { nodeId: open[0]!.id }),
 })
 

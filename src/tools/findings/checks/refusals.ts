@@ -77,8 +77,7 @@ function isLastingDenial(one: Refused, sameId: readonly ClientEvidence[], nowMs:
   // A command tells its user what it could not see, and many ask for more than they need.
   if (denial && client.clientId === CLI_CLIENT_ID && api !== 'Metadata' && isLook(api, denial)) return false
   if (error !== 'TOPIC_AUTHORIZATION_FAILED') return Object.hasOwn(REMEDIES, error)
-  // While a denial goes on, a success with the same client id is that of another user.
-  return (denial !== undefined && nowMs - lastMs <= RETRY_PAUSE_MS) || !hasUsedTopic(one, sameId)
+  return (one.isShared === true && nowMs - lastMs <= RETRY_PAUSE_MS) || !hasUsedTopic(one, sameId)
 }
 
 /** Returns whether a finding of this check covers a refusal. */
