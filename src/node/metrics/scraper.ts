@@ -4,7 +4,7 @@ import { silentLogger } from '../../base/logger.ts'
 import { gauge, type Metric } from '../../base/metrics.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
-import { anonymousBytes } from '../../base/system/memory.ts'
+import { anonymousBytes, processMemory } from '../../base/system/memory.ts'
 import { systemTimers } from '../../base/system/time.ts'
 import { HttpError } from '../../http/routes.ts'
 import type { AdminOptions } from './admin-server.ts'
@@ -63,7 +63,8 @@ export class Scraper {
     ])
     if (open === undefined) return [ready, started]
     const { memory } = open.logs.environment
-    if (memory.displaces(FEATURE_BYTES.metrics, anonymousBytes))
+    // The memory of a test's process says nothing about its nodes.
+    if (processMemory().displaces(FEATURE_BYTES.metrics, anonymousBytes))
       throw new HttpError(503, memory.displacementOf('a scrape'))
     const maxSeries = config['odradek.metrics.max.series'] ?? defaultMaxSeries(memory.household)
     const partitions = config['odradek.metrics.partitions']

@@ -10,7 +10,7 @@ import { PARTS } from './stated-formats.ts'
 type Fields = Record<string, unknown>
 type Part = (typeof PARTS)[number]
 
-interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes'> {
+interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes' | 'key' | 'value'> {
   parts?: ReadParts
   /** Tells what a Standard Schema has made of the value. */
   converted?: { readonly schema: object; readonly print: string | undefined }
@@ -19,8 +19,8 @@ interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes'> {
 /** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
 const origins = new WeakMap<object, Origin>()
 
-export function keepOrigin({ topic, offset, bytes, headers, timestamp }: StoredMessage): void {
-  const origin = { topic, offset, bytes }
+export function keepOrigin({ topic, offset, bytes, key, value, headers, timestamp }: StoredMessage): void {
+  const origin = { topic, offset, bytes, key, value }
   origins.set(headers, origin).set(timestamp, origin)
 }
 
@@ -40,9 +40,9 @@ export function printOf(data: unknown): string | undefined {
 
 const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString()
 
-function isUnchanged({ bytes, parts }: Origin, part: Part, data: unknown): boolean {
-  const read = parts?.[part]
-  if (read === undefined) return data === textOf(bytes[part])
+function isUnchanged(origin: Origin, part: Part, data: unknown): boolean {
+  const read = origin.parts?.[part]
+  if (read === undefined) return data === origin[part]
   // Most values are printed as they were read, which spares a second parse.
   const print = printOf(data)
   return print === read.json || print === printOf(dataOf(read))

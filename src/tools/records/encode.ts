@@ -158,8 +158,7 @@ class PartEncoder {
     const { topic, bytes, isChanged } = original
     const reading = await orUndefined(() => this.#serdes.read(topic, this.#part, bytes, this.#record.headers))
     // A record from another cluster may have the id of another schema, and then is written anew.
-    if (!isChanged && this.#given.form === 'json' && (reading && exactTextOf(reading)) !== this.#text())
-      return this.#by(target, this.#input())
+    if (!isChanged && !this.#isReadAsBefore(reading, bytes)) return this.#by(target, this.#input())
     const stays = target === undefined || topic === this.#topic || (await this.#isLike(reading, target))
     if (stays && !isChanged) return this.#with(bytes)
     const before = reading?.json ?? (await orUndefined(async () => PLAIN.json.decode(bytes)))
@@ -172,6 +171,12 @@ class PartEncoder {
       if (!(error instanceof ValueError)) throw error
       return this.#unlike(error, topic, target, input)
     }
+  }
+
+  #isReadAsBefore(reading: Reading | undefined, bytes: Buffer): boolean {
+    const text = this.#text()
+    if (this.#given.form === 'json') return reading !== undefined && exactTextOf(reading) === text
+    return reading?.json === text || bytes.equals(this.#record[this.#part]!)
   }
 
   /** The change may need a newer version, or make the record one of another topic's kind, or a bad one on purpose. */

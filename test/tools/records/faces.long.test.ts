@@ -186,11 +186,12 @@ for (const where of ['in this process', 'through connect']) {
 
   t.test(`a copy to another broker takes the schema id of that broker, ${where}`, async (t) => {
     const other = record('Other', { age: { type: 'long' }, name: { type: 'string' } })
-    const first = await open(t, { schemaRegistry: { schemas: { 'in-value': WITH_FAX } } })
-    const second = await open(t, { schemaRegistry: { schemas: { other, 'in-value': WITH_FAX } } })
-    await first.controls.topic('in').produce([{ value: { id: 1, fax: 'a' } }])
+    const text = { schema: '"string"' }
+    const first = await open(t, { schemaRegistry: { schemas: { 'in-value': WITH_FAX, 'in-key': text } } })
+    const second = await open(t, { schemaRegistry: { schemas: { other, 'in-value': WITH_FAX, 'in-key': text } } })
+    await first.controls.topic('in').produce([{ key: 'k', value: { id: 1, fax: 'a' } }])
     await second.controls.topic('in').produce(await first.controls.topic('in').messages())
-    t.same((await second.controls.topic('in').messages())[0]!.value, { id: 1, fax: 'a' })
+    t.match(await second.controls.topic('in').messages(), [{ key: /^k$/, value: { id: 1, fax: 'a' } }])
   })
 
   t.test(`what a test says beside a message is not taken for the original, ${where}`, async (t) => {
@@ -205,7 +206,11 @@ for (const where of ['in this process', 'through connect']) {
     const [ids] = await controls.topic<number[]>('ids').messages()
     await t.rejects(controls.topic('ids').produce([{ ...ids!, value: ids!.value!.slice(1) }]), /would lose digits/)
     await controls.produce('ids', [{ ...ids, bytes: { ...ids!.bytes, value: Buffer.from('B') } } as never])
-    t.equal((await last('ids')).value, 'B')
+    const mutated = await last('ids')
+    t.equal(mutated.value, 'B')
+    mutated.bytes.value![0]!++
+    await controls.produce('ids', [mutated])
+    t.equal((await last('ids')).value, 'C')
     await controls.topic('exact').produce([{ key: 'user', value: [ID] }])
     const [exact] = await controls.topic('exact').messages()
     await controls.topic('exact').produce([{ ...exact!, value: [String(ID)] }])
