@@ -10,7 +10,7 @@ import {
   objectOf,
   own,
 } from '../../base/json/value.ts'
-import { compareNumbers, fitsDouble } from '../../registry/formats/numbers.ts'
+import { compareNumbers, fitsDouble } from '../../base/json/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { encodeText } from '../../registry/records/codec.ts'
 import { frame, type RecordPart, schemaHeader, unframe } from '../../registry/records/framing.ts'

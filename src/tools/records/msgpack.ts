@@ -14,7 +14,7 @@ import {
 import { timeCount, timeText } from '../../registry/formats/avro/times.ts'
 import { shortened, shown } from '../../registry/formats/json.ts'
 import { MAX_DEPTH } from '../../registry/formats/limits.ts'
-import { fitsDouble, narrowed } from '../../registry/formats/numbers.ts'
+import { fitsDouble, narrowed } from '../../base/json/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { valueBudget } from '../../registry/formats/tasks.ts'
 import { fromBase64 } from './record-json.ts'

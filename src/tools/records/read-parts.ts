@@ -1,7 +1,7 @@
 // A decoded key or value on its way to a test, and the data that each language makes of it.
 import { parseExactJson } from '../../base/json/parse.ts'
 import { type Json, type JsonNumber, printJson, SpelledNumber, withNumbers } from '../../base/json/value.ts'
-import { fitsDouble, forJavaScript } from '../../registry/formats/numbers.ts'
+import { fitsDouble, forJavaScript } from '../../base/json/numbers.ts'
 import { MAX_JSON_DEPTH } from './record-json.ts'
 
 export interface ReadPart {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import { shortestFloat } from '../../../src/registry/formats/numbers.ts'
+import { shortestFloat } from '../../../src/base/json/numbers.ts'
 import { decodeMessage } from '../../../src/registry/formats/protobuf/decode.ts'
 import { loadFile } from '../../../src/registry/formats/protobuf/files.ts'
 import { withFieldNumbers } from '../../../src/registry/formats/protobuf/json-numbers.ts'

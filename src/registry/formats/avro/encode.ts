@@ -12,7 +12,7 @@ import {
   shown,
 } from '../json.ts'
 import { MAX_JSON_LENGTH } from '../limits.ts'
-import { fitsDouble, wholeOf } from '../numbers.ts'
+import { fitsDouble, wholeOf } from '../../../base/json/numbers.ts'
 import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { bigDecimalOf, decimalBytes, decimalOf, isBigDecimal } from './decimal.ts'

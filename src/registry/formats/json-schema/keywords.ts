@@ -9,7 +9,7 @@ import {
   withNumbers,
   withSortedKeys,
 } from '../json.ts'
-import { canonical } from '../numbers.ts'
+import { canonical } from '../../../base/json/numbers.ts'
 import { SchemaError } from '../schema.ts'
 import type { Draft } from './drafts.ts'
 import { ANYTHING, type Bound, type Node, type ValueType } from './node.ts'

@@ -10,7 +10,7 @@ import {
   withNumbers,
 } from '../json.ts'
 import type { Budget } from '../limits.ts'
-import { canonical } from '../numbers.ts'
+import { canonical } from '../../../base/json/numbers.ts'
 import { keyOf } from './keywords.ts'
 import { type Node, typeNames, typeOf } from './node.ts'
 import { boundText, isMultiple, isWithin } from './numbers.ts'

@@ -3,7 +3,7 @@
 import type { DescField, DescMessage, Registry } from '@bufbuild/protobuf'
 import { timeText } from '../avro/times.ts'
 import { isObject, type Json, type JsonObject, shortened } from '../json.ts'
-import { shortestFloat } from '../numbers.ts'
+import { shortestFloat } from '../../../base/json/numbers.ts'
 import { ValueError } from '../schema.ts'
 import { SCALAR_NAMES } from './descriptors.ts'
 import { withFieldNumbers } from './json-numbers.ts'

@@ -2,7 +2,7 @@ import type { DescFile, DescMessage, JsonValue, Registry } from '@bufbuild/proto
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { isList, isObject, type Json, type JsonNumber, shortened, shown } from '../json.ts'
 import type { Budget } from '../limits.ts'
-import { fitsDouble, wholeOf } from '../numbers.ts'
+import { fitsDouble, wholeOf } from '../../../base/json/numbers.ts'
 import { type DecodeOptions, type EncodeOptions, type PayloadOptions, ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { asValueError, decodeMessage } from './decode.ts'

@@ -1,6 +1,6 @@
 // Compares one field of a record with the value in a filter.
 import { isList, isNumber, isObject, type Json, own } from '../../../../base/json/value.ts'
-import { compareNumbers } from '../../../../registry/formats/numbers.ts'
+import { compareNumbers } from '../../../../base/json/numbers.ts'
 import { VariableDecimal } from '../../../records/kafka-connect.ts'
 import type { Comparison } from './parse.ts'
 import { avroCountOf, compareTimes, timeOf } from './times.ts'

@@ -1,5 +1,5 @@
 // This file provides exact arithmetic for JSON numbers, which may have more digits than a double can hold.
-import { isNumber, type Json, type JsonNumber, SpelledNumber } from '../../base/json/value.ts'
+import { isNumber, type Json, type JsonNumber, SpelledNumber } from './value.ts'
 
 /**
  * The maximum number of digits when a JSON number is converted to a bigint or compared with a double. `toPrecision`
