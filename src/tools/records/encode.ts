@@ -1,5 +1,6 @@
 // Chooses the format of a key or value that is given as text or JSON, and encodes it.
 import { isUtf8 } from 'node:buffer'
+import { compareNumbers, fitsDouble } from '../../base/json/numbers.ts'
 import {
   entriesOf,
   isList,
@@ -10,7 +11,6 @@ import {
   objectOf,
   own,
 } from '../../base/json/value.ts'
-import { compareNumbers, fitsDouble } from '../../base/json/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { encodeText } from '../../registry/records/codec.ts'
 import { frame, type RecordPart, schemaHeader, unframe } from '../../registry/records/framing.ts'

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createRequire } from 'node:module'
 import type * as Library from '@msgpack/msgpack'
+import { fitsDouble, narrowed } from '../../base/json/numbers.ts'
 import {
   isList,
   isNumber,
@@ -14,7 +15,6 @@ import {
 import { timeCount, timeText } from '../../registry/formats/avro/times.ts'
 import { shortened, shown } from '../../registry/formats/json.ts'
 import { MAX_DEPTH } from '../../registry/formats/limits.ts'
-import { fitsDouble, narrowed } from '../../base/json/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { valueBudget } from '../../registry/formats/tasks.ts'
 import { fromBase64 } from './record-json.ts'

@@ -1,12 +1,12 @@
 // Converts between JSON and the bytes of the formats that need no schema.
 import { isUtf8 } from 'node:buffer'
+import { fitsDouble, narrowed, wholeOf } from '../../base/json/numbers.ts'
 import { parseExactJson } from '../../base/json/parse.ts'
 import { isNumber, type Json, printJson } from '../../base/json/value.ts'
 import { count } from '../../base/words.ts'
 import { FLOAT_WORDS } from '../../registry/formats/avro/unions.ts'
 import { uuidBytes, uuidText } from '../../registry/formats/avro/uuid.ts'
 import { shown } from '../../registry/formats/json.ts'
-import { fitsDouble, narrowed, wholeOf } from '../../base/json/numbers.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import type { PlainFormat } from './format-types.ts'
 import { decodeMsgpack, encodeMsgpack } from './msgpack.ts'

@@ -1,7 +1,8 @@
 // A decoded key or value on its way to a test, and the data that each language makes of it.
+
+import { fitsDouble, forJavaScript } from '../../base/json/numbers.ts'
 import { parseExactJson } from '../../base/json/parse.ts'
 import { type Json, type JsonNumber, printJson, SpelledNumber, withNumbers } from '../../base/json/value.ts'
-import { fitsDouble, forJavaScript } from '../../base/json/numbers.ts'
 import { MAX_JSON_DEPTH } from './record-json.ts'
 
 export interface ReadPart {

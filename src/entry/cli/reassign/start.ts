@@ -4,6 +4,7 @@ import type { Move } from '../../../controller/balance/view.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { topicInfos } from '../../../tools/client/cluster-info.ts'
 import { replicaDirsOf } from '../../../tools/client/replica-dirs.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import {
   type BrokerDir,
@@ -130,7 +131,7 @@ export async function followFile(client: Client, path: string, options: StartOpt
   await checkDirs(client, places)
   // A new replica that is announced first is copied only once.
   await startDirMoves(client, options.wait ? places.filter(({ isNew }) => isNew) : places)
-  const { begun, others } = withRunning(moves, await movesInProgress(client))
+  const { begun, others } = withRunning(moves, await retrying(client, () => movesInProgress(client)))
   await carryOut(client, others, { ...options, begun })
   if (options.wait) await runDirMoves(client, places, options.maxMoves)
   report(moves.length, options.wait)

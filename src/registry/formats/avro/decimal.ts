@@ -1,5 +1,5 @@
-import type { Json } from '../json.ts'
 import { digitCount, scaled, wholeOf } from '../../../base/json/numbers.ts'
+import type { Json } from '../json.ts'
 import type { AvroType } from './types.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
-import { type Json, objectOf, shortened } from '../json.ts'
 import { narrowed, shortestFloat } from '../../../base/json/numbers.ts'
+import { type Json, objectOf, shortened } from '../json.ts'
 import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { decimalOf, decimalText, isBigDecimal, MAX_DECIMAL_BYTES, MAX_PRECISION } from './decimal.ts'

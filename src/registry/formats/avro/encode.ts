@@ -1,3 +1,4 @@
+import { fitsDouble, wholeOf } from '../../../base/json/numbers.ts'
 import { nearestName } from '../../../base/nearest-name.ts'
 import {
   bufferOf,
@@ -12,7 +13,6 @@ import {
   shown,
 } from '../json.ts'
 import { MAX_JSON_LENGTH } from '../limits.ts'
-import { fitsDouble, wholeOf } from '../../../base/json/numbers.ts'
 import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { bigDecimalOf, decimalBytes, decimalOf, isBigDecimal } from './decimal.ts'

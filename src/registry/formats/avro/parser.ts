@@ -1,6 +1,6 @@
+import { wholeOf } from '../../../base/json/numbers.ts'
 import { atLine, entriesOf, isList, isObject, type Json, type JsonObject, objectOf, shortened, shown } from '../json.ts'
 import { MAX_DEPTH } from '../limits.ts'
-import { wholeOf } from '../../../base/json/numbers.ts'
 import { SchemaError } from '../schema.ts'
 import { declarationBudget } from '../tasks.ts'
 import { type Declaration, MAX_NAME_LENGTH, parseAvroJson, typeNamesIn } from './declarations.ts'

@@ -1,3 +1,4 @@
+import { canonical } from '../../../base/json/numbers.ts'
 import {
   isList,
   isNumber,
@@ -9,7 +10,6 @@ import {
   withNumbers,
   withSortedKeys,
 } from '../json.ts'
-import { canonical } from '../../../base/json/numbers.ts'
 import { SchemaError } from '../schema.ts'
 import type { Draft } from './drafts.ts'
 import { ANYTHING, type Bound, type Node, type ValueType } from './node.ts'

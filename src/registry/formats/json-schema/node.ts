@@ -1,5 +1,5 @@
-import { type Json, type JsonNumber, SpelledNumber } from '../json.ts'
 import { scaled } from '../../../base/json/numbers.ts'
+import { type Json, type JsonNumber, SpelledNumber } from '../json.ts'
 
 /**
  * The types of JSON values. Numbers are split into `integer` and `fraction`, so that each value has exactly one type.

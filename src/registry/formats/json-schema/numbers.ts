@@ -1,5 +1,5 @@
-import type { JsonNumber } from '../json.ts'
 import { aligned, compareNumbers } from '../../../base/json/numbers.ts'
+import type { JsonNumber } from '../json.ts'
 import type { Bound } from './node.ts'
 
 /**

@@ -1,3 +1,4 @@
+import { canonical } from '../../../base/json/numbers.ts'
 import {
   isList,
   isNumber,
@@ -10,7 +11,6 @@ import {
   withNumbers,
 } from '../json.ts'
 import type { Budget } from '../limits.ts'
-import { canonical } from '../../../base/json/numbers.ts'
 import { keyOf } from './keywords.ts'
 import { type Node, typeNames, typeOf } from './node.ts'
 import { boundText, isMultiple, isWithin } from './numbers.ts'

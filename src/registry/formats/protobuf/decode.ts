@@ -1,9 +1,9 @@
 // Turns the bytes of a message into Protobuf's JSON form. Protobuf-ES would build a message first, which takes several
 // times as long, and gives up the whole value for one `Any` of an unknown type. It still reads the rarer constructs.
 import type { DescField, DescMessage, Registry } from '@bufbuild/protobuf'
+import { shortestFloat } from '../../../base/json/numbers.ts'
 import { timeText } from '../avro/times.ts'
 import { isObject, type Json, type JsonObject, shortened } from '../json.ts'
-import { shortestFloat } from '../../../base/json/numbers.ts'
 import { ValueError } from '../schema.ts'
 import { SCALAR_NAMES } from './descriptors.ts'
 import { withFieldNumbers } from './json-numbers.ts'

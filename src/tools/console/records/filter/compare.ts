@@ -1,6 +1,7 @@
 // Compares one field of a record with the value in a filter.
-import { isList, isNumber, isObject, type Json, own } from '../../../../base/json/value.ts'
+
 import { compareNumbers } from '../../../../base/json/numbers.ts'
+import { isList, isNumber, isObject, type Json, own } from '../../../../base/json/value.ts'
 import { VariableDecimal } from '../../../records/kafka-connect.ts'
 import type { Comparison } from './parse.ts'
 import { avroCountOf, compareTimes, timeOf } from './times.ts'
