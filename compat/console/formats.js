@@ -209,6 +209,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
       await eventually('the example is filled in', async () => (await named('value').inputValue()).includes('cost'))
       await named('key').fill('9')
       await named('valueMessage').selectOption('demo.Filler3')
+      await eventually('the example follows', async () => (await named('value').inputValue()).includes('"name"'))
       await named('value').fill('{"name":"x"}')
       await confirm()
       await sees('Written to results, partition 0, offset 4.')

@@ -128,7 +128,9 @@ def _record_json(record: NewRecord) -> dict[str, Any]:
 
 def _copy_json(message: Message) -> dict[str, Any]:
     """A key or value that is unchanged keeps its bytes, and a changed one its schema."""
-    fields = _record_json({name: getattr(message, name) for name in ("key", "value", "headers", "partition", "timestamp")})
+    fields = _record_json(
+        {name: getattr(message, name) for name in ("key", "value", "headers", "partition", "timestamp")}
+    )
     record = message._record if isinstance(message, DecodedMessage) else None
     for name in ("key", "value"):
         if record is None or (stored := _decoded(record, name)) is None:
