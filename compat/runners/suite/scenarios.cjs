@@ -37,6 +37,7 @@ const EVERY_OPTION = [
     restore: false,
     breakpoints: true,
     waitTimeoutMs: 60_000,
+    formats: { prices: { key: 'long', value: 'msgpack' } },
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')), tieredStorage: mkdtempSync(join(__dirname, 'store-')) },
   { load: process.env.DUMP, schemaRegistry: true },
@@ -67,6 +68,9 @@ async function serves({ WaitTimeout }, broker) {
     `${consoleUrl}/api/topics`,
   ]
   await node(['-e', get, ...urls])
+  await broker.topic('prices').produce([{ key: 7n, value: { cents: 5 } }])
+  const [{ key, value }] = await broker.topic('prices').waitForMessages(1)
+  assert.equal(`${key} ${value.cents}`, '7 5')
   await broker.reset()
   assert.equal((await broker.messages('orders')).length, 1)
 }
