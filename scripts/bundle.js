@@ -8,7 +8,7 @@ import { stampVersion } from './build-version.js'
 import { bundlePage } from './bundle-page.js'
 import { isFresh } from './freshness.js'
 import { lazyBuiltins } from './lazy-builtins.js'
-import { LAZY_PACKAGES, lazyPackages, loadersOf } from './lazy-packages.js'
+import { LAZY_PACKAGES, lazyFileOf, lazyPackages } from './lazy-packages.js'
 import { licensesOf } from './licenses.js'
 import { copyLockBinaries } from './lock-binaries.js'
 import { writeRunnerEntries } from './runner-entries.js'
@@ -101,7 +101,7 @@ function bundlePackages(file, names) {
     ...shared,
     // Short names make the installation smaller. The stack traces that matter are those of Odradek's own code.
     minifyIdentifiers: true,
-    stdin: { contents: `module.exports = ${loadersOf(names)}`, resolveDir: '.' },
+    stdin: { contents: lazyFileOf(names), resolveDir: '.' },
     outfile: `dist/program/packages/${file}.cjs`,
   })
 }

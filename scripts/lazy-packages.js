@@ -13,8 +13,15 @@ export const LAZY_PACKAGES = {
   yaml: ['yaml'],
 }
 
+/** The source that loads a part of a package in place of the whole. Of node-forge, the program needs only RC2. */
+const PARTS = { 'node-forge': "(require('node-forge/lib/rc2'), require('node-forge/lib/forge'))" }
+
 /** Returns the source of an object that has, for each name, a function that loads it. */
-export const loadersOf = (names) => `{ ${names.map((name) => `'${name}': () => require('${name}')`).join(', ')} }`
+const loadersOf = (names, parts = {}) =>
+  `{ ${names.map((name) => `'${name}': () => ${parts[name] ?? `require('${name}')`}`).join(', ')} }`
+
+/** Returns the source of a file of dist/program/packages. */
+export const lazyFileOf = (names) => `module.exports = ${loadersOf(names, PARTS)}`
 
 /**
  * Returns an esbuild plugin that redirects `import(name)` and `createRequire(...)(name)` to these files. It also

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { posix, resolve } from 'node:path'
+import type Forge from 'node-forge'
 import t from 'tap'
 
 const read = (path: string): string => readFileSync(path, 'utf8').replaceAll('\r\n', '\n')
@@ -35,10 +36,20 @@ t.test('scripts/lazy-packages.js lists each devDependency that the source loads 
 t.test(
   'the bundled copy of each lazily loaded npm package exports the same names as the original in node_modules',
   async (t) => {
-    for (const [name, load] of Object.entries(lazyPackages))
+    const { 'node-forge': _part, ...whole } = lazyPackages
+    for (const [name, load] of Object.entries(whole))
       t.same(Object.keys(load()).sort(), Object.keys(createRequire(import.meta.url)(name)).sort(), name)
   },
 )
+
+t.test('the bundled part of node-forge decrypts RC2', async (t) => {
+  const { rc2, util } = lazyPackages['node-forge']!() as typeof Forge
+  // A test vector of RFC 2268.
+  const stream = rc2.createDecryptionCipher(util.hexToBytes('88bca90e90875a7f0f79c384627bafb2'), 128)
+  stream.start('\0'.repeat(8))
+  stream.update(util.createBuffer(util.hexToBytes('2269552ab0f85ca6')))
+  t.equal(stream.output.toHex(), '0000000000000000')
+})
 
 t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages and of their dependencies', async (t) => {
   const licenses = read('dist/program/THIRD-PARTY-LICENSES.txt')
@@ -49,7 +60,6 @@ t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages an
   t.notOk(listed.includes('tap'), 'a package that is not bundled is not listed')
   t.ok(licenses.includes(read('node_modules/ajv/LICENSE').trim()), 'a licence file is copied whole')
   t.match(licenses, /Copyright 2008 Google Inc/, 'Protobuf-ES has no licence file, so its notices are copied')
-  t.match(licenses, /Copyright \(c\) 2003-2005 +Tom Wu/, 'node-forge contains code under a licence of its own')
 })
 
 t.test(
