@@ -46,7 +46,7 @@ jobs:
           go-version-file: compat/go/go.mod
           cache: false
       # Installs other versions of Node, Bun, Deno and servers.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: matrix.group != 'quick'
       # Root may mount file systems and create network namespaces.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.group }}

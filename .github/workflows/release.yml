@@ -10,13 +10,26 @@ permissions:
   contents: read
 
 jobs:
+  # The checks take hours, so a wrong tag must fail before them.
+  version:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+      - name: Check that the tag, package.json and the changelog have the same version
+        run: .github/release-notes.sh
+
   checks:
+    needs: version
+    if: ${{ !cancelled() && (github.event_name != 'push' || needs.version.result == 'success') }}
     uses: ./.github/workflows/ci.yml
     with:
       groups: '["quick", "core", "clients", "packages", "slow"]'
 
   # Each executable is built and started on its own platform, on the build of Node that Node's makers publish.
   executables:
+    needs: version
+    if: ${{ !cancelled() && (github.event_name != 'push' || needs.version.result == 'success') }}
     strategy:
       fail-fast: false
       matrix:
@@ -48,7 +61,7 @@ jobs:
           "$executable" consume orders --from-beginning --count 5 | tee records.txt
           test "$(wc -l <records.txt)" -eq 5
           wait $!
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: executable-${{ matrix.os }}
           path: dist/release
@@ -72,31 +85,21 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - name: Check that the tag, package.json and the changelog have the same version
-        run: |
-          version=$(node -p "require('./package.json').version")
-          heading="## $version"
-          if [ "$GITHUB_EVENT_NAME" = push ]; then
-            test "$GITHUB_REF_NAME" = "v$version"
-          elif ! grep -qxF "$heading" CHANGELOG.md; then
-            heading="$heading (unreleased)"
-          fi
-          awk -v heading="$heading" '/^## / { inside = $0 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
-          test -s "$RUNNER_TEMP/notes.md"
+      - run: .github/release-notes.sh >"$RUNNER_TEMP/notes.md"
       - run: npm run release
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 17
       - run: mvn -B -f java package && cp java/target/odradek-junit-*.jar dist/release
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: executable-*
           merge-multiple: true
           path: dist/release
       - run: sha256sum -- * >SHA256SUMS
         working-directory: dist/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: github.event_name != 'push'
         with:
           name: release
@@ -156,9 +159,26 @@ jobs:
       packages: write
     steps:
       - uses: actions/checkout@v5
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      # The build for both platforms below reuses these layers.
+      - uses: docker/build-push-action@v7
+        with:
+          context: .
+          platforms: linux/arm64
+          load: true
+          tags: odradek:arm64
+      - name: Start the image for arm64 under QEMU, and write and read a record in each codec
+        run: |
+          docker run --detach --name broker --platform linux/arm64 odradek:arm64 start --topic orders:1
+          trap 'docker logs broker; docker rm --force broker' EXIT
+          timeout 300 sh -c 'until docker exec broker /opt/odradek/docker/healthcheck; do sleep 2; done'
+          for codec in none gzip snappy lz4 zstd; do
+            echo "$codec" | docker exec --interactive broker odradek produce orders --codec "$codec"
+          done
+          docker exec broker odradek consume orders --from-beginning --exit | tee "$RUNNER_TEMP/records.txt"
+          test "$(wc -l <"$RUNNER_TEMP/records.txt")" -eq 5
+      - uses: docker/login-action@v4
         if: github.event_name == 'push'
         with:
           registry: ghcr.io
@@ -166,13 +186,13 @@ jobs:
           password: ${{ github.token }}
       # A release that is no prerelease also gets `latest`, and the tag that docs/docker.md names for Testcontainers.
       - id: names
-        uses: docker/metadata-action@v5
+        uses: docker/metadata-action@v6
         with:
           images: ghcr.io/${{ github.repository }}
           tags: |
             type=semver,pattern={{version}}
             type=raw,value=8.4.0,enable=${{ !contains(github.ref_name, '-') }}
-      - uses: docker/build-push-action@v6
+      - uses: docker/build-push-action@v7
         with:
           context: .
           platforms: linux/amd64,linux/arm64
@@ -181,7 +201,7 @@ jobs:
           labels: ${{ steps.names.outputs.labels }}
 
   summary:
-    needs: [checks, executables, publish, npm, pypi, image]
+    needs: [version, checks, executables, publish, npm, pypi, image]
     if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     timeout-minutes: 5

@@ -7,7 +7,13 @@ state=$(mktemp -d)
 trap 'rm -rf "$state"' EXIT
 export state
 
-git() { echo "git $*" >>"$state/calls"; }
+git() {
+  if [[ $3 == *refs/tags/go/* ]]; then
+    [ "$failing" != go-tag ] || return 1
+    ! grep -qxF "git $*" "$state/calls" || return 0
+  fi
+  echo "git $*" >>"$state/calls"
+}
 gh() {
   [ "$2" != view ] || { cat "$state/is-draft"; return; }
   [ "$2" != "$failing" ] || return 1
@@ -25,15 +31,19 @@ npm() {
 export -f git gh npm
 publish() { .github/publish.sh /dev/null && .github/publish-npm.sh; }
 
-for failing in upload publish; do
-  if failing=$failing publish; then echo "a failure of $failing went unnoticed" && exit 1; fi
-done
+must_fail() { if failing=$1 publish; then echo "a failure of $1 went unnoticed" && exit 1; fi; }
+
+must_fail upload
+# A refused tag for Go is only a warning, and the next run pushes it.
+failing=go-tag .github/publish.sh /dev/null | grep '^::warning::.*refs/tags/go/'
+must_fail publish
 # The first of these runs completes the release, and the second has nothing to do.
 failing='' publish
 failing='' publish
 
 diff - "$state/calls" < <(
   [ "$1" = next ] || echo 'git push origin release'
+  printf '%s\n' 'gh release create' 'gh release upload' 'gh release edit'
   echo "git push origin HEAD:refs/tags/go/v$(node -p "require('./package.json').version")"
-  printf '%s\n' 'gh release create' 'gh release upload' 'gh release edit' "with tag $1"
+  echo "with tag $1"
 )
