@@ -13,6 +13,8 @@ import { topicConfig } from '../dist/src/log/topic-config.js'
 import { acceptedKeys } from '../dist/src/node/config/accepted-keys.js'
 import { brokerConfig } from '../dist/src/node/config/config.js'
 import { DEVELOPMENT_DEFAULTS } from '../dist/src/node/config/profiles.js'
+import { flagSections } from './flags-page.js'
+import { table } from './markdown.js'
 
 const brokerKeys = { ...brokerConfig, ...acceptedKeys() }
 const GENERATED = '<!-- Written by npm run docs. -->'
@@ -20,11 +22,6 @@ const SENT_VERSIONS = 'compat/sent-versions.md'
 const { check, sent } = parseArgs({ options: { check: { type: 'boolean' }, sent: { type: 'string' } } }).values
 
 const pathOf = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url))
-
-function table(header, rows) {
-  const line = (cells) => `| ${cells.join(' | ')} |`
-  return [line(header), line(header.map(() => '---')), ...rows.map(line)].join('\n')
-}
 
 const CHANGES = { 'read-only': 'no', 'per-broker': 'per broker', 'cluster-wide': 'yes' }
 
@@ -59,7 +56,9 @@ const configurationReference = () => `# Configuration reference
 
 ${GENERATED}
 
-Names, types and defaults are those of Apache Kafka; keys that begin with \`odradek.\` are Odradek's own.
+Names and types are those of Apache Kafka, and keys that begin with \`odradek.\` are Odradek's own. The defaults are Apache
+Kafka's too, except for the [deliberate differences](compatibility.md#deliberate-differences), and for \`listeners\`,
+\`controller.listener.names\`, \`node.id\` and \`process.roles\`, whose defaults let a single node start without a file.
 [Configuration](configuration.md) explains where to set them.
 
 - The column **Dynamic** says whether a key can be changed while brokers run. \`yes\`: for one broker or for the whole
@@ -90,6 +89,17 @@ ${keyTable(topicConfig, false)}
 ## Topic configs without effect
 
 ${keyTable(topicConfig, true)}
+`
+
+const flags = () => `# Flags
+
+${GENERATED}
+
+Each command of \`odradek\` with its arguments and flags, as \`odradek COMMAND --help\` lists them. [Command line](command-line.md)
+explains the commands with examples. A subcommand also takes the flags of its parent. A flag without a value is a switch, which
+\`--no-NAME\` turns off. [Apache Kafka's tools](command-line.md#apache-kafkas-tools) have the options of the originals, and are not listed.
+
+${flagSections()}
 `
 
 const MIB = 1024 * 1024
@@ -208,6 +218,7 @@ function fail(message) {
 
 const pages = {
   'docs/configuration-reference.md': configurationReference(),
+  'docs/flags.md': flags(),
   'docs/memory-budgets.md': memoryBudgets(),
   'docs/served-apis.md': servedApis(),
   [SENT_VERSIONS]: sentVersions(),

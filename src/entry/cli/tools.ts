@@ -2,6 +2,7 @@ import type { Argv } from 'yargs'
 import { aclsCommand } from './acls.ts'
 import { chaosCommand } from './chaos.ts'
 import { clusterCommand } from './cluster.ts'
+import type { Command } from './common/command.ts'
 import { composeCommand } from './compose/command.ts'
 import { configsCommand } from './configs.ts'
 import { consoleCommand } from './console.ts'
@@ -30,37 +31,40 @@ import { usersCommand } from './users.ts'
 import { traceCommand } from './watch/trace.ts'
 import { watchCommand } from './watch/watch.ts'
 
-/** Registers all commands except `start` with the command-line parser. */
+/** Returns all commands except `start`. */
+export const toolCommands = (words: readonly string[]): Command[] => [
+  runCommand(words),
+  topicsCommand,
+  groupsCommand,
+  transactionsCommand,
+  configsCommand,
+  aclsCommand,
+  usersCommand,
+  quotasCommand,
+  produceCommand,
+  consumeCommand,
+  watchCommand,
+  traceCommand,
+  schemasCommand,
+  clusterCommand,
+  quorumCommand,
+  featuresCommand,
+  reassignCommand,
+  electCommand,
+  storageCommand,
+  dumpCommand,
+  dumpLogCommand,
+  consoleCommand,
+  controlCommand,
+  chaosCommand,
+  composeCommand,
+  doctorCommand,
+  scrubCommand,
+  healthcheckCommand,
+  imageConfigCommand,
+]
+
 export function addTools(program: Argv, words: readonly string[]): void {
-  program
-    .command(runCommand(words))
-    .command(topicsCommand)
-    .command(groupsCommand)
-    .command(transactionsCommand)
-    .command(configsCommand)
-    .command(aclsCommand)
-    .command(usersCommand)
-    .command(quotasCommand)
-    .command(produceCommand)
-    .command(consumeCommand)
-    .command(watchCommand)
-    .command(traceCommand)
-    .command(schemasCommand)
-    .command(clusterCommand)
-    .command(quorumCommand)
-    .command(featuresCommand)
-    .command(reassignCommand)
-    .command(electCommand)
-    .command(storageCommand)
-    .command(dumpCommand)
-    .command(dumpLogCommand)
-    .command(consoleCommand)
-    .command(controlCommand)
-    .command(chaosCommand)
-    .command(composeCommand)
-    .command(doctorCommand)
-    .command(scrubCommand)
-    .command(healthcheckCommand)
-    .command(imageConfigCommand)
+  for (const tool of toolCommands(words)) program.command(tool)
   arrangeHelp(program)
 }
