@@ -9,7 +9,7 @@ import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 
 public record Members(String id, String library, String protocol, String bootstrap, String name, String mode) {
-    static final Duration POLL = Duration.ofSeconds(1);
+    static final Duration POLL = Duration.ofSeconds(1), ONCE = Duration.ofMinutes(5);
 
     public static void main(String[] args) {
         System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "off");
@@ -84,7 +84,7 @@ public record Members(String id, String library, String protocol, String bootstr
         consumer.assign(List.of(new TopicPartition(name, 0)));
         consumer.seek(new TopicPartition(name, 0), 0);
         say("waits", "");
-        consumer.poll(Duration.ofSeconds(10)).forEach(record -> handle(record.value()));
+        consumer.poll(ONCE).forEach(record -> handle(record.value()));
         say("done", "");
     }
 

@@ -12,7 +12,8 @@
 //   watches  refreshes its metadata every 2 s
 //   static   has the instance id pod-1
 //   asks     asks for the end offsets of its partitions after each poll
-//   once     joins no group. It prints `ID waits`, makes one call that waits up to 10 s, and prints `ID done`
+//   once     joins no group. It prints `ID waits`, makes one call that waits up to 5 min, and prints `ID done`.
+//            That is longer than any wait of the suite, so only the broker can end the call without its record
 import { spawnSync } from 'node:child_process'
 import { getPriority, setPriority } from 'node:os'
 import { delimiter } from 'node:path'

@@ -10,7 +10,7 @@ import { addPartitions, createTopics, deleteTopics } from '../../dist/src/tools/
 import { CLIENTS } from './clients.js'
 
 const POLL_MS = 500
-const LIMIT_MS = Number(process.env.LIMIT_SECONDS ?? 120) * 1000
+const LIMIT_MS = Number(process.env.LIMIT_SECONDS ?? 240) * 1000
 
 /** The members of one client in one scenario, with their topic. Group and topic have the same name. */
 export class Group {

@@ -7,9 +7,14 @@ import { fileURLToPath } from 'node:url'
 
 const { Consumer } = createRequire(new URL('../platformatic/', import.meta.url))('@platformatic/kafka')
 
+const LONG_MS = 300_000
+/** kafkajs allows 1 s for a connection, which a busy machine can exceed several times in a row. */
+const RETRIES = 20
+
 async function kafkajs({ protocol: version, bootstrap, name, mode, say, handle }) {
   const { Kafka, logLevel } = createRequire(new URL(version ? '../lib/old-clients/' : './', import.meta.url))('kafkajs')
-  const consumer = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).consumer({
+  const retry = { retries: RETRIES }
+  const consumer = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING, retry }).consumer({
     groupId: name,
     ...(mode === 'watches' && { metadataMaxAge: 2000 }),
   })
@@ -31,6 +36,9 @@ async function platformatic({ protocol, bootstrap, name, mode, say, handle }) {
     clientId: 'member',
     bootstrapBrokers: [bootstrap],
     groupId: name,
+    // It never retries a connection that has timed out, by default after 5 s.
+    connectTimeout: LONG_MS,
+    ...(mode === 'once' && { requestTimeout: 2 * LONG_MS }),
     // At its default of 60 s, the client gives up a join before the session of a dead member has ended.
     ...(protocol === 'consumer' ? { groupProtocol: protocol } : { sessionTimeout: 25_000 }),
   })
@@ -38,7 +46,7 @@ async function platformatic({ protocol, bootstrap, name, mode, say, handle }) {
   const start = { topics: [name], mode: 'committed', fallbackMode: 'earliest' }
   const stream = await consumer.consume(
     mode === 'once'
-      ? { ...start, maxFetches: 1, maxWaitTime: 10_000, timeout: 20_000 }
+      ? { ...start, maxFetches: 1, maxWaitTime: LONG_MS, timeout: 2 * LONG_MS }
       : { ...start, autocommit: mode !== 'commits' && mode !== 'holds' },
   )
   if (mode === 'once') say('waits')

@@ -8,6 +8,7 @@ import aiokafka
 import confluent_kafka
 import kafka
 
+ONCE_SECONDS = 300
 printing = threading.Lock()
 
 
@@ -55,7 +56,7 @@ class Member:
         consumer = kafka.KafkaConsumer(self.name, **self.python_options(), **patience)
         if self.mode == "once":
             self.say("waits")
-            for records in consumer.poll(10_000).values():
+            for records in consumer.poll(ONCE_SECONDS * 1000).values():
                 self.handle(records[0].value)
             return self.say("done")
         while self.mode == "asks":
@@ -74,7 +75,7 @@ class Member:
             async with aiokafka.AIOKafkaConsumer(self.name, **self.python_options()) as consumer:
                 if self.mode == "once":
                     self.say("waits")
-                    for records in (await consumer.getmany(timeout_ms=10_000)).values():
+                    for records in (await consumer.getmany(timeout_ms=ONCE_SECONDS * 1000)).values():
                         self.handle(records[0].value)
                     return self.say("done")
                 while self.mode == "asks":
@@ -108,7 +109,7 @@ class Member:
         if self.mode == "once":
             consumer.assign([confluent_kafka.TopicPartition(self.name, 0, 0)])
             self.say("waits")
-            self.take(consumer.poll(10))
+            self.take(consumer.poll(ONCE_SECONDS))
             return self.say("done")
         consumer.subscribe([self.name], on_lost=lambda *_: self.say("error", "lost its partitions"))
         while True:

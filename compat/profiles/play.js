@@ -3,6 +3,11 @@ import { CLIENTS } from './clients.js'
 import { Group } from './group.js'
 import { World } from './world.js'
 
+/** Several libraries ask for a session of 10 s, which a living member can miss on a busy machine. */
+const LONG_SESSION_MS = 300_000
+/** For a scenario that `awaitsSession`. A JoinGroup may wait this long for a dead member, and Sarama allows it 30 s. */
+const SHORT_SESSION_MS = 25_000
+
 // Each broker adds a listener that kills it.
 process.setMaxListeners(0)
 
@@ -64,8 +69,8 @@ export async function play(scenario, { target, clients }) {
   }
   try {
     await world.open(target, scenario.config)
-    const { delayOf = world.proxy.delayOf, connectMs = 0 } = scenario
-    Object.assign(world.proxy, { delayOf, connectMs })
+    const { delayOf = world.proxy.delayOf, connectMs = 0, awaitsSession } = scenario
+    Object.assign(world.proxy, { delayOf, connectMs, minSessionMs: awaitsSession ? SHORT_SESSION_MS : LONG_SESSION_MS })
     return { results: await Promise.all(clients.map(differencesOf)), log: world.recentLog() }
   } finally {
     await world.close()

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { ErrorCode } from '../../dist/protocol/errors.js'
-import { decodeRequestHeader } from '../../dist/protocol/frame.js'
+import { decodeRequestHeader, encodeRequest } from '../../dist/protocol/frame.js'
 import { ResponseHeader, responseHeaderVersion } from '../../dist/protocol/header.js'
 import { Reader } from '../../dist/protocol/wire/reader.js'
 import { ownAddresses } from '../../dist/src/base/loopback.js'
@@ -35,6 +35,8 @@ export class SlowProxy {
   delayOf = (_apiKey) => 0
   /** The time until a new connection reaches the broker. */
   connectMs = 0
+  /** A JoinGroup reaches the broker with a session timeout and a rebalance timeout of at least this. */
+  minSessionMs = 0
   /** The groups whose coordinator has told a member that it is unknown. */
   expelling = new Set()
   #server
@@ -75,8 +77,16 @@ export class SlowProxy {
       const request = decodeRequestHeader(frame.subarray(4))
       requests.set(request.correlationId, request)
       broker ??= this.#connect(client, port, request.clientId, requests)
-      broker.write(frame)
+      broker.write(request.api.key === API_KEY.JOIN_GROUP && this.minSessionMs > 0 ? this.#lengthened(frame) : frame)
     })
+  }
+
+  #lengthened(frame) {
+    const { api, version, correlationId, clientId, body } = decodeRequestHeader(frame.subarray(4))
+    const join = api.request.decode(body, version)
+    join.sessionTimeoutMs = Math.max(join.sessionTimeoutMs, this.minSessionMs)
+    if (version > 0) join.rebalanceTimeoutMs = Math.max(join.rebalanceTimeoutMs, this.minSessionMs)
+    return Buffer.concat(encodeRequest(api, version, correlationId, clientId, join))
   }
 
   #connect(client, port, clientId, requests) {

@@ -1,5 +1,6 @@
 // A scenario runs once for each client that has its mode, all at the same time on one broker. `expected` has the parts
 // of the outcome that do not depend on timing; they are what Apache Kafka 4.4.0 gives, unless the scenario `isOurs`.
+// A scenario `awaitsSession` if the end of a classic member's session is part of it. In the others no session ends.
 //
 // A pause here is part of the scenario: a fault that lasts, or the time in which a wrong rebalance would show.
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -43,6 +44,7 @@ async function stopInHandler(group, { world, together }) {
 export const SCENARIOS = [
   {
     name: 'with --breakpoints, a member stands still for 60 s in its handler',
+    awaitsSession: true,
     mode: 'slow',
     isOurs: true,
     config: { 'odradek.breakpoints': 'on' },
@@ -61,6 +63,7 @@ export const SCENARIOS = [
   },
   {
     name: 'a member that stands still in its handler is expelled',
+    awaitsSession: true,
     mode: 'slow',
     async play(group, stage) {
       await stopInHandler(group, stage)
@@ -70,6 +73,7 @@ export const SCENARIOS = [
   },
   {
     name: 'a member is killed and started again',
+    awaitsSession: true,
     async play(group) {
       await group.createTopic(2)
       const first = group.start('plain', { isAlone: true })
@@ -83,6 +87,7 @@ export const SCENARIOS = [
   },
   {
     name: 'one of two members dies, and the survivor takes over',
+    awaitsSession: true,
     async play(group) {
       await group.createTopic(2)
       const first = group.start('plain', { isAlone: true })
@@ -97,6 +102,7 @@ export const SCENARIOS = [
   },
   {
     name: 'the only member dies, and its group is deleted',
+    awaitsSession: true,
     async play(group) {
       await group.createTopic(1)
       const member = group.start('plain', { isAlone: true })

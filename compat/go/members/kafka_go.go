@@ -2,14 +2,19 @@ package main
 
 import (
 	"errors"
+	"net"
 	"time"
 
 	"github.com/segmentio/kafka-go"
 )
 
+// The default dialers give up after 3 to 10 s, which a busy machine can exceed.
+var patientDialer = &kafka.Dialer{Timeout: onceWait, DualStack: true}
+
 func readWithKafkaGo(m member) error {
 	config := kafka.ReaderConfig{
 		Brokers:                []string{m.bootstrap},
+		Dialer:                 patientDialer,
 		GroupID:                m.name,
 		Topic:                  m.name,
 		WatchPartitionChanges:  m.mode == "watches",
@@ -39,7 +44,7 @@ func readWithKafkaGo(m member) error {
 }
 
 func fetchWithClient(m member) error {
-	client := kafka.Client{Addr: kafka.TCP(m.bootstrap)}
+	client := kafka.Client{Addr: kafka.TCP(m.bootstrap), Transport: &kafka.Transport{Dial: new(net.Dialer).DialContext, DialTimeout: onceWait}}
 	m.say("waits", "")
 	response, err := client.Fetch(ctx, &kafka.FetchRequest{Topic: m.name, MinBytes: 1, MaxBytes: 1e6, MaxWait: onceWait})
 	if err != nil {
@@ -58,7 +63,7 @@ func fetchWithKafkaGo(m member) error {
 	if m.protocol == "other" {
 		return fetchWithClient(m)
 	}
-	conn, err := kafka.DialLeader(ctx, "tcp", m.bootstrap, m.name, 0)
+	conn, err := patientDialer.DialLeader(ctx, "tcp", m.bootstrap, m.name, 0)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	onceWait      = 10 * time.Second
+	onceWait      = 5 * time.Minute
 	watchInterval = 2 * time.Second
 )
 

@@ -40,7 +40,9 @@ func readWithSarama(m member) error {
 
 func fetchWithSarama(m member) error {
 	broker := sarama.NewBroker(m.bootstrap)
-	if err := broker.Open(sarama.NewConfig()); err != nil {
+	config := sarama.NewConfig()
+	config.Net.ReadTimeout += onceWait
+	if err := broker.Open(config); err != nil {
 		return err
 	}
 	request := &sarama.FetchRequest{Version: 11, SessionEpoch: -1, MinBytes: 1, MaxBytes: 1 << 20, MaxWaitTime: int32(onceWait.Milliseconds())}
