@@ -27,6 +27,7 @@ const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /** A time without writes, at whose beginning all groups had caught up. */
 interface Quiet {
+  readonly topics: ReadonlySet<string>
   readonly ends: ReadonlyMap<string, number>
   readonly attempts: ReadonlyMap<string, Attempts>
   lookedMs: number
@@ -103,8 +104,10 @@ class IdleWait {
   async #obstacle(): Promise<Cause | undefined> {
     const { view, clock, coming } = this.#sources
     const notQuiet = (): string => `there were no ${this.#quietMs} ms without writes${this.#lastWrite}`
-    const before = this.#quiet
-    if (before !== undefined && !hasPassed(before, clock.monotonicMs())) return notQuiet
+    const running = this.#quiet
+    const isRunning = running !== undefined && !hasPassed(running, clock.monotonicMs())
+    if (isRunning && !this.#noteWrite(running, endsOf(view, running.topics))) return notQuiet
+    const before = isRunning ? undefined : running
     this.#quiet = undefined
     const found = await this.#checkGroups()
     this.subject = 'cause' in found ? found.subject : undefined
@@ -114,11 +117,18 @@ class IdleWait {
     const topics = new Set(names.filter(this.#counts))
     const ends = this.#openTransaction(topics) ?? this.#comingWrite(topics) ?? endsOf(view, topics)
     if (typeof ends === 'string') return ends
-    const write = before && this.#writeSince(before, ends)
-    if (write !== undefined) this.#lastWrite = `; the last ${write}`
-    else if (before !== undefined) return undefined
-    this.#quiet = { ends, attempts: new Map(coming.attempts), lookedMs: clock.monotonicMs(), leftMs: this.#quietMs }
+    if (before !== undefined && !this.#noteWrite(before, ends)) return undefined
+    const attempts = new Map(coming.attempts)
+    this.#quiet = { topics, ends, attempts, lookedMs: clock.monotonicMs(), leftMs: this.#quietMs }
     return notQuiet
+  }
+
+  /** Returns whether something was written during a quiet time, or is held back. */
+  #noteWrite(quiet: Quiet, ends: Quiet['ends'] | string): boolean {
+    if (typeof ends === 'string') return true
+    const write = this.#writeSince(quiet, ends)
+    if (write !== undefined) this.#lastWrite = `; the last ${write}`
+    return write !== undefined
   }
 
   readonly #counts = (topic: string): boolean => !this.#ignored.has(topic)

@@ -5,7 +5,7 @@ import { ManualTime } from '../../../../src/testing/manual-time.ts'
 import { Wire } from '../../../api/harness.ts'
 import { runCommand } from '../../../entry/cli/command.ts'
 import { until } from '../../../until.ts'
-import { valuesOf } from '../setup.ts'
+import { start, valuesOf } from '../setup.ts'
 import { IN_VAIN, PATIENT, SOON, startShop } from './shop.ts'
 
 t.test('a wait warns if it has checked no group, or none that reads the input', async (t) => {
@@ -86,6 +86,14 @@ t.test('a wait expects a retry only after a retriable error, and not for ever', 
   await refuse('NOT_ENOUGH_REPLICAS')
   await t.rejects(look(), /client kafkajs may retry its write to orders, which failed with NOT_ENOUGH_REPLICAS/)
   await t.resolves(broker.waitForIdle())
+})
+
+t.test('a write begins the quiet time again at once', async (t) => {
+  const { broker } = await start(t, ['orders'])
+  const failure = broker.waitForIdle({ quietMs: 60_000, timeoutMs: 2000 }).catch(String)
+  await t.rejects(broker.waitForIdle({ ...SOON, quietMs: 60_000 }), /without writes$/m)
+  await broker.produce('orders', ['paid'])
+  t.match(await failure, /without writes; the last went to orders-0/)
 })
 
 t.test('ignoreTopics leaves out a heartbeat that a group also reads', async (t) => {
