@@ -162,7 +162,7 @@ const REMEDIES = {
     librdkafka: `in librdkafka, ${STORE_AFTER}`,
     'confluent-kafka-javascript': `in confluent-kafka-javascript, use eachMessage, and ${SHORT_INTERVAL}`,
     'confluent-kafka-python': `in confluent-kafka, ${STORE_AFTER}; in Quix Streams, set commit_interval=0.1`,
-    FastStream: 'in FastStream, set ack_policy=AckPolicy.NACK_ON_ERROR',
+    FastStream: 'in FastStream, set ack_policy=AckPolicy.NACK_ON_ERROR, or before version 0.6 auto_commit=False',
     aiokafka: 'in aiokafka, set enable_auto_commit=False, and call commit() after the handler',
     'kafka-python': 'in kafka-python, set auto_commit_interval_ms=100',
     'franz-go': 'in franz-go, set kgo.DisableAutoCommit(), and call CommitRecords after the handler',

@@ -2,7 +2,7 @@
 
 /** Why a test has failed, to be shown in the runner's report. */
 export interface Verdict {
-  /** Says which services have crashed. It is set only if the test has passed otherwise. */
+  /** Says which services have crashed, or what a strict test is in doubt of. It is set only if the test has passed otherwise. */
   readonly crash: string | undefined
   readonly report: string
 }

@@ -73,6 +73,8 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
    * test waits 100 ms if a service is a command or has no group.
    */
   quietMs?: number
+  /** Whether a warning that tests may affect each other fails the test that causes it. */
+  strict?: boolean
 }
 
 /** Lets a test stop a service on purpose. The next test gets it running again. */

@@ -50,8 +50,11 @@ export class Fixture {
   #session: Session | undefined
 
   constructor(starter: Starter, given: Options = {}) {
-    const { services = {}, between = 'clear', env, quietMs, ...ofBroker } = given
+    const { services = {}, between = 'clear', env, quietMs, strict = false, ...ofBroker } = given
     if (!BETWEEN.includes(between)) throw new ConfigError(`between ${between}: choose one of ${BETWEEN.join(', ')}`)
+    if (typeof strict !== 'boolean') throw new ConfigError(`strict must be true or false, got ${strict}`)
+    if (strict && between === 'nothing')
+      throw new ConfigError("strict needs between: 'clear' or 'reset', since with 'nothing' tests share their records")
     if (!isObject(services as unknown))
       throw new ConfigError(
         'services must map group ids to functions that start them, such as { billing: startBilling }, or names to objects with start or command',
@@ -62,7 +65,7 @@ export class Fixture {
     checkEnvironment('env', env)
     this.name = starter.name
     this.#starter = starter
-    this.#options = { services, between, env, quietMs, ofBroker }
+    this.#options = { services, between, env, quietMs, strict, ofBroker }
   }
 
   get running(): Running {
@@ -133,7 +136,7 @@ export class Fixture {
       await this.prepare()
       if (this.#entered === 0) {
         this.#session?.noteContents()
-        this.#session?.beginOutput()
+        this.#session?.beginTest()
       }
     }
     this.#entered++
@@ -162,7 +165,7 @@ export class Fixture {
     try {
       const session = await this.#start()
       await session.prepare()
-      if (this.#entered === 0 && this.#tests.size === 1) session.beginOutput()
+      if (this.#entered === 0 && this.#tests.size === 1) session.beginTest()
       run = session.run
       leftMs()
       const endCalls = this.#options.between === 'nothing' ? undefined : run.beginTest()

@@ -1,7 +1,6 @@
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
-import { findBusy } from '../../tools/controls/application/services.ts'
 import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
-import { type Outcome, Settler } from '../../tools/controls/isolation/settler.ts'
+import { type EndedTest, type Outcome, Settler, strictText } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
 import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
 import { DEFAULT_QUIET_MS } from '../../tools/controls/waits/idle-wait.ts'
@@ -14,7 +13,8 @@ import { Service } from './service.ts'
 
 /** Less than the limit of a stop, since a server may close only when a client that is listed above it has left. */
 const STOP_IN_ORDER_MS = 12_000
-const WORDING = { consequence: 'is replaced', withReset: "with between: 'reset'" }
+const WITH_RESET = "with between: 'reset'"
+const WORDING = { consequence: 'is replaced', withReset: WITH_RESET, withSeeds: WITH_RESET }
 
 export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env' | 'quietMs'>> {
   readonly quietMs: number | undefined
@@ -34,7 +34,6 @@ export class Session {
   /** The state before the running test. */
   #contents = ''
   #isUsed = false
-  #hasWarnedOfUnlisted = false
   /** Whether the last test was a plain one that has left a trace. */
   #followsPlainTest = false
   /** Whether the exit of a command fails the waits. Those with which the fixture cleans up must go on. */
@@ -99,8 +98,9 @@ export class Session {
     this.#contents = contentsOf(this.run.sources.view)
   }
 
-  /** Begins the part of each command's output that belongs to a test. */
-  beginOutput(): void {
+  /** Notes the connected groups, and begins the part of each command's output that belongs to a test. */
+  beginTest(): void {
+    this.#settler.beginTest()
     for (const service of this.#services) service.beginTest()
   }
 
@@ -130,7 +130,7 @@ export class Session {
     endCalls?: () => Promise<void>,
   ): Promise<Verdict | undefined> {
     const { run } = this
-    const { between } = this.#options
+    const { between, strict: isStrict } = this.#options
     const services = this.#services
     this.#failsWaits = this.#followsPlainTest = false
     try {
@@ -138,15 +138,16 @@ export class Session {
       const report = hasFailed ? await run.report() : undefined
       await endCalls?.()
       const stopsAll = between === 'reset' && services.every(({ canStop }) => canStop)
-      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs, stopsAll }
+      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs, stopsAll, isStrict }
       if (run.sources.view.hasBroker)
         for (const service of services) if (!service.isRunning || service.hasExited) await service.groups.removeDead()
       const mends = services.length > 0 && between !== 'nothing'
       const outcome = await (mends ? this.#settler.endTest(services, test) : this.#settler.settle(services, test))
       const crashed = markSpent(services, outcome)
-      if (between === 'clear') await this.#warnOfUnlisted()
-      if (report === undefined && crashed.size === 0) return undefined
-      const crash = report ? undefined : Array.from(crashed, crashText).join('\n')
+      const doubts = [...outcome.doubts, ...(await this.#judgeLeftovers(test))]
+      const failures = [...Array.from(crashed, crashText), ...strictText(doubts)]
+      if (report === undefined && failures.length === 0) return undefined
+      const crash = report ? undefined : failures.join('\n')
       return { crash, report: this.#complete(report ?? (await run.report()), outcome.causes) }
     } finally {
       this.#isUsed = true
@@ -165,20 +166,21 @@ export class Session {
     return quietMs ?? (this.#services.some(({ needsQuiet }) => needsQuiet) ? DEFAULT_QUIET_MS : 0)
   }
 
-  async #warnOfUnlisted(): Promise<void> {
-    const { sources, warn } = this.run
-    const suspects = this.#services.flatMap(({ name, omitsGroups }) => (omitsGroups ? name : []))
-    if (suspects.length === 0 || this.#hasWarnedOfUnlisted) return
-    const listed = new Set(this.#services.flatMap(({ groups }) => [...groups.current.keys()]))
-    const groupId = await findBusy(
-      sources,
-      sources.known.assignedAfter(0).filter((id) => !listed.has(id)),
-    )
-    if (groupId === undefined) return
-    this.#hasWarnedOfUnlisted = true
-    warn(
-      `group ${groupId} has unfinished records at the end of a test, which may reach into the next. If it belongs to service ${suspects.join(' or ')}, give that groups: ['${groupId}'], and otherwise groups: []`,
-    )
+  async #judgeLeftovers(test: EndedTest): Promise<string[]> {
+    const services = this.#services
+    const clears = this.#options.between === 'clear'
+    const suspects = services.flatMap(({ name, omitsGroups }) => (omitsGroups ? name : []))
+    // An empty list of groups says that the user knows of the others.
+    const isSilenced = suspects.length === 0 && services.some(({ groups }) => groups.entries.length === 0)
+    if (!test.isStrict && (isSilenced || !clears)) return []
+    const listed = services.flatMap(({ groups }) => [...groups.current.keys()])
+    // `clear()` warns of a busy service that only `waitForGroup` has declared.
+    const declared = new Set([...listed, ...(test.isStrict ? [] : this.run.sources.known.services)])
+    const howToDeclare = (groupId: string): string =>
+      suspects.length > 0
+        ? `If it belongs to service ${suspects.join(' or ')}, give that groups: ['${groupId}']`
+        : `If it belongs to the application, list it in the option services, with groups: ['${groupId}']`
+    return this.#settler.judgeLeftovers(test, { declared, clears, howToDeclare })
   }
 
   #complete(report: Report, causes: readonly string[] = []): string {
@@ -221,7 +223,7 @@ export class Session {
     }
     await this.#startServices()
     // Tests that run concurrently share their output.
-    if (between !== 'nothing') this.beginOutput()
+    if (between !== 'nothing') this.beginTest()
     this.#isUsed = false
   }
 

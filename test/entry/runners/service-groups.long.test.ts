@@ -86,3 +86,17 @@ function billingAs(options: { readonly groups?: readonly string[] }) {
     ...options,
   }
 }
+
+t.test('a group that no service lists fails a strict test, whatever the services say', async (t) => {
+  const services = { shop: billingAs({ groups: [] }) }
+  const { run, fixture } = await openFixture(t, { services, strict: true, waitTimeoutMs })
+  await fixture.running.waitForGroup('billing')
+  t.equal(await run((broker) => broker.produce('mails', ['that it does not read'])), undefined)
+  const failure = await run((broker) => broker.produce('orders', ['tea']))
+  t.match(failure, { crash: /^strict: group billing outlives tests.*list it in the option services/ })
+})
+
+t.test('strict is refused where tests share their records, or if it is no boolean', async (t) => {
+  await t.rejects(openFixture(t, { strict: true, between: 'nothing' }), /strict needs between: 'clear' or 'reset'/)
+  await t.rejects(openFixture(t, { strict: 'yes' as never }), /strict must be true or false/)
+})

@@ -68,6 +68,10 @@ export interface KnownGroup {
   /** Its first and last assignment. The numbers count the assignments and departures of all groups. */
   joinedAt: number
   assignedAt: number
+  /** When a commit has last moved forward, on the same scale. */
+  advancedAt: number
+  /** The test whose records it had not finished, such as `the test "pays"`. A commit or a new member ends this. */
+  stalledIn?: string | undefined
 }
 
 /** Remembers the topics of each group, which its coordinator forgets when the members leave. */
@@ -259,6 +263,7 @@ export class KnownGroups implements Facts {
     if (group.joinedAt === 0) group.stopping?.add(memberId)
     if (group.withdrawal && this.#isNewInstance(group, memberId)) group.withdrawal = 'returned'
     if (!group.stopping?.has(memberId)) group.stopping = undefined
+    if (!group.members.has(memberId)) group.stalledIn = undefined
     group.isEvicted = false
     group.assignedAt = ++this.#changes
     group.joinedAt ||= group.assignedAt
@@ -293,7 +298,13 @@ export class KnownGroups implements Facts {
   }
 
   committed(link: Link, place: Place, { groupId, offset, transactionalId }: Commit): void {
+    // Some clients repeat their commits at each interval.
+    if (offset > (this.find(groupId)?.inputs.get(place.topic)?.commits[place.index] ?? -1)) this.#advance(groupId)
     if (transactionalId === undefined) this.lookedUp(link, groupId, place, offset)
+  }
+
+  acknowledged(_link: Link, { groupId }: Member): void {
+    this.#advance(groupId)
   }
 
   left(_link: Link, member: Member): void {
@@ -321,6 +332,13 @@ export class KnownGroups implements Facts {
       { length: view.findTopic(topic)?.partitions.size ?? 0 },
       (_, index) => view.findLeader(topic, index)?.partition.log.logEndOffset ?? Infinity,
     )
+  }
+
+  #advance(groupId: string): void {
+    const group = this.find(groupId)
+    if (group === undefined) return
+    group.advancedAt = ++this.#changes
+    group.stalledIn = undefined
   }
 
   #excuse(group: KnownGroup, service?: string): void {
@@ -372,6 +390,7 @@ export class KnownGroups implements Facts {
       isEvicted: false,
       joinedAt: 0,
       assignedAt: 0,
+      advancedAt: 0,
     }
     this.#groups.set(groupId, group)
     return group

@@ -1,6 +1,7 @@
 // Judges the groups that a test has declared as its services.
 import { findGroup } from '../../local-cluster/groups.ts'
 import { GroupProgress, type GroupSources, ifStopped, lacksCoordinator, NO_COORDINATOR } from './group-progress.ts'
+import type { KnownGroups } from './known-groups.ts'
 
 const MAX_GONE_LINES = 3
 
@@ -41,7 +42,15 @@ export const busyAtClearText = (groupId: string): string =>
 
 export const goneText = ({ groupId, cause }: GoneService): string => `service ${groupId} is gone: ${cause}`
 
-/** Returns lines on the services and the named groups that are gone, for a wait that misses their output in `topic`. */
+/** Names the services that may have died during an earlier test, although their clients are still connected. */
+export const stalledServices = (known: KnownGroups): string[] =>
+  known.all.flatMap(({ groupId, stalledIn }) =>
+    stalledIn !== undefined && known.isService(groupId) && !known.isExcused(groupId)
+      ? `service ${groupId} has committed nothing since ${stalledIn}: if its handler has failed there, its log says why`
+      : [],
+  )
+
+/** Returns lines on the services and the named groups that are gone or stalled, for a wait that misses their output in `topic`. */
 export async function goneLines(sources: GroupSources, topic: string): Promise<string[]> {
   const { known } = sources
   const named = known.all.flatMap((group) => {
@@ -51,6 +60,6 @@ export async function goneLines(sources: GroupSources, topic: string): Promise<s
     const isRelevant = input !== undefined && !known.hasNamedJoinAfter(input.changedAt, group)
     return isRelevant ? `Group ${groupId} has left, and no longer reads ${input.topic}.` : []
   })
-  const services = (await goneServices(sources)).map((gone) => `The ${goneText(gone)}.`)
-  return [...named, ...services].slice(-MAX_GONE_LINES)
+  const services = [...stalledServices(known), ...(await goneServices(sources)).map(goneText)]
+  return [...named, ...services.map((text) => `The ${text}.`)].slice(-MAX_GONE_LINES)
 }

@@ -64,7 +64,10 @@ export const SCHEMAS = {
   Report: object({ text }),
   TestSummary: object(TEST_SUMMARY),
   TestEnd: object({
-    failure: doc(NULLABLE_TEXT, 'The message with which the test must fail, if a service has crashed.'),
+    failure: doc(
+      NULLABLE_TEXT,
+      'The message with which the test must fail, if a service has crashed, or a strict test is in doubt.',
+    ),
     crashed: list(text),
     unfinished: doc(list(text), 'The services whose work may reach into the next test.'),
     needsRestart: doc(boolean, 'Whether a caller that can restart the services should do so.'),

@@ -1,6 +1,6 @@
 // The routes that a test fixture in another process calls around each test.
 import { endpointsOf } from '../../../http/endpoint.ts'
-import { optional } from '../../../http/fields.ts'
+import { oneOfTexts, optional } from '../../../http/fields.ts'
 import type { RemoteTests } from '../isolation/remote-tests.ts'
 import { ref } from './http-schemas.ts'
 
@@ -18,7 +18,7 @@ export const TEST_ROUTES = [
     command: 'begin-test',
     method: 'POST',
     path: '/test/begin',
-    doc: 'Waits until the declared services are ready, and empties the topics. Without services, it resets the broker.',
+    doc: 'Waits until the declared services are ready, and empties the topics or resets the broker.',
     fields: {
       title: optional('string', 'Name of the test, for messages.'),
       services: optional('string', 'Groups to declare as services, separated by commas.'),
@@ -26,10 +26,16 @@ export const TEST_ROUTES = [
         'integer',
         'Milliseconds to wait for a service; default 10,000, and 60,000 for its first join.',
       ),
+      between: optional('string', 'clear or reset; default clear if there are services, and otherwise reset.'),
+      strict: optional('boolean', 'A warning that tests may affect each other fails this test.'),
     },
     returns: ref('Nothing'),
-    run: async ({ tests }, { services, ...options }) => {
-      await (await tests!()).begin({ ...options, services: services?.split(',').filter(Boolean) })
+    run: async ({ tests }, { services, between, ...options }) => {
+      await (await tests!()).begin({
+        ...options,
+        services: services?.split(',').filter(Boolean),
+        between: between === undefined ? undefined : oneOfTexts('between', between, ['clear', 'reset']),
+      })
       return {}
     },
   }),
@@ -42,7 +48,7 @@ export const TEST_ROUTES = [
       failed: FAILED,
       quietMs: optional(
         'integer',
-        'Milliseconds without writes after the last commit; default 100, and 0 without services.',
+        'Milliseconds without writes after the last commit; default 100, and 0 after a reset without services.',
       ),
     },
     returns: ref('TestEnd'),

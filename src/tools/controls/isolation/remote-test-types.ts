@@ -7,12 +7,16 @@ export interface BeginTestOptions {
   readonly services?: readonly string[] | undefined
   /** How long a service may take to get its partitions. */
   readonly timeoutMs?: number | undefined
+  /** What the test begins with: by default a clear if there are services, and otherwise a reset. */
+  readonly between?: 'clear' | 'reset' | undefined
+  /** Whether a warning that tests may affect each other fails this test. */
+  readonly strict?: boolean | undefined
 }
 
 export interface EndTestOptions {
   /** Whether the test has failed already. */
   readonly failed?: boolean | undefined
-  /** The time without writes that must follow the commits: by default 100, and 0 without services. */
+  /** The time without writes that must follow the commits: by default 100, and 0 after a reset without services. */
   readonly quietMs?: number | undefined
 }
 
@@ -24,7 +28,7 @@ export interface TestSummary {
 }
 
 export interface TestEnd extends TestSummary {
-  /** The message with which the test must fail, if a service has crashed. */
+  /** The message with which the test must fail, if a service has crashed, or a strict test is in doubt. */
   readonly failure: string | null
   readonly crashed: string[]
   /** The services whose work may reach into the next test. */

@@ -1,27 +1,43 @@
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import { connectedClient } from '../application/connected-client.ts'
 import { ifStopped } from '../application/group-progress.ts'
 import type { KnownGroup } from '../application/known-groups.ts'
-import { goneServices } from '../application/services.ts'
+import { goneServices, stalledServices } from '../application/services.ts'
 import type { TestControls } from '../controls.ts'
 import type { Report } from '../report/report.ts'
 import type { TestRun } from '../test-run.ts'
 import { DEFAULT_QUIET_MS } from '../waits/idle-wait.ts'
 import type { BeginTestOptions, EndTestOptions, TestEnd, TestSummary } from './remote-test-types.ts'
 import { contentsOf } from './service-health.ts'
-import { type EndedTest, type Outcome, Settler, type Trouble, testName, type WatchedService } from './settler.ts'
+import {
+  type EndedTest,
+  type Outcome,
+  Settler,
+  strictText,
+  type Trouble,
+  testName,
+  type WatchedService,
+} from './settler.ts'
 
 /** The process of a service may have yet to load. */
 const FIRST_JOIN_WITHIN_MS = 60_000
 const MAX_QUIET_MS = 60_000
+/** A client of the last test may still be closing its connections. */
+const CLOSED_WITHIN_MS = 1000
 const WORDING = {
   consequence: 'its work may reach into the next test',
   withReset: 'with a service that each test starts for itself',
+  withSeeds: 'with the option between set to reset',
 }
 
 interface OpenTest {
   readonly title: string | undefined
   readonly groupIds: readonly string[]
+  readonly clears: boolean
+  readonly isStrict: boolean
 }
+
+const NO_TEST: OpenTest = { title: undefined, groupIds: [], clears: false, isStrict: false }
 
 interface Absence {
   /** Such as `has crashed during the test "pays"`. */
@@ -41,9 +57,11 @@ export class RemoteTests {
   readonly #settler: Settler
   readonly #absences = new Map<string, Absence>()
   readonly #warnedOf = new WeakSet<KnownGroup>()
+  #hasWarnedOfReset = false
   #open: OpenTest | undefined
   /** The moment at which the last test ended. A later `expectStop` withdraws a service. */
   #closedAt = 0
+  #begunAt = 0
   /** The state of the topics when the services were last awaited. */
   #contents: string | undefined
 
@@ -53,7 +71,7 @@ export class RemoteTests {
     this.#settler = new Settler(run, WORDING)
   }
 
-  async begin({ title, services = [], timeoutMs }: BeginTestOptions): Promise<void> {
+  async begin({ title, services = [], timeoutMs, between, strict: isStrict = false }: BeginTestOptions): Promise<void> {
     const { known } = this.#run.sources
     if (this.#open)
       throw new RangeError(
@@ -63,9 +81,14 @@ export class RemoteTests {
     known.updateWithdrawals(this.#closedAt)
     for (const groupId of this.#absences.keys()) if (!known.isService(groupId)) this.#absences.delete(groupId)
     const groupIds = known.services
-    this.#open = { title, groupIds }
+    const clears = between === undefined ? groupIds.length > 0 : between === 'clear'
+    const test = { title, groupIds, clears, isStrict }
+    this.#open = test
     try {
-      await (groupIds.length > 0 ? this.#prepare(groupIds, timeoutMs) : this.#controls.reset({ nodes: true }))
+      if (clears || groupIds.length > 0) await this.#prepare(test, timeoutMs)
+      else await (between ? this.#controls.reset({ nodes: true }) : this.#resetUnasked(isStrict))
+      this.#begunAt = known.moment
+      this.#settler.beginTest()
     } catch (error) {
       this.#close()
       throw error
@@ -73,40 +96,15 @@ export class RemoteTests {
   }
 
   async end({ failed: hasFailed = false, quietMs }: EndTestOptions): Promise<TestEnd> {
-    const run = this.#run
-    const { known } = run.sources
+    const { known } = this.#run.sources
     const open = this.#open
-    const { title, groupIds = [] } = open ?? {}
     if (quietMs !== undefined && quietMs > MAX_QUIET_MS)
       throw new RangeError(`quietMs must be at most ${MAX_QUIET_MS}, got ${quietMs}`)
     try {
-      // The report of a failure shows the moment of the failure.
-      const ofFailure = await this.#reportIf(hasFailed)
-      const quiet = quietMs ?? (groupIds.length > 0 ? DEFAULT_QUIET_MS : 0)
-      const { troubles, causes } = await this.#settle(groupIds, {
-        title,
-        hasFailed,
-        awaitsCommits: true,
-        quietMs: quiet,
-      })
-      const having = (...kinds: Trouble[]): string[] =>
-        troubles.flatMap(({ service, trouble }) => (kinds.includes(trouble) ? service.name : []))
-      const crashed = having('crashed')
-      const stopped = groupIds.filter((groupId) => known.isExcused(groupId))
-      for (const groupId of stopped) this.#noteAbsence(groupId, `was stopped during ${testName(title)}`, true)
-      for (const groupId of crashed) this.#noteAbsence(groupId, `has crashed during ${testName(title)}`, false)
-      this.#warnOfReturns()
-      const report = ofFailure ?? (crashed.length > 0 ? await run.report() : undefined)
-      return {
-        failure: crashed.length > 0 ? crashText(crashed) : null,
-        crashed,
-        unfinished: having('unfinished', 'disconnected'),
-        needsRestart: troubles.length > 0,
-        ...this.#summaryOf(hasFailed, report?.({ causes })),
-      }
+      return await this.#judge(open ?? NO_TEST, hasFailed, quietMs)
     } finally {
       // A service that the test itself has declared ends with it.
-      if (open) for (const groupId of known.services) if (!groupIds.includes(groupId)) known.retire(groupId)
+      if (open) for (const groupId of known.services) if (!open.groupIds.includes(groupId)) known.retire(groupId)
       if (open && this.#open === open) this.#close()
     }
   }
@@ -120,15 +118,49 @@ export class RemoteTests {
     this.#closedAt = this.#run.sources.known.moment
   }
 
-  #warnOfReturns(): void {
-    for (const group of this.#run.sources.known.all) {
-      if (!group.withdrawal) this.#warnedOf.delete(group)
-      if (group.withdrawal !== 'returned' || this.#warnedOf.has(group)) continue
-      this.#warnedOf.add(group)
-      this.#run.warn(
-        `group ${group.groupId} has joined again after expectStop. Until it is declared as a service again between two tests, a test that begins without it neither waits for it nor notices its crash`,
-      )
+  async #judge(open: OpenTest, hasFailed: boolean, givenQuietMs: number | undefined): Promise<TestEnd> {
+    const run = this.#run
+    const { title, groupIds, clears, isStrict } = open
+    // The report of a failure shows the moment of the failure.
+    const ofFailure = await this.#reportIf(hasFailed)
+    const hasApplication = clears || groupIds.length > 0
+    const quietMs = givenQuietMs ?? (hasApplication ? DEFAULT_QUIET_MS : 0)
+    const test = { title, hasFailed, awaitsCommits: true, quietMs, isStrict }
+    const { troubles, causes, doubts } = await this.#settle(groupIds, test)
+    const leftovers = { declared: new Set(groupIds), clears, howToDeclare }
+    if (hasApplication || isStrict) doubts.push(...(await this.#settler.judgeLeftovers(test, leftovers)))
+    const having = (...kinds: Trouble[]): string[] =>
+      troubles.flatMap(({ service, trouble }) => (kinds.includes(trouble) ? service.name : []))
+    const crashed = having('crashed')
+    const stopped = groupIds.filter((groupId) => run.sources.known.isExcused(groupId))
+    for (const groupId of stopped) this.#noteAbsence(groupId, `was stopped during ${testName(title)}`, true)
+    for (const groupId of crashed) this.#noteAbsence(groupId, `has crashed during ${testName(title)}`, false)
+    doubts.push(...this.#judgeReturns(isStrict && !hasFailed))
+    const failure = [...crashed.map(crashText), ...strictText(doubts)].join('\n') || null
+    const report = ofFailure ?? (failure ? await run.report() : undefined)
+    return {
+      failure,
+      crashed,
+      unfinished: having('unfinished', 'disconnected'),
+      needsRestart: troubles.length > 0,
+      ...this.#summaryOf(hasFailed, report?.({ causes })),
     }
+  }
+
+  /** Returns why a strict test fails. It may have a consumer of its own in such a group, if it declares or excuses that. */
+  #judgeReturns(failsTest: boolean): string[] {
+    const { sources, warn } = this.#run
+    const doubts: string[] = []
+    for (const group of sources.known.all) {
+      const { groupId, withdrawal, assignedAt, declaredAt, stopExpectedAt } = group
+      if (!withdrawal) this.#warnedOf.delete(group)
+      if (withdrawal !== 'returned') continue
+      const isUndeclared = assignedAt > this.#closedAt && Math.max(declaredAt, stopExpectedAt) <= this.#begunAt
+      if (failsTest && isUndeclared) doubts.push(returnText(groupId))
+      else if (!this.#warnedOf.has(group)) warn(returnText(groupId))
+      this.#warnedOf.add(group)
+    }
+    return doubts
   }
 
   #summaryOf(hasFailed: boolean, report: string | undefined): TestSummary {
@@ -145,6 +177,7 @@ export class RemoteTests {
       notes.hasActivity ||
       this.#controls.faults.list().length > 0 ||
       sources.view.faultyNodes?.describe() ||
+      stalledServices(sources.known).length > 0 ||
       (await goneServices(sources)).length > 0
     return matters ? report() : undefined
   }
@@ -159,16 +192,33 @@ export class RemoteTests {
     return outcome
   }
 
-  async #prepare(groupIds: readonly string[], timeoutMs: number | undefined): Promise<void> {
+  /** A running client may not get over the deletion of its topics and its group. */
+  async #resetUnasked(isStrict: boolean): Promise<void> {
+    const { sources, warn } = this.#run
+    const look = (): string | undefined => connectedClient(sources)
+    const client = isStrict
+      ? await sources.view.waits.obstacleAfter(CLOSED_WITHIN_MS, look)
+      : !this.#hasWarnedOfReset && look()
+    if (client && isStrict) throw new RangeError(strictText([resetText(client)]).join())
+    await this.#controls.reset({ nodes: true })
+    if (!client) return
+    this.#hasWarnedOfReset = true
+    warn(resetText(client))
+  }
+
+  async #prepare({ groupIds, clears, isStrict }: OpenTest, timeoutMs: number | undefined): Promise<void> {
     const { known, view } = this.#run.sources
     for (const groupId of groupIds) known.lasting.add(groupId)
     const awaitAll = () => Promise.all(groupIds.map((groupId) => this.#awaitService(groupId, timeoutMs)))
     await this.#run.mend()
     await awaitAll()
     // The services may have work from their start, or from a test that has not used these routes.
-    if (this.#contents !== contentsOf(view))
-      await this.#settle(groupIds, { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0 })
-    if (!(await this.#settler.clear(this.#controls))) {
+    if (this.#contents !== contentsOf(view)) {
+      const before = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0, isStrict }
+      const { doubts } = await this.#settle(groupIds, before)
+      if (doubts.length > 0) throw new RangeError(strictText(doubts).join('\n'))
+    }
+    if (!(clears && (await this.#settler.clear(this.#controls)))) {
       await this.#controls.reset({ nodes: true })
       await awaitAll()
     }
@@ -179,10 +229,12 @@ export class RemoteTests {
     const { sources, defaults } = this.#run
     const { known } = sources
     const absence = this.#absences.get(groupId)
-    const mayBeRestarting = (known.find(groupId)?.stopExpectedAt ?? 0) > this.#closedAt
-    if (absence?.isAwaited === false && !mayBeRestarting && !known.assignedAfter(absence.since).includes(groupId))
+    const { stopExpectedAt = 0, assignedAt = 0, advancedAt = 0, joinedAt = 0 } = known.find(groupId) ?? {}
+    const mayBeRestarting = stopExpectedAt > this.#closedAt
+    const worksAgain = Math.max(assignedAt, advancedAt) > (absence?.since ?? 0) && known.hasOpenLink(groupId)
+    if (absence?.isAwaited === false && !mayBeRestarting && !worksAgain)
       throw new RangeError(`service ${groupId} ${absence.text}, and has not been started again`)
-    const isNew = !known.find(groupId)?.joinedAt
+    const isNew = joinedAt === 0
     const timeoutMs = givenMs ?? Math.max(isNew ? FIRST_JOIN_WITHIN_MS : DEFAULT_TIMEOUT_MS, defaults.timeoutMs ?? 0)
     try {
       await this.#controls.waitForGroup(groupId, { service: true, timeoutMs })
@@ -200,5 +252,12 @@ export class RemoteTests {
   }
 }
 
-const crashText = (groupIds: readonly string[]): string =>
-  groupIds.map((groupId) => `service ${groupId} has crashed during this test. ${ifStopped(groupId)}`).join('\n')
+const crashText = (groupId: string): string => `service ${groupId} has crashed during this test. ${ifStopped(groupId)}`
+
+const howToDeclare = (groupId: string): string => `If it belongs to the application, add ${groupId} to the services`
+
+const resetText = (client: string): string =>
+  `a test without services begins with a reset, which deletes the topics and groups although ${client} is connected. If it belongs to an application that keeps running, set the option between to clear, and declare each of its groups as a service. Otherwise close it in its test, or set between to reset`
+
+const returnText = (groupId: string): string =>
+  `group ${groupId} has joined again after expectStop. Until it is declared as a service again between two tests, a test that begins without it neither waits for it nor notices its crash`

@@ -14,7 +14,7 @@ import { firstWriteWithin, hasPassed } from '../waits/idle-wait.ts'
 const COMMIT_MS = 1000
 /** The time for the same after a record was delivered again. */
 const RETRY_MS = 1500
-/** The time for a service to come back, or to get past a record that it fails at. */
+/** The time for a service to come back. */
 export const RECOVERY_MS = 3000
 /** A commit that comes this long after the last write is due to an interval, or to a slow handler without output. */
 const LATE_MS = 2000
@@ -22,8 +22,8 @@ const LATE_MS = 2000
 const PAUSE = { share: 0.1, leastMs: 1, mostMs: 20 }
 /** Counting the deliveries reads the journals. */
 const COUNT_EVERY_MS = 100
-/** A service that writes without end, such as a heartbeat, is never quiet. */
-const MAX_QUIET_ROUNDS = 3
+/** A service that writes without end, such as a heartbeat, is never quiet. It is given up after so many quiet times. */
+const MAX_QUIET_TIMES = 3
 const QUIET_STEP_MS = 10
 
 interface Time {
@@ -39,8 +39,10 @@ export interface HealthSources extends GroupSources {
 
 export interface WatchedGroup {
   readonly groupId: string
-  /** How long its commits are awaited. With 0, it gets only the time in which a crash shows. */
+  /** How long it may take for its commits, or to get past a record that it fetches again and again. */
   readonly limitMs: number
+  /** If false, it gets only the time in which a crash shows. */
+  readonly awaitsCommits: boolean
 }
 
 export type GroupHealth =
@@ -74,7 +76,7 @@ export async function healthOf(
   const { clock, timers } = time
   const watches = groups.map((group) => new GroupWatch(sources, group, hasFailed))
   let startMs = clock.monotonicMs()
-  let roundsLeft = quietMs > 0 ? MAX_QUIET_ROUNDS : 0
+  let leftMs = MAX_QUIET_TIMES * quietMs
   for (;;) {
     const atMs = clock.monotonicMs() - startMs
     const found: (GroupHealth | undefined)[] = []
@@ -82,27 +84,34 @@ export async function healthOf(
     // A service may have written to one that was asked before it.
     if (!found.every((health) => health !== undefined) || watches.some((watch) => watch.hasNewInput(atMs)))
       await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
-    else if (roundsLeft === 0) return found
+    else if (leftMs <= 0) return found
     else {
       // Before a stop, the time serves only to notice a late crash.
       if (stopsAll) await pause(timers, quietMs)
-      roundsLeft = stopsAll || (await staysQuiet(sources, time, quietMs)) ? 0 : roundsLeft - 1
+      leftMs -= stopsAll ? Infinity : await timeToWrite(sources, time, quietMs)
       // The quiet time does not count against the limits of the groups.
       startMs = clock.monotonicMs() - atMs
     }
   }
 }
 
-/** Waits for `quietMs`, and for the first write of a client that has just connected. Returns whether nothing was written. */
-async function staysQuiet({ view, coming }: HealthSources, { clock, timers }: Time, quietMs: number): Promise<boolean> {
+/**
+ * Waits for `quietMs`, and for the first write of a client that has just connected. Returns how much of the quiet time had
+ * passed at a write, or Infinity without one.
+ */
+async function timeToWrite({ view, coming }: HealthSources, { clock, timers }: Time, quietMs: number): Promise<number> {
   const before = contentsOf(view)
   const quiet = { lookedMs: clock.monotonicMs(), leftMs: quietMs }
-  while (!hasPassed(quiet, clock.monotonicMs())) await pause(timers, Math.min(quiet.leftMs, QUIET_STEP_MS))
+  for (let isOver = false; !isOver; ) {
+    await pause(timers, Math.min(quiet.leftMs, QUIET_STEP_MS))
+    isOver = hasPassed(quiet, clock.monotonicMs())
+    if (contentsOf(view) !== before) return quietMs - quiet.leftMs
+  }
   const withinMs = firstWriteWithin(quietMs)
   const isStarting = (): boolean => coming.startingClient(withinMs) !== undefined
-  if (!isStarting()) return contentsOf(view) === before
+  if (!isStarting()) return Infinity
   await view.waits.atMost(withinMs, () => !isStarting())
-  return false
+  return quietMs
 }
 
 /** Remembers when a text has last changed. */
@@ -120,6 +129,7 @@ class GroupWatch {
   readonly #sources: HealthSources
   readonly #groupId: string
   readonly #limitMs: number
+  readonly #awaitsCommits: boolean
   readonly #hasTestFailed: boolean
   readonly #input = new Changes()
   readonly #commits = new Changes()
@@ -127,19 +137,23 @@ class GroupWatch {
   /** For each first uncommitted record, whether the group began after it. */
   readonly #skipped = new Map<string, boolean>()
   #counted: { readonly atMs: number; readonly repeats: number } | undefined
-  #repeated: { readonly firstMs: number; readonly lastMs: number } | undefined
+  /** When an uncommitted record was last delivered again. */
+  #repeatedMs = -Infinity
+  /** The same, if that was more often than a pause or a rebalance explains. */
+  #stuckMs = -Infinity
   #presentMs = 0
   #advice: string | undefined
 
-  constructor(sources: HealthSources, { groupId, limitMs }: WatchedGroup, hasTestFailed: boolean) {
+  constructor(sources: HealthSources, { groupId, limitMs, awaitsCommits }: WatchedGroup, hasTestFailed: boolean) {
     this.#sources = sources
     this.#groupId = groupId
     this.#limitMs = limitMs
+    this.#awaitsCommits = awaitsCommits
     this.#hasTestFailed = hasTestFailed
   }
 
   hasNewInput(atMs: number): boolean {
-    return atMs < this.#limitMs && this.#inputNow() !== this.#input.text
+    return this.#awaitsCommits && atMs < this.#limitMs && this.#inputNow() !== this.#input.text
   }
 
   /** Returns undefined while it is too early to say. */
@@ -181,13 +195,12 @@ class GroupWatch {
   async #whenBehind(progress: GroupProgress, open: Unread | string, atMs: number): Promise<GroupHealth | undefined> {
     const cause = async (): Promise<string> =>
       behindText(this.#groupId, typeof open === 'string' ? open : ((await progress.lag([open.topic])) ?? 'it is busy'))
-    const repeated = this.#repeated
-    if (repeated !== undefined) {
-      if (atMs < Math.min(repeated.firstMs + RECOVERY_MS, repeated.lastMs + RETRY_MS)) return undefined
-      if ((await progress.repeats()).isUnusual) return { state: 'crashed', cause: await cause() }
-    }
-    if (atMs < (this.#limitMs || COMMIT_MS)) return undefined
-    if (this.#limitMs === 0) return { state: repeated ? 'spent' : 'behind' }
+    // After a commit it is at another record.
+    const isStuck = this.#stuckMs > this.#commits.lastMs
+    if (isStuck) return atMs < this.#limitMs ? undefined : { state: 'crashed', cause: await cause() }
+    const awaitedMs = this.#awaitsCommits ? this.#limitMs : Math.max(COMMIT_MS, this.#repeatedMs + RETRY_MS)
+    if (atMs < Math.min(awaitedMs, this.#limitMs)) return undefined
+    if (!this.#awaitsCommits) return { state: this.#repeatedMs > 0 ? 'spent' : 'behind' }
     const reason = typeof open === 'object' && this.#whyEndless(progress, open, atMs)
     return reason ? { state: 'endless', reason } : { state: 'unfinished', cause: await cause() }
   }
@@ -211,10 +224,10 @@ class GroupWatch {
   async #count(progress: GroupProgress, open: Unread | string, atMs: number): Promise<void> {
     const before = this.#counted
     if (atMs - (before?.atMs ?? 0) < COUNT_EVERY_MS) return
-    const { repeats } = await progress.repeats()
+    const { repeats, isUnusual } = await progress.repeats()
     this.#counted = { atMs, repeats }
-    if (before !== undefined && repeats > before.repeats)
-      this.#repeated = { firstMs: this.#repeated?.firstMs ?? atMs, lastMs: atMs }
+    if (before !== undefined && repeats > before.repeats) this.#repeatedMs = atMs
+    if (isUnusual && this.#repeatedMs === atMs) this.#stuckMs = atMs
     this.#writes.note(contentsOf(this.#sources.view), atMs)
     const isLate = atMs - Math.max(0, this.#writes.lastMs, this.#commits.lastMs) > LATE_MS
     this.#advice = isLate && typeof open === 'object' ? remedyFor('commitSoon', this.#clientAt(open)) : undefined

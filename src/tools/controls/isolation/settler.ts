@@ -1,10 +1,12 @@
 // The end of a test, for the fixtures of Node's runners and for the HTTP routes.
 import { listed } from '../../../base/words.ts'
+import { transactionsOf } from '../../local-cluster/cluster-view.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { TestControls } from '../controls.ts'
 import type { TestRun } from '../test-run.ts'
 import { NodeLoss } from './node-loss.ts'
 import { type GroupHealth, healthOf } from './service-health.ts'
+import { UndeclaredGroups } from './undeclared-groups.ts'
 
 /** Most libraries commit every 5 seconds, and the wait must fit a runner's hook. */
 const LIMIT_MS = { least: 7000, most: 60_000 }
@@ -29,6 +31,8 @@ export interface EndedTest {
   readonly quietMs: number
   /** Whether all services stop before the next test, so that none of their writes can reach it. */
   readonly stopsAll?: boolean
+  /** Whether a doubt about its isolation fails it. */
+  readonly isStrict?: boolean
 }
 
 /**
@@ -41,6 +45,8 @@ export interface Outcome<Service> {
   readonly troubles: { readonly service: Service; readonly trouble: Trouble }[]
   /** Lines for the report. */
   readonly causes: string[]
+  /** Why a strict test fails. For any other test these are warnings, and the list is empty. */
+  readonly doubts: string[]
 }
 
 /** The parts of the warnings that depend on whether the fixture can restart a service. */
@@ -49,7 +55,24 @@ export interface Wording {
   readonly consequence: string
   /** How each test gets new services and a reset. */
   readonly withReset: string
+  /** How each test gets the seeds. */
+  readonly withSeeds: string
 }
+
+/** What a fixture knows about the leftovers of a test. */
+export interface Leftovers {
+  /** The groups that the fixture waits for. */
+  readonly declared: ReadonlySet<string>
+  /** Whether the next test begins with `clear()`. */
+  readonly clears: boolean
+  /** Says how to declare a group. */
+  howToDeclare(groupId: string): string
+}
+
+/** Returns the lines with which a strict test fails. */
+export const strictText = (doubts: readonly string[]): string[] => doubts.map((doubt) => `strict: ${doubt}`)
+
+type Doubt = (text: string) => void
 
 export const testName = (title: string | undefined): string =>
   title === undefined ? 'the last test' : `the test "${title}"`
@@ -66,13 +89,20 @@ export class Settler {
   readonly #late = new Set<GroupEntry>()
   /** The services whose setting was named. */
   readonly #advised = new Set<string>()
+  readonly #undeclared: UndeclaredGroups
+  #hasWarnedOfUndeclared = false
   #hasCleared = false
 
   constructor(run: TestRun, wording: Wording) {
     this.nodeLoss = new NodeLoss(run)
+    this.#undeclared = new UndeclaredGroups(run.sources)
     this.#run = run
     this.#wording = wording
     this.#limitMs = Math.min(Math.max(run.defaults.timeoutMs ?? DEFAULT_TIMEOUT_MS, LIMIT_MS.least), LIMIT_MS.most)
+  }
+
+  beginTest(): void {
+    this.#undeclared.beginTest()
   }
 
   /** Ends the faults, brings back the nodes, and waits for the services. */
@@ -97,32 +127,63 @@ export class Settler {
     test: EndedTest,
     disconnected?: ReadonlyMap<string, string>,
   ): Promise<Outcome<Service>> {
-    const { sources, system, warn } = this.#run
+    const { sources, system } = this.#run
     // The records of a failed test have often had its whole time limit.
     const limitMs = test.hasFailed ? LIMIT_MS.least : this.#limitMs
     const groups = services.flatMap((service) =>
       Array.from(service.runningGroups, ([groupId, entry]) => {
-        const isAwaited = test.awaitsCommits && !this.#endless.has(entry) && !disconnected?.has(groupId)
-        return { service, groupId, entry, limitMs: isAwaited ? limitMs : 0 }
+        const isGivenUp = (this.#endless.has(entry) && !test.isStrict) || disconnected?.has(groupId)
+        return { service, groupId, entry, limitMs, awaitsCommits: test.awaitsCommits && !isGivenUp }
       }),
     )
     const healths = await healthOf(sources, system, groups, test)
-    const outcome: Outcome<Service> = { troubles: [], causes: [] }
+    const outcome: Outcome<Service> = { troubles: [], causes: [], doubts: [] }
+    const doubt = this.#doubting(test, outcome.doubts)
     for (const [at, { service, groupId, entry }] of groups.entries()) {
       const health = healths[at]!
       if ('cause' in health && health.cause) outcome.causes.push(health.cause)
       if (disconnected?.has(groupId)) {
         outcome.troubles.push({ service, trouble: 'disconnected' })
-        warn(
+        doubt(
           `service ${service.name} has not recovered from the loss of a node in ${testName(test.title)}, and ${this.#wording.consequence}: ${disconnected.get(groupId)}`,
         )
       }
+      const group = sources.known.find(groupId)
+      if (group && (health.state === 'unfinished' || health.state === 'endless'))
+        group.stalledIn ??= testName(test.title)
       // The records that keep coming may be those of a service that is about to be replaced.
       if (health.state === 'endless' && healths.some(({ state }) => state === 'unfinished')) continue
-      const trouble = this.#judge(service.name, entry, health, test)
+      const trouble = this.#judge(service.name, entry, health, test, doubt)
       if (trouble) outcome.troubles.push({ service, trouble })
     }
     return outcome
+  }
+
+  /** Looks beyond the services for what may reach into the next test. Returns doubts as `Outcome` has them. */
+  async judgeLeftovers(test: EndedTest, { declared, clears, howToDeclare }: Leftovers): Promise<string[]> {
+    const { view } = this.#run.sources
+    const doubts: string[] = []
+    if (!view.hasBroker) return doubts
+    const doubt = this.#doubting(test, doubts)
+    if (test.isStrict || !this.#hasWarnedOfUndeclared)
+      for (const { groupId, test: source } of await this.#undeclared.find(
+        testName(test.title),
+        declared,
+        !test.isStrict,
+      )) {
+        this.#hasWarnedOfUndeclared = true
+        doubt(
+          `group ${groupId} outlives tests and is not declared, so its work on the records of ${source} may reach into the next test. ${howToDeclare(groupId)}. If it is a consumer of the test, open and close it inside the test`,
+        )
+      }
+    if (!test.isStrict || test.hasFailed || !clears) return doubts
+    const open = await view.waits.obstacleAfter(
+      CLEAR_WITHIN_MS,
+      () => view.brokers.flatMap((broker) => transactionsOf(broker, ['Ongoing']))[0]?.transactionalId,
+    )
+    if (open !== undefined)
+      doubt(`transaction ${open} is still open, so the next test would begin with a reset: commit or abort it`)
+    return doubts
   }
 
   /** Empties the topics. Returns false if that takes a reset. */
@@ -138,9 +199,14 @@ export class Settler {
     }
     const seeded = this.#hasCleared ? [] : seededTopics()
     if (seeded.length > 0)
-      warn(`the fixture has removed the seed of ${listed(seeded)}: ${this.#wording.withReset}, each test gets it`)
+      warn(`the fixture has removed the seed of ${listed(seeded)}: ${this.#wording.withSeeds}, each test gets it`)
     this.#hasCleared = true
     return true
+  }
+
+  /** A test that has failed anyway keeps its own error. */
+  #doubting({ isStrict, hasFailed }: EndedTest, doubts: string[]): Doubt {
+    return isStrict && !hasFailed ? (text) => void doubts.push(text) : this.#run.warn
   }
 
   #stopAwaiting(name: string, entry: GroupEntry, reason: string): void {
@@ -150,9 +216,16 @@ export class Settler {
     )
   }
 
-  #judge(name: string, entry: GroupEntry, health: GroupHealth, { title, hasFailed }: EndedTest): Trouble | undefined {
+  #judge(name: string, entry: GroupEntry, health: GroupHealth, test: EndedTest, doubt: Doubt): Trouble | undefined {
+    const { title, hasFailed, isStrict } = test
     const { warn } = this.#run
     const { consequence, withReset } = this.#wording
+    const unfinished = (cause: string): Trouble => {
+      doubt(
+        `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. If its handler has failed, its log says why. ${cause}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}`,
+      )
+      return 'unfinished'
+    }
     switch (health.state) {
       case 'finished':
         this.#late.delete(entry)
@@ -164,18 +237,19 @@ export class Settler {
         )
         return undefined
       case 'endless':
+        if (isStrict) return unfinished(`No commit shows the end of its work: ${health.reason}`)
         this.#stopAwaiting(name, entry, health.reason)
         return hasFailed ? 'spent' : undefined
       case 'behind':
         return hasFailed ? 'spent' : undefined
-      case 'unfinished':
-        warn(
-          `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}. The ${health.cause}`,
-        )
+      case 'unfinished': {
+        const trouble = unfinished(`The ${health.cause}`)
+        if (hasFailed || isStrict) return trouble
         // It may commit too seldom, or one offset too low. A new instance would do the same after each test.
-        if (!hasFailed && this.#late.has(entry)) this.#stopAwaiting(name, entry, 'it has been late twice in a row')
-        if (!hasFailed) this.#late.add(entry)
-        return 'unfinished'
+        if (this.#late.has(entry)) this.#stopAwaiting(name, entry, 'it has been late twice in a row')
+        this.#late.add(entry)
+        return trouble
+      }
       default:
         return health.state
     }

@@ -6,7 +6,7 @@ import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import type { Cause } from '../../local-cluster/waits.ts'
 import { behindText, GroupProgress } from '../application/group-progress.ts'
 import { readElsewhere } from '../application/misdirected.ts'
-import { goneServices, goneText } from '../application/services.ts'
+import { goneServices, goneText, stalledServices } from '../application/services.ts'
 import { describeRecord } from '../application/unread.ts'
 import type { SeenEvent } from '../controls.ts'
 import { heldBack } from '../waits/message-waits.ts'
@@ -44,6 +44,7 @@ export async function observationsOf(
   const causes = [
     view.describeRefusal(),
     ...gone.map(goneText),
+    ...stalledServices(known),
     ...misdirectedWrites(sources, contents),
     ...(hasWorked ? [] : obstacles),
     ...groups.causes,

@@ -1,32 +1,9 @@
 import { setTimeout as work } from 'node:timers/promises'
-import t, { type Test } from 'tap'
-import { connect, type Running, startBroker, startCluster } from '../../../../src/index.ts'
-import { billingWith, PATIENT } from '../../../entry/runners/setup.ts'
+import t from 'tap'
+import { startCluster } from '../../../../src/index.ts'
+import { PATIENT } from '../../../entry/runners/setup.ts'
 import { valuesOf } from '../setup.ts'
-
-const services = ['billing']
-const PASSED = { failure: null, crashed: [], unfinished: [], needsRestart: false, warnings: [], report: null }
-
-async function open(t: Test, start: (options: object) => Promise<Running> = startBroker) {
-  t.capture(process.stderr, 'write', () => true)
-  const broker = await start({ topics: ['orders', 'invoices'], controls: 0, waitTimeoutMs: 60_000 })
-  const stops: (() => Promise<void>)[] = []
-  t.teardown(() => Promise.all(stops.map((stop) => stop())).then(broker.stop))
-  const startBilling = async (handle?: (value: string) => unknown) => {
-    stops.push(await billingWith(handle).billing(broker))
-    return stops.at(-1)!
-  }
-  return { broker, remote: connect(broker.controlsUrl), startBilling }
-}
-
-async function openWithdrawn(t: Test) {
-  const { remote, startBilling } = await open(t)
-  const stop = await startBilling()
-  await remote.beginTest({ services })
-  await remote.endTest()
-  await remote.expectStop('billing').then(stop)
-  return { remote, startBilling }
-}
+import { open, openWithdrawn, PASSED, services } from './setup.ts'
 
 t.test('a test gets no output of the test before it, or of what was written between them', async (t) => {
   const { remote, startBilling } = await open(t)
@@ -126,7 +103,7 @@ t.test('a consumer whose stop is expected does not bring back a withdrawn servic
   await remote.expectStop('billing')
   await remote.endTest()
   await remote.beginTest().then(stopOther)
-  t.same(await remote.endTest(), PASSED)
+  t.match(await remote.endTest(), { ...PASSED, warnings: [/begins with a reset/] })
 })
 
 t.test('a returned service counts after a test has declared it, or has excused it in vain', async (t) => {
@@ -152,7 +129,8 @@ t.test('a withdrawn service that keeps running stays withdrawn', async (t) => {
   for (const act of [() => {}, stop]) {
     await remote.beginTest()
     await remote.waitForGroup('billing').then(act)
-    t.same(await remote.endTest(), PASSED)
+    const end = await remote.endTest()
+    t.same({ ...end, warnings: end.warnings.filter((text) => !text.includes('begins with a reset')) }, PASSED)
   }
 })
 
