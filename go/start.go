@@ -81,9 +81,9 @@ type Broker struct {
 	// ClusterID is the id that clients get in their metadata.
 	ClusterID string
 
-	timeout  time.Duration
-	ignored  string
-	services []string
+	timeout time.Duration
+	ignored string
+	ofUse   useOptions
 	// isReported says that Use has logged a report, which Start must not repeat.
 	isReported *atomic.Bool
 	stop       func()
@@ -126,7 +126,7 @@ func (b *Broker) Close() {
 }
 
 func launch(options []Option, logLine func(string)) (*Broker, error) {
-	flags, services := split(options)
+	flags, ofUse := split(options)
 	command, err := commandFor(flags)
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func launch(options []Option, logLine func(string)) (*Broker, error) {
 	if broker == nil {
 		return nil, fmt.Errorf("odradek did not start (%v): %s", command.Wait(), strings.TrimSpace(log))
 	}
-	broker.services = services
+	broker.ofUse = ofUse
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -192,18 +192,17 @@ func commandFor(flags []string) (*exec.Cmd, error) {
 	return command, nil
 }
 
-func split(options []Option) (flags, services []string) {
+func split(options []Option) (flags []string, ofUse useOptions) {
 	for _, option := range options {
 		for _, flag := range option {
-			if group, isService := strings.CutPrefix(flag, serviceOption); isService {
-				services = append(services, group)
-			} else if flag != SchemaRegistry()[0] || !slices.Contains(flags, flag) {
-				// Several options start the schema registry, but the broker accepts that flag only once.
+			// Several options start the schema registry, but the broker accepts that flag only once.
+			isRepeated := flag == SchemaRegistry()[0] && slices.Contains(flags, flag)
+			if !ofUse.take(flag) && !isRepeated {
 				flags = append(flags, flag)
 			}
 		}
 	}
-	return flags, services
+	return flags, ofUse
 }
 
 // arguments returns the command line with these flags, and with a default for each flag that is missing.

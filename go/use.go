@@ -6,15 +6,46 @@ import (
 	"time"
 )
 
-// serviceOption begins the one option that this package reads itself, and that is no flag of the broker.
-const serviceOption = "--service="
+// This package reads these options itself: they are no flags of the broker.
+const (
+	serviceOption = "--service="
+	betweenOption = "--between="
+	strictOption  = "--strict"
+)
+
+// useOptions are the options for Use.
+type useOptions struct {
+	services []string
+	between  string
+	isStrict bool
+}
+
+// take returns whether a flag is one of these options.
+func (u *useOptions) take(flag string) bool {
+	if group, found := strings.CutPrefix(flag, serviceOption); found {
+		u.services = append(u.services, group)
+	} else if step, found := strings.CutPrefix(flag, betweenOption); found {
+		u.between = step
+	} else if flag == strictOption {
+		u.isStrict = true
+	} else {
+		return false
+	}
+	return true
+}
 
 // Service declares the group of an application that keeps running between tests. Use waits for it.
 func Service(group string) Option { return Option{serviceOption + group} }
 
+// Between says whether Use begins a test with "clear" or with "reset". By default it resets only without a Service.
+func Between(step string) Option { return Option{betweenOption + step} }
+
+// Strict makes Use fail a test that causes a warning that tests may affect each other.
+func Strict() Option { return Option{strictOption} }
+
 // Use gives a shared broker to one test, which begins with its services ready and its topics empty. When the test ends,
-// Use waits until the services have finished its records, and fails it if one of them has crashed. Without a Service, the
-// test begins with ResetWithNodes. Tests that use one broker must not run in parallel.
+// Use waits until the services have finished its records, and fails it if one of them has crashed. Without a Service or
+// Between, the test begins with ResetWithNodes. Tests that use one broker must not run in parallel.
 func (b *Broker) Use(t testing.TB) {
 	t.Helper()
 	b.use(t, fields{})
@@ -28,7 +59,10 @@ func (b *Broker) UseWithQuiet(t testing.TB, quiet time.Duration) {
 
 func (b *Broker) use(t testing.TB, end fields) {
 	t.Helper()
-	begin := fields{"title": t.Name(), "services": strings.Join(b.services, ",")}
+	begin := fields{"title": t.Name(), "services": strings.Join(b.ofUse.services, ","), "between": b.ofUse.between}
+	if b.ofUse.isStrict {
+		begin["strict"] = true
+	}
 	// Without a limit, the broker gives a service more time for its first join.
 	if b.timeout != defaultTimeout {
 		begin = b.waiting(begin)

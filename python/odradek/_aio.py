@@ -120,11 +120,13 @@ class AsyncControls:
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),
+        between: Literal["clear", "reset"] | None = None,
+        strict: bool = False,
         quiet: float | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Self]:
         """Does what `Controls.use` does, for `async with`."""
-        use = self._controls.use(title, services=services, quiet=quiet, timeout=timeout)
+        use = self._controls.use(title, services=services, between=between, strict=strict, quiet=quiet, timeout=timeout)
         end = _awaitable(use.__exit__)
         beginning = _in_thread(use.__enter__)
         try:

@@ -159,13 +159,18 @@ class Controls:
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),
+        between: Literal["clear", "reset"] | None = None,
+        strict: bool = False,
         quiet: float | None = None,
         timeout: float | None = None,
     ) -> Use[Self]:
         """Returns a context manager for one test, which begins with its services ready and its topics empty.
 
         The end waits for the services, and raises ServiceError if one has crashed. The services are the groups in
-        `services`, and those that `wait_for_group` has declared. Without any, the test begins with a reset.
+        `services`, and those that `wait_for_group` has declared.
+
+        `between` says whether the test begins with a clear or a reset. By default it is a reset only without services.
+        With `strict`, a warning that tests may affect each other raises ServiceError too.
 
         `title` names the test in messages; pytest supplies it. `timeout` limits the wait at the beginning, and `quiet`
         is the time without writes at the end.
@@ -176,6 +181,8 @@ class Controls:
             self._http,
             title=title,
             services=_names(services) or None,
+            between=between,
+            strict=strict,
             quiet_ms=_ms(quiet),
             timeout_ms=_ms(timeout),
         )

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._http import Http
+from ._names import with_python_names
 
 # A broker that hangs must not hold up the test runner.
 SUMMARY_SECONDS = 10
@@ -31,6 +32,7 @@ class CurrentTest:
                 summary: dict[str, Any] = quick_http.post("test", "end", failed=with_report)
             else:
                 summary = quick_http.post("test", "summary", failed=with_report)
+            summary = with_python_names(summary)
             self.warnings += summary["warnings"]
             if summary["report"]:
                 self.reports.setdefault(http, summary["report"])

@@ -15,4 +15,4 @@ class WaitTimeout(ControlError, TimeoutError):
 
 
 class ServiceError(OdradekError):
-    """A declared service has crashed during a test."""
+    """A declared service has crashed during a test, or a strict test may affect the next."""

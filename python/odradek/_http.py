@@ -1,5 +1,4 @@
 import json
-import re
 from contextlib import closing
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
@@ -7,6 +6,7 @@ from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import ControlError, WaitTimeout
+from ._names import camel_case, snake_case, with_python_names
 
 __tracebackhide__ = True
 
@@ -46,7 +46,9 @@ class Http:
             message = json.loads(text)["error"]
         except ValueError:
             message = f"{method} {target}: {response.status} {response.reason}"
-        raise (WaitTimeout if response.status == HTTPStatus.GATEWAY_TIMEOUT else ControlError)(message)
+        raise (WaitTimeout if response.status == HTTPStatus.GATEWAY_TIMEOUT else ControlError)(
+            with_python_names(message)
+        )
 
 
 def _path(parts: tuple[object, ...]) -> str:
@@ -57,11 +59,7 @@ def _given(fields: dict[str, object]) -> dict[str, object]:
     return {camel_case(name): value for name, value in fields.items() if value is not None}
 
 
-def camel_case(name: str) -> str:
-    return re.sub("_(.)", lambda match: match[1].upper(), name)
-
-
 def _snake_case(result: Any) -> Any:
     if isinstance(result, dict):
-        return {re.sub("([A-Z])", r"_\1", name).lower(): _snake_case(value) for name, value in result.items()}
+        return {snake_case(name): _snake_case(value) for name, value in result.items()}
     return [_snake_case(item) for item in result] if isinstance(result, list) else result

@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from ._errors import StartError
+from ._names import with_python_names
 from ._program import environment, program
 
 START_SECONDS = 120
@@ -82,4 +83,4 @@ class OwnedProcess:
                 start_log.append(line)
             # pytest replaces and closes sys.stderr at any time. The broker would block if this thread ended.
             with suppress(ValueError, OSError, AttributeError):
-                sys.stderr.write(line)
+                sys.stderr.write(with_python_names(line))

@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from uuid import UUID, uuid4
 from warnings import warn
 
-from ._http import camel_case
+from ._names import camel_case
 
 __tracebackhide__ = True
 

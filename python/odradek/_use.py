@@ -6,6 +6,7 @@ from typing import Generic, TypeVar
 from . import _current_test as current
 from ._errors import ControlError, ServiceError
 from ._http import Http
+from ._names import with_python_names
 
 Used = TypeVar("Used")
 __tracebackhide__ = True
@@ -19,20 +20,22 @@ class Use(Generic[Used]):
         *,
         title: str | None,
         services: str | None,
+        between: str | None,
+        strict: bool,
         quiet_ms: int | None,
         timeout_ms: int | None,
     ) -> None:
         self._used = used
         self._http = http
         self._title = title
-        self._services = services
+        # An older broker refuses a field that it does not know.
+        self._options = {"services": services, "between": between, "strict": strict or None, "timeout_ms": timeout_ms}
         self._quiet_ms = quiet_ms
-        self._timeout_ms = timeout_ms
 
     def __enter__(self) -> Used:
         current.warn_on_event_loop("use")
         title = self._title or (current.test and current.test.title)
-        self._http.post("test", "begin", title=title, services=self._services, timeout_ms=self._timeout_ms)
+        self._http.post("test", "begin", title=title, **self._options)
         current.in_use.append(self._http)
         return self._used
 
@@ -42,7 +45,7 @@ class Use(Generic[Used]):
         # pytest does not raise the failure of a test inside its fixtures.
         failed = error is not None or (test is not None and test.has_failed)
         try:
-            result = self._http.post("test", "end", failed=failed, quiet_ms=self._quiet_ms)
+            result = with_python_names(self._http.post("test", "end", failed=failed, quiet_ms=self._quiet_ms))
         except ControlError:
             if error is None:
                 raise

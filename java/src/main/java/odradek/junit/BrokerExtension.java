@@ -20,30 +20,38 @@ import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 public final class BrokerExtension
         implements BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback, LifecycleMethodExecutionExceptionHandler {
     private final Broker broker;
-    private final List<String> services;
-    private final Duration quiet;
+    private final Steps steps;
 
-    private BrokerExtension(Broker broker, List<String> services, Duration quiet) {
+    private BrokerExtension(Broker broker, Steps steps) {
         this.broker = broker;
-        this.services = services;
-        this.quiet = quiet;
+        this.steps = steps;
     }
 
-    /** The services are group ids. Without any, each test begins with a reset. */
+    /** The services are group ids. Without any, each test begins with a reset, unless {@link #withBetween} says otherwise. */
     public static BrokerExtension of(Broker broker, String... services) {
-        return new BrokerExtension(broker, List.of(services), null);
+        return new BrokerExtension(broker, new Steps(List.of(services), Between.DEFAULT, false, null));
+    }
+
+    /** Returns an extension that begins each test with a clear, or with a reset. */
+    public BrokerExtension withBetween(Between between) {
+        return new BrokerExtension(broker, new Steps(steps.services(), between, steps.isStrict(), steps.quiet()));
+    }
+
+    /** Returns an extension that fails a test which causes a warning that tests may affect each other. */
+    public BrokerExtension strict() {
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), true, steps.quiet()));
     }
 
     /** Returns an extension that ends a test when nothing has been written for this time. */
     public BrokerExtension withQuiet(Duration quiet) {
-        return new BrokerExtension(broker, services, quiet);
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), steps.isStrict(), quiet));
     }
 
     @Override
     public void beforeEach(ExtensionContext context) throws InterruptedException {
         var test = new RunningTest(broker, context);
         storeOf(context).put(RunningTest.class, test);
-        test.begin(services, quiet);
+        test.begin(steps);
     }
 
     @Override

@@ -76,7 +76,22 @@ public @interface Odradek {
      */
     String[] services() default {};
 
-    /** With {@link #services}, the milliseconds without writes after which a test ends. With -1 the broker chooses them. */
+    /**
+     * What each test begins with, whatever {@link #reset} and {@link #clear} say. Like {@link #services}, it makes the end of a
+     * test wait until nothing is written. Choose {@link Between#CLEAR} for an application without groups.
+     */
+    Between between() default Between.DEFAULT;
+
+    /**
+     * Whether a warning that tests may affect each other fails the test that causes it. Tests that would share their data, as
+     * under Spring, then begin with a clear.
+     */
+    boolean strict() default false;
+
+    /**
+     * With {@link #services}, {@link #between} or {@link #strict}, the milliseconds without writes after which a test ends. With
+     * -1 the broker chooses them.
+     */
     long quietMs() default -1;
 
     /**

@@ -46,15 +46,18 @@ final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, A
         // After EmbeddedKafkaBroker.destroy() the remaining tests run without a broker.
         if (broker.isClosed()) return;
         fixture.publishAddress();
-        if (!fixture.services.isEmpty()) {
-            var quietMs = fixture.options.annotation().quietMs();
-            test.begin(fixture.services, quietMs < 0 ? null : Duration.ofMillis(quietMs));
+        var annotation = fixture.options.annotation();
+        var resets = !annotation.clear() && fixture.options.resets() && !usesSpring(context);
+        if (!fixture.services.isEmpty() || annotation.between() != Between.DEFAULT || annotation.strict()) {
+            var between = annotation.between() == Between.DEFAULT && fixture.services.isEmpty() && !resets
+                    ? Between.CLEAR : annotation.between();
+            var quiet = annotation.quietMs() < 0 ? null : Duration.ofMillis(annotation.quietMs());
+            test.begin(new Steps(fixture.services, between, annotation.strict(), quiet));
             return;
         }
-        var clears = fixture.options.annotation().clear();
-        if (!clears && fixture.options.resets() && !usesSpring(context)) broker.resetWithNodes();
+        if (resets) broker.resetWithNodes();
         else broker.recover();
-        if (clears) broker.clear();
+        if (annotation.clear()) broker.clear();
     }
 
     @Override

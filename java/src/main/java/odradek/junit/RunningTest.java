@@ -1,7 +1,7 @@
 package odradek.junit;
 
 import java.time.Duration;
-import java.util.List;
+import java.util.Locale;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.opentest4j.TestAbortedException;
@@ -25,16 +25,18 @@ final class RunningTest {
         broker.process.runningTest.acquire();
     }
 
-    /** Lets the broker prepare the test, and judge the services at its end. With a {@code quiet} of null it chooses that time. */
-    void begin(List<String> services, Duration quiet) {
+    /** Lets the broker prepare the test, and judge the services at its end. */
+    void begin(Steps steps) {
         var method = context.getRequiredTestMethod().getName();
         var shown = context.getDisplayName();
         var title = context.getRequiredTestClass().getSimpleName() + "." + method + (shown.startsWith(method + "(") ? "" : " " + shown);
         // Without a limit, the broker gives a service more time for its first join.
         var timeoutMs = broker.timeout.equals(Broker.DEFAULT_TIMEOUT) ? null : broker.timeout.toMillis();
         broker.http.route("POST /test/begin").with("title", title).with("timeoutMs", timeoutMs)
-                .with("services", services.isEmpty() ? null : String.join(",", services)).send();
-        this.quiet = quiet;
+                .with("services", steps.services().isEmpty() ? null : String.join(",", steps.services()))
+                .with("between", steps.between() == Between.DEFAULT ? null : steps.between().name().toLowerCase(Locale.ROOT))
+                .with("strict", steps.isStrict() ? true : null).send();
+        quiet = steps.quiet();
         hasBegun = true;
     }
 
@@ -45,7 +47,7 @@ final class RunningTest {
         attachReport(context.getExecutionException().orElseThrow(), broker, broker::report);
     }
 
-    /** Throws if a service has crashed. Only the first call has an effect. */
+    /** Throws if a service has crashed, or a strict test is in doubt. Only the first call has an effect. */
     void end() {
         if (hasEnded) return;
         hasEnded = true;

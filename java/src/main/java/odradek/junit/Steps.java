@@ -1,0 +1,11 @@
+package odradek.junit;
+
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The options for the steps around a test.
+ *
+ * @param quiet null lets the broker choose
+ */
+record Steps(List<String> services, Between between, boolean isStrict, Duration quiet) {}
