@@ -22,6 +22,14 @@ abstract class SpringCases extends Cases {
     @Odradek(topics = {"orders", "invoices"}, services = "billing", brokers = 3)
     static class On3 extends SpringCases {}
 
+    @SpringBootTest
+    @Odradek(topics = {"orders", "invoices"}, services = "${SERVICES}", strict = true)
+    static class Strict extends SpringCases {}
+
+    @SpringBootTest
+    @Odradek(topics = {"orders", "invoices"}, between = Between.CLEAR, strict = true)
+    static class Clear extends SpringCases {}
+
     /** The extensions run in the other order, and the one instance needs the beans of each new context. */
     @Odradek(topics = {"orders", "invoices"}, services = "${group:billing}", quietMs = 200)
     @SpringBootTest

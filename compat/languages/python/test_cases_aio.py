@@ -1,7 +1,7 @@
 import pytest
 import pytest_asyncio
 from billing import run_async_shop
-from cases import PATIENCE, each_test, has_value, start
+from cases import OPTIONS, PATIENCE, each_test, has_value, start
 
 
 @pytest_asyncio.fixture(scope="session", loop_scope="session")
@@ -13,7 +13,7 @@ async def running_shop():
 
 @pytest_asyncio.fixture(loop_scope="session")
 async def shop(running_shop):
-    async with running_shop.aio.use(services="billing", timeout=PATIENCE) as controls:
+    async with running_shop.aio.use(services="billing", timeout=PATIENCE, **OPTIONS) as controls:
         yield controls
 
 

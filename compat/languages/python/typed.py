@@ -9,7 +9,8 @@ async def uses_the_types() -> int:
         assert cluster.messages("orders", decode=True)[0].value == {"orderId": 17}
         assert cluster.messages("orders")[0].value == {"orderId": 17}  # type: ignore[comparison-overlap]
         cluster.wait_for_messages("orders", decode=True, where=lambda one: one.value["orderId"])
-    async with cluster.aio.use(services="billing") as aio:
+    cluster.use(between="nothing")  # type: ignore[arg-type]
+    async with cluster.aio.use(services="billing", between="clear", strict=True) as aio:
         assert (await aio.wait_for_messages("orders", decode=True))[0].value == {"orderId": 17}
         await aio.node(2).kill()
         await aio.wait_for_idle(timeot=1)  # type: ignore[call-arg]
