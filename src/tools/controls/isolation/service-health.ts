@@ -211,7 +211,7 @@ class GroupWatch {
     // `clear()` moves only commits that exist.
     if (client === undefined || offsets.some(({ topic }) => topic === open.topic)) return undefined
     if (!this.#sources.positions.fetchesPast(client.clientId, open, open.offset)) return undefined
-    return `it reads ${open.topic} without a commit. For a commit right after the handler: ${remedyFor('commitSoon', client)}`
+    return `it reads ${open.topic} without a commit. If its handler has failed, its log says why. For a commit right after the handler: ${remedyFor('commitSoon', client)}`
   }
 
   async #isOwed(progress: GroupProgress, unread: Unread, atMs: number): Promise<boolean> {

@@ -222,7 +222,7 @@ export class Settler {
     const { consequence, withReset } = this.#wording
     const unfinished = (cause: string): Trouble => {
       doubt(
-        `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. If its handler has failed, its log says why. ${cause}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}`,
+        `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. ${cause}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}`,
       )
       return 'unfinished'
     }
@@ -243,7 +243,7 @@ export class Settler {
       case 'behind':
         return hasFailed ? 'spent' : undefined
       case 'unfinished': {
-        const trouble = unfinished(`The ${health.cause}`)
+        const trouble = unfinished(`If its handler has failed, its log says why. The ${health.cause}`)
         if (hasFailed || isStrict) return trouble
         // It may commit too seldom, or one offset too low. A new instance would do the same after each test.
         if (this.#late.has(entry)) this.#stopAwaiting(name, entry, 'it has been late twice in a row')

@@ -1,5 +1,6 @@
 import type { Attempts, ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { Clock } from '../../../base/time.ts'
+import type { Partition } from '../../../replica/partition.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import { missingCoordinator } from '../../local-cluster/readiness.ts'
@@ -28,7 +29,7 @@ const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 /** A time without writes, at whose beginning all groups had caught up. */
 interface Quiet {
   readonly topics: ReadonlySet<string>
-  readonly ends: ReadonlyMap<string, number>
+  readonly ends: ReadonlyMap<string, number | undefined>
   readonly attempts: ReadonlyMap<string, Attempts>
   lookedMs: number
   leftMs: number
@@ -106,7 +107,7 @@ class IdleWait {
     const notQuiet = (): string => `there were no ${this.#quietMs} ms without writes${this.#lastWrite}`
     const running = this.#quiet
     const isRunning = running !== undefined && !hasPassed(running, clock.monotonicMs())
-    if (isRunning && !this.#noteWrite(running, endsOf(view, running.topics))) return notQuiet
+    if (isRunning && !(view.hasBroker && this.#noteWrite(running, endsOf(view, running.topics)))) return notQuiet
     const before = isRunning ? undefined : running
     this.#quiet = undefined
     const found = await this.#checkGroups()
@@ -115,17 +116,17 @@ class IdleWait {
     this.checked = found
     const names = this.#named ? [...found.groups.values()].flat() : view.topics.map(({ name }) => name)
     const topics = new Set(names.filter(this.#counts))
-    const ends = this.#openTransaction(topics) ?? this.#comingWrite(topics) ?? endsOf(view, topics)
-    if (typeof ends === 'string') return ends
+    const obstacle = this.#openTransaction(topics) ?? this.#comingWrite(topics) ?? whyUnreadable(view, topics)
+    if (obstacle !== undefined) return obstacle
+    const ends = endsOf(view, topics)
     if (before !== undefined && !this.#noteWrite(before, ends)) return undefined
     const attempts = new Map(coming.attempts)
     this.#quiet = { topics, ends, attempts, lookedMs: clock.monotonicMs(), leftMs: this.#quietMs }
     return notQuiet
   }
 
-  /** Returns whether something was written during a quiet time, or is held back. */
-  #noteWrite(quiet: Quiet, ends: Quiet['ends'] | string): boolean {
-    if (typeof ends === 'string') return true
+  /** Returns whether something was written during a quiet time. */
+  #noteWrite(quiet: Quiet, ends: Quiet['ends']): boolean {
     const write = this.#writeSince(quiet, ends)
     if (write !== undefined) this.#lastWrite = `; the last ${write}`
     return write !== undefined
@@ -251,17 +252,21 @@ export function hasPassed(quiet: Pick<Quiet, 'lookedMs' | 'leftMs'>, nowMs: numb
   return quiet.leftMs <= 0
 }
 
-/** Returns the log end of each partition, or why consumers cannot read that far. */
-function endsOf(view: ClusterView, topics: Iterable<string>): Map<string, number> | string {
-  const ends = new Map<string, number>()
-  for (const topic of topics) {
-    for (const index of view.findTopic(topic)?.partitions.keys() ?? []) {
-      const partition = view.findLeader(topic, index)?.partition
-      if (partition === undefined) return `${topic}-${index} has no leader`
-      const held = heldBack(partition)
-      if (held !== undefined) return held
-      ends.set(`${topic}-${index}`, partition.log.logEndOffset)
-    }
+/** Yields the name of each partition, and its leader if it has one. */
+function* leadersOf(view: ClusterView, topics: Iterable<string>): Generator<[string, Partition | undefined]> {
+  for (const topic of topics)
+    for (const index of view.findTopic(topic)?.partitions.keys() ?? [])
+      yield [`${topic}-${index}`, view.findLeader(topic, index)?.partition]
+}
+
+const endsOf = (view: ClusterView, topics: Iterable<string>): Quiet['ends'] =>
+  new Map(Array.from(leadersOf(view, topics), ([name, leader]) => [name, leader?.log.logEndOffset]))
+
+/** Says why consumers cannot read to the end of these topics. */
+function whyUnreadable(view: ClusterView, topics: Iterable<string>): string | undefined {
+  for (const [name, leader] of leadersOf(view, topics)) {
+    const cause = leader === undefined ? `${name} has no leader` : heldBack(leader)
+    if (cause !== undefined) return cause
   }
-  return ends
+  return undefined
 }
