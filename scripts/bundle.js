@@ -47,6 +47,7 @@ async function bundleAll() {
     bundlePage(),
     bundleThread('schema', 'dist/src/node/registry/schema-thread-main.js'),
     bundleThread('spare', 'dist/src/base/system/spare-thread-main.js'),
+    bundleThread('codec', 'dist/src/node/broker/codec-thread-main.js'),
     bundleThread('console', 'dist/src/tools/console/thread/main.js'),
     ...Object.entries(LAZY_PACKAGES).map(([file, names]) => bundlePackages(file, names)),
   ])

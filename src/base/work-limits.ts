@@ -13,4 +13,6 @@ export interface WorkLimits {
   readonly tailBytes?: number | undefined
   /** The changes of producer state that all logs keep, so that a truncation need not replay batches. */
   readonly undoChanges?: number | undefined
+  /** The least work of a batch that goes to a codec thread, and the work in a second that starts a thread. */
+  readonly threadWork?: { readonly least: number; readonly starting: number } | undefined
 }

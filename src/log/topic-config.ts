@@ -300,7 +300,7 @@ export function isDeleted(config: TopicConfig): boolean {
   return config['cleanup.policy'].includes('delete')
 }
 
-export function isCompacted(config: TopicConfig): boolean {
+export function isCompacted(config: Pick<TopicConfig, 'cleanup.policy'>): boolean {
   return config['cleanup.policy'].includes('compact')
 }
 

@@ -18,6 +18,11 @@ export const replicaConfig = configTable({
     update: 'cluster-wide',
     doc: 'Minimum size of the ISR for acks=all to be accepted. Default for the topic config of the same name.',
   }),
+  'odradek.codec.threads': int({
+    default: null,
+    min: 0,
+    doc: 'The most threads that check and recompress large produced batches. With 0 the event loop does that. Unset: one for each core, up to 4, but none with one core, below 512 MiB, inside a test, or with `--brokers` or `--processes`.',
+  }),
   'fetch.max.bytes': int({
     default: 57671680,
     min: 1024,

@@ -15,6 +15,7 @@ import { METADATA_VERSION } from '../metadata/features.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
 import type { LocalChanges } from '../metadata/topics-delta.ts'
+import { CodecThreads } from './codec-threads/codec-threads.ts'
 import type { ReplicaConfig } from './config.ts'
 import { FetcherManager } from './follow/fetcher-manager.ts'
 import { HostedPartitions } from './hosted-partitions.ts'
@@ -69,8 +70,10 @@ export type * from './types.ts'
 
 export interface ReplicaManagerOptions {
   brokerId: number
-  system: Pick<System, 'clock' | 'timers'>
+  system: Pick<System, 'clock' | 'timers' | 'openThread' | 'limits'>
   config: ReplicaConfig
+  /** Returns the number of codec threads if the configuration has none. The default is 0. */
+  defaultCodecThreads?: () => number
   /** The log manager, which must already have loaded its logs. */
   logs: LogManager
   /** Returns the effective config of a partition on this broker. */
@@ -125,6 +128,7 @@ export class ReplicaManager {
   /** DeleteRecords requests that wait for followers. */
   readonly deletions: Purgatory<Partition>
   readonly fetchMemory: FetchMemory
+  readonly codecThreads: CodecThreads
   readonly largeAppends: LargeAppends
   readonly producerBudget: ProducerBudget
   /**
@@ -168,7 +172,13 @@ export class ReplicaManager {
     this.produces = new Purgatory(timers)
     this.fetches = new Purgatory(timers)
     this.deletions = new Purgatory(timers)
-    this.largeAppends = new LargeAppends({ clock, timers, logger: options.logger })
+    this.codecThreads = new CodecThreads({
+      system,
+      memory: options.logs.environment.memory,
+      logger: options.logger,
+      count: () => config['odradek.codec.threads'] ?? options.defaultCodecThreads?.() ?? 0,
+    })
+    this.largeAppends = new LargeAppends({ clock, timers, logger: options.logger, threads: this.codecThreads })
     this.producerBudget = new ProducerBudget({
       clock,
       logger: options.logger,
@@ -510,6 +520,7 @@ export class ReplicaManager {
     this.#comparisons?.close()
     this.#peers?.close()
     this.moves.close()
+    this.codecThreads.close()
     this.isr?.close()
     this.writer.flush()
     this.produces.close()

@@ -6,7 +6,8 @@ import { NodeMemory } from '../../src/base/budgets/node-memory.ts'
 import { buffersOf, type Chunk } from '../../src/base/chunks.ts'
 import { type ConfigOf, defaultsOf, mergeTables } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
-import { silentLogger } from '../../src/base/logger.ts'
+import { type Logger, silentLogger } from '../../src/base/logger.ts'
+import type { System } from '../../src/base/ports.ts'
 import { LogManager } from '../../src/log/dirs/log-manager.ts'
 import { type LogConfig, logConfig } from '../../src/log/log-config.ts'
 import { topicConfig } from '../../src/log/topic-config.ts'
@@ -60,6 +61,8 @@ export interface WorldOptions {
   keepsDirectories?: boolean
   heapBytes?: number
   coordinators?: TransactionPartitions
+  system?: Pick<System, 'openThread' | 'limits'>
+  logger?: Logger
 }
 
 const brokerTable = mergeTables(logConfig, replicaConfig)
@@ -102,7 +105,7 @@ export class World {
     this.time = time
     this.disk = disk
     this.logs = logs
-    const system = { clock: time, timers: time }
+    const system = { clock: time, timers: time, ...options.system }
     const effective = new EffectiveConfig(BROKER_ID, { topicTable: topicConfig, brokerTable, given: new Map(), values })
     this.replicas = new ReplicaManager({
       brokerId: BROKER_ID,
@@ -111,7 +114,7 @@ export class World {
       logs: this.logs,
       topicConfig: (image, topic) => effective.topicValues(topicConfig, image, topic),
       newestImage: () => this.image,
-      logger: silentLogger,
+      logger: options.logger ?? silentLogger,
       directoryReports: () => ({ assign: (replica) => this.reported.push(replica) }),
       ...(options.coordinators && { transactionCoordinators: options.coordinators }),
     })

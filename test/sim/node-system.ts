@@ -2,7 +2,7 @@ import type { Chunk } from '../../src/base/chunks.ts'
 import type { Disk, DiskFile } from '../../src/base/disk.ts'
 import type { Listening, Network, Socket, SocketHandlers } from '../../src/base/network.ts'
 import { poisoning } from '../../src/base/poison.ts'
-import type { System } from '../../src/base/ports.ts'
+import type { System, WorkerThread } from '../../src/base/ports.ts'
 import type { Clock, Timers } from '../../src/base/time.ts'
 import type { MemoryDisk, MemoryFile } from '../../src/testing/memory-disk.ts'
 import type { MemoryBucket } from '../../src/testing/memory-object-store.ts'
@@ -15,6 +15,7 @@ poisoning.isOn = true
 export interface NodeSystemOptions {
   time: ProcessTime
   limits: System['limits']
+  newThread(timers: Timers): WorkerThread<never, unknown>
   network: Network
   disk: MemoryDisk
   bucket: MemoryBucket
@@ -56,6 +57,7 @@ export class NodeSystem implements System {
   readonly disk: Disk
   readonly network: Network
   readonly openObjectStore: System['openObjectStore']
+  readonly openThread: System['openThread']
   readonly firstCorrelationId: number
   readonly limits: System['limits']
 
@@ -73,6 +75,7 @@ export class NodeSystem implements System {
     this.limits = options.limits
     this.firstCorrelationId = options.firstCorrelationId
     this.openObjectStore = async () => options.bucket.open(this.timers, options.host)
+    this.openThread = (() => options.newThread(this.timers)) as System['openThread']
     this.network = pausableNetwork(network, calls, delivered)
     this.disk = slowDisk(options, delayedBy(this.timers, options))
   }

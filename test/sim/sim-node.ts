@@ -15,6 +15,7 @@ import { type FirstVoters, formatStorage } from '../../src/node/storage/format-s
 import { type CrashKind, type DiskOperation, MemoryDisk } from '../../src/testing/memory-disk.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { BusyTime } from './busy-time.ts'
+import { SimCodecThread } from './codec-thread.ts'
 import { breakDir, type DirFault } from './dir-fault.ts'
 import { NodeSystem } from './node-system.ts'
 import { PausableCalls } from './pausable-calls.ts'
@@ -470,7 +471,8 @@ export class SimNode {
     const busy = workOdds > 0 ? new BusyTime(time, random.fork(), workOdds) : undefined
     return new NodeSystem({
       time: busy ?? time,
-      limits: traits.limits,
+      limits: { ...traits.limits, threadWork: { least: traits.threads.leastWork, starting: 200 } },
+      newThread: (timers) => new SimCodecThread(this.#world, this, timers),
       network: network.host(host),
       disk: this.disk,
       host,

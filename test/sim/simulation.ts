@@ -89,7 +89,7 @@ export interface Outcome {
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const { seed, keepAll = false } = options
-  const world = new World(seed, { keepAll, hasTraits: true })
+  const world = new World(seed, { keepAll, hasTraits: true, mayHaveThreads: !options.tiered && !options.diskDamage })
   world.trace.note('simulation', 'traits', world.traits)
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)

@@ -26,7 +26,7 @@ const TRAITS = {
     tailBytes: [USUAL, USUAL, 0, 20_000],
     undoChanges: [USUAL, 0, 3],
     pacingUnitBytes: [USUAL, USUAL, 256, 2048],
-  } satisfies Record<keyof WorkLimits, unknown>,
+  } satisfies Record<Exclude<keyof WorkLimits, 'threadWork'>, unknown>,
   clients: {
     hasKafkajsVersions: MOSTLY,
     hasClassicGroup: MOSTLY,
@@ -70,24 +70,41 @@ const TRAITS = {
     /** Or it begins with a truncation that this interrupts. */
     endOfTruncation: [USUAL, USUAL, USUAL, USUAL, USUAL, USUAL, 'a crash', 'an election'] as const,
   },
+  threads: {
+    count: [0, 0, 0, 1, 2, 3],
+    /** With the higher value, the smallest batches stay on the event loop. */
+    leastWork: [1, 100],
+    /** The broker's compression.type. With a codec, also the batches of transactions go to threads. */
+    compression: ['producer', 'lz4', 'lz4', 'gzip'],
+    /** One in this many checks is slow while faults are injected, and more of those in a transaction. */
+    delayOdds: [100, 30, 8],
+    /** One in this many checks ends its thread. */
+    deathOdds: [0, 200, 30],
+  },
 }
 
 type Table = typeof TRAITS
 type Picked<Rows> = { readonly [Name in keyof Rows]: Rows[Name] extends readonly (infer Value)[] ? Value : never }
 export type Traits = { readonly [Section in keyof Table]: Picked<Table[Section]> }
 
-function choose(pick: (values: readonly unknown[]) => unknown): Traits {
-  const picked = (rows: Record<string, readonly unknown[]>) =>
-    Object.fromEntries(Object.entries(rows).map(([name, values]) => [name, pick(values)]))
-  return Object.fromEntries(Object.entries(TRAITS).map(([section, rows]) => [section, picked(rows)])) as Traits
+function choose(pick: (values: readonly unknown[], section: string) => unknown): Traits {
+  const picked = (section: string, rows: Record<string, readonly unknown[]>) =>
+    Object.fromEntries(Object.entries(rows).map(([name, values]) => [name, pick(values, section)]))
+  return Object.fromEntries(Object.entries(TRAITS).map(([section, rows]) => [section, picked(section, rows)])) as Traits
 }
 
 export const NO_TRAITS: Traits = choose(([first]) => first)
 
-export const drawTraits = (random: SeededRandom): Traits => choose((values) => random.pick(values))
+/** @param ofThreads draws the section `threads`, which is off without it */
+export const drawTraits = (random: SeededRandom, ofThreads?: SeededRandom): Traits =>
+  choose((values, section) => (section === 'threads' ? (ofThreads?.pick(values) ?? values[0]) : random.pick(values)))
 
 export const drawCodec = ({ traits }: { traits: Traits }, random: SeededRandom): Codec =>
   traits.clients.compresses ? random.pick(Object.values(Codec)) : Codec.NONE
 
-export const flagsOf = ({ configs }: Traits): Record<string, string> =>
-  Object.fromEntries(Object.entries(configs).flatMap(([key, value]) => (value === USUAL ? [] : [[key, String(value)]])))
+export function flagsOf({ configs, threads: { count, compression } }: Traits): Record<string, string> {
+  const all = { ...configs, ...(count > 0 && { 'odradek.codec.threads': count, 'compression.type': compression }) }
+  return Object.fromEntries(
+    Object.entries(all).flatMap(([key, value]) => (value === USUAL ? [] : [[key, String(value)]])),
+  )
+}

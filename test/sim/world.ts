@@ -59,6 +59,8 @@ export interface Checker {
 export class World {
   readonly time = new ManualTime()
   readonly random: SeededRandom
+  /** All that concerns codec threads is drawn from this, so a seed without them has the same course as if none had any. */
+  readonly threadRandom: SeededRandom
   readonly traits: Traits
   /** In a third of the seeds, the ids of each connection wrap within its first 20 requests. */
   readonly firstCorrelationId: number
@@ -108,9 +110,10 @@ export class World {
    */
   readonly counts: Record<string, number> = {}
 
-  constructor(seed: number, { keepAll = false, hasTraits = false } = {}) {
+  constructor(seed: number, { keepAll = false, hasTraits = false, mayHaveThreads = false } = {}) {
     this.random = new SeededRandom(seed)
-    this.traits = hasTraits ? drawTraits(this.random.fork()) : NO_TRAITS
+    this.threadRandom = new SeededRandom(~seed).fork()
+    this.traits = hasTraits ? drawTraits(this.random.fork(), mayHaveThreads ? this.threadRandom : undefined) : NO_TRAITS
     this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })

@@ -111,6 +111,10 @@ export class Borrowing {
     const home = this.#home
     const { spareBytes, outsideBytes } = this.#split
     const left = Math.max(0, spareBytes - STORED_COST * Math.max(0, this.heldBy(STORED) - LEAST_HEAP_BYTES))
+    if (row.onlyBorrows) {
+      const ofOthers = this.heldBy(BUFFERS.filter((other) => BUDGETS[other] !== row))
+      return Math.max(0, left - Math.max(outsideBytes, ofOthers)) / BUFFER_COST / copiesOf(row, home)
+    }
     const least = leastOf(row, home)
     const own = left < outsideBytes ? least + ((share - least) * left) / outsideBytes : share
     if (row.keepsToShare) return own

@@ -15,6 +15,8 @@ const LENT_PART = { inAll: 1 / 2, toReplicas: 1 / 4 }
 export const REPLICA_BYTES: number = 17 * 1024
 /** The part of that on the heap. */
 const REPLICA_HEAP_BYTES = 13 * 1024
+/** A busy codec thread, with its buffers and its garbage. `npm run soak -- threads memory` measures it. */
+export const CODEC_THREAD_BYTES: number = 48 * MIB
 /** A broker accepts this many replicas in any memory. */
 export const FEW_REPLICAS = 500
 /** The budgets on the heap always divide at least this much. */
@@ -39,6 +41,8 @@ export interface OutsideRow extends Row {
   readonly full: number
   /** May borrow up to its full size in any memory. */
   readonly borrowsToFull?: true
+  /** Has no share, and may take a part of what neither stored state nor the shares of the other buffers need. */
+  readonly onlyBorrows?: true
   /** Exists only with tiered storage. Each node needs its whole `least`. */
   readonly isTiered?: true
 }
@@ -93,6 +97,9 @@ const ROWS = {
   garbage: outside(4, 160, "The young generation, TLS's copies and garbage; not enforced", {
     per: 'process',
     keepsToShare: true,
+  }),
+  codecThreads: outside(0, 0, `Codec threads, each of which counts ${CODEC_THREAD_BYTES / MIB} MiB`, {
+    onlyBorrows: true,
   }),
   tieredRecords: outside(12, 48, 'Records from tiered storage', { isTiered: true }),
   tieredIndexes: outside(1, 16, 'Indexes from tiered storage', { isTiered: true }),

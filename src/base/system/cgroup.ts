@@ -15,19 +15,21 @@ export const readOrNothing: ReadText = (path) => {
 /** Above memory.high the kernel kills nothing, but it stalls the process. */
 const V2_LIMITS = ['memory.max', 'memory.high']
 
-export interface MemoryCgroup {
+export interface Cgroup {
   readonly version: 1 | 2
   /** The directory of the process's cgroup, followed by those of its ancestors that the mount shows. */
   readonly dirs: readonly string[]
 }
 
-/** Finds the cgroup that counts the memory of this process. On a machine with both versions, v1 has the controller. */
-export function memoryCgroup(read: ReadText = readOrNothing): MemoryCgroup | undefined {
+export const memoryCgroup = (read: ReadText = readOrNothing): Cgroup | undefined => cgroupOf('memory', read)
+
+/** Finds the cgroup that limits a resource of this process. On a machine with both versions, v1 has the controller. */
+function cgroupOf(controller: 'memory' | 'cpu', read: ReadText): Cgroup | undefined {
   const memberships = read('/proc/self/cgroup')
-  const inV1 = /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m.exec(memberships)?.[1]
+  const inV1 = new RegExp(`^\\d+:(?:[^:\\n]*,)?${controller}(?:,[^:\\n]*)?:(.*)$`, 'm').exec(memberships)?.[1]
   const path = inV1 ?? /^0::(.*)$/m.exec(memberships)?.[1]
   if (path === undefined) return undefined
-  const type = inV1 === undefined ? / - cgroup2 / : / - cgroup \S+ (?:\S*,)?memory(?:,|$)/
+  const type = inV1 === undefined ? / - cgroup2 / : new RegExp(` - cgroup \\S+ (?:\\S*,)?${controller}(?:,|$)`)
   const mounts = read('/proc/self/mountinfo')
     .split('\n')
     .filter((line) => type.test(line))
@@ -49,6 +51,18 @@ export function cgroupLimitBytes(read: ReadText = readOrNothing): number {
   // Only v1 tells a container the limits of the ancestors that it cannot see.
   if (version === 1) limits.push(/^hierarchical_memory_limit (\d+)/m.exec(read(`${dirs[0]}/memory.stat`))?.[1] ?? '')
   return lowestOf(limits)
+}
+
+/** Returns the lowest CPU quota of the process's cgroup and its ancestors in cores, or Infinity. */
+export function cgroupQuotaCores(read: ReadText = readOrNothing): number {
+  const { version, dirs = [] } = cgroupOf('cpu', read) ?? {}
+  const quotas = dirs.map((dir) => {
+    const inV1 = () => [read(`${dir}/cpu.cfs_quota_us`), read(`${dir}/cpu.cfs_period_us`)]
+    const [quota, period] = version === 1 ? inV1() : read(`${dir}/cpu.max`).split(' ')
+    return Number(quota) / Number(period)
+  })
+  // No quota is written as "max" in v2, and as -1 in v1.
+  return Math.min(...quotas.filter((cores) => cores > 0))
 }
 
 /** Finds the cgroup of v2 with the lowest limit. Its figures include those of the cgroups below it. */

@@ -9,6 +9,7 @@ import { systemResolver } from './names.ts'
 import { systemNetwork } from './network.ts'
 import { systemRandom } from './random.ts'
 import { isTemporary } from './temporary-directory.ts'
+import { Thread } from './thread.ts'
 import { systemClock, systemTimers } from './time.ts'
 
 /**
@@ -44,6 +45,7 @@ export function createSystem(config?: {
     disk: deferringDisk(),
     network: systemNetwork,
     socketCharge,
+    openThread: (program) => new Thread(program),
     openObjectStore: async (location) => (await import('./object-stores/open.ts')).openObjectStore(location),
   }
 }

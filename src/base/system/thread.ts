@@ -3,15 +3,9 @@ import Module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { parentPort, Worker } from 'node:worker_threads'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
+import type { ThreadProgram, WorkerThread } from '../ports.ts'
 
-export interface ThreadOptions {
-  /** The name of the thread, which selects its bundled script: `dist/program/NAME-thread.cjs`. */
-  readonly name: string
-  /**
-   * The path of the thread's script, relative to `dist/src`. It is used when the code is not bundled, as in tests and
-   * benchmarks.
-   */
-  readonly unbundled: string
+export interface ThreadOptions extends ThreadProgram {
   /** The value that the worker thread receives as `workerData`. */
   readonly data?: unknown
   /** Answers the requests that the worker thread sends with `askParent`. */
@@ -38,7 +32,7 @@ type Answer = { readonly asked: number; readonly answer?: unknown; readonly fail
  * the requests. The worker keeps the process alive only while a request is unanswered. If the worker ends for any
  * reason, the next request starts a new worker.
  */
-export class Thread<Request, Response> {
+export class Thread<Request, Response> implements WorkerThread<Request, Response> {
   readonly #options: ThreadOptions
   readonly #unanswered = new Map<number, { resolve(response: Response): void; reject(error: Error): void }>()
   #worker: Worker | undefined

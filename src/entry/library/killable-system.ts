@@ -2,7 +2,7 @@ import type { Chunk } from '../../base/chunks.ts'
 import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
 import type { Handshake, HostPort, Listening, Network, Socket, SocketHandlers } from '../../base/network.ts'
 import type { ObjectStore } from '../../base/object-store.ts'
-import type { System } from '../../base/ports.ts'
+import type { System, WorkerThread } from '../../base/ports.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 
 /**
@@ -21,6 +21,7 @@ export class KillableSystem implements System {
   readonly disk: Disk
   readonly network: Network
   readonly openObjectStore: System['openObjectStore']
+  readonly openThread: System['openThread']
   /** The functions that `kill` calls to cancel timers, to close sockets, listeners and files, and to release locks. */
   readonly #cleanups = new Set<() => void>()
   #alive = true
@@ -36,6 +37,8 @@ export class KillableSystem implements System {
     this.network = this.#killableNetwork(system.network)
     const open = system.openObjectStore?.bind(system)
     this.openObjectStore = open && (async (location) => this.#killableStore(await this.#whileAlive(open(location))))
+    const { openThread } = system
+    this.openThread = openThread && ((program) => this.#killableThread(openThread(program)))
   }
 
   get alive(): boolean {
@@ -137,6 +140,15 @@ export class KillableSystem implements System {
       delete: (key) => this.#whileAlive(store.delete(key)),
       close,
     }
+  }
+
+  #killableThread<Request, Response>(thread: WorkerThread<Request, Response>): WorkerThread<Request, Response> {
+    const end = () => {
+      this.#cleanups.delete(end)
+      return thread.end()
+    }
+    this.#cleanups.add(end)
+    return { call: (request) => this.#whileAlive(thread.call(request)), end }
   }
 
   #killableDisk(disk: Disk): Disk {

@@ -68,7 +68,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const completed = withContainerDefaults(options, false)
   const plain = setUp(completed)
   const hasOthers = !isWholeCluster(plain)
-  const setup = { ...plain, backup: options.backup, formats: options.formats, loadsWhileServing: hasOthers }
+  const { backup, formats, owned } = options
+  const setup = { ...plain, backup, formats, loadsWhileServing: hasOthers, hasAllCores: !owned }
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)

@@ -48,6 +48,7 @@ import { brokerLinks } from './broker-links.ts'
 import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
 import { ChangeVisibility } from './change-visibility.ts'
 import { ClientReferral } from './client-referral.ts'
+import { defaultCodecThreads } from './codec-thread-count.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { createDiagnostics } from './diagnostics.ts'
@@ -473,6 +474,8 @@ export class BrokerPart {
       // Timeouts between brokers still use the real monotonic clock.
       system: { ...system, clock: { wallMs, monotonicMs: () => clock.monotonicMs() } },
       config: values,
+      defaultCodecThreads: () =>
+        this.#resources.setup.hasAllCores ? defaultCodecThreads(this.#resources.memory.household.bytes) : 0,
       logs,
       topicConfig: withHolds(cacheLast((image, topic) => effective.topicValues(topicConfig, image, topic))),
       newestImage: () => quorum.loader.image,

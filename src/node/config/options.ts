@@ -87,6 +87,8 @@ export interface NodeSetup {
   /** The number of nodes that share this process's memory, and of the brokers among them. The default is 1. */
   readonly nodesInProcess?: number
   readonly brokersInProcess?: number
+  /** True if the node may count on all cores: it is not part of a test, and was started without other nodes. */
+  readonly hasAllCores?: boolean
   /** True for the voter that begins the first election when all nodes of a cluster start together. */
   readonly standsAtOnce?: boolean
   /** Shared by the nodes of one process, so that each sees all connections of a client. */

@@ -1,4 +1,4 @@
-import { gauge, type Metric } from '../../base/metrics.ts'
+import { counter, gauge, type Metric } from '../../base/metrics.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { controllerMetrics } from './controller.ts'
 import { damageMetrics } from './damage.ts'
@@ -56,6 +56,11 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
     gauge('kafka_server_kafkaserver_brokerstate', 'State of the broker; 3 is running.', broker.lifecycle.state),
     ...replicationMetrics(replicas),
     ...trafficMetrics(replicas.clientTraffic),
+    counter(
+      'odradek_codec_thread_batches_total',
+      'Produced batches that codec threads have checked.',
+      replicas.codecThreads.accepted,
+    ),
     ...groupMetrics(groups),
     ...shareMetrics(broker.shares.partitions),
     ...(broker.tiering?.metrics() ?? []),

@@ -1,13 +1,12 @@
 import { ErrorCode, errorMessage } from '../../../protocol/errors.ts'
 import { RecordLimitError } from '../../../protocol/records/failures.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
-import { runSteps } from '../../../protocol/steps.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
 import { pushed } from '../../base/short-lists.ts'
 import { type Mark, takeMark } from '../../log/changes.ts'
 import { type CheckedRecords, RecordValidationError } from '../../log/operations/append/record-checks.ts'
-import type { CheckRunner } from '../../log/operations/append/validator.ts'
+import { type CheckRunner, checkAtOnce } from '../../log/operations/append/validator.ts'
 import { writerOf } from '../../log/shared/space/volume.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -129,12 +128,12 @@ export class ProduceOperation implements WriteWaiter {
 
   /** Validates and appends one partition's records synchronously. Returns the error code, or NONE on success. */
   appendAtOnce(entry: ProduceEntry, position: number): ErrorCode {
-    const result = this.#tryAppend(entry, (start) => runSteps(start())) as ProduceResult
+    const result = this.#tryAppend(entry, checkAtOnce) as ProduceResult
     this.#setResult(result, entry, position)
     return result.errorCode
   }
 
-  readonly #checkNow: CheckRunner = (start) => this.#manager.largeAppends.checkNow(start, this.#work)
+  readonly #checkNow: CheckRunner = (records) => this.#manager.largeAppends.checkNow(records, this.#work)
 
   /** Rejects one partition's records without appending them, and stores the error as that partition's result. */
   refuse(entry: ProduceEntry, position: number, code: ErrorCode, message: string | null): void {
@@ -150,7 +149,7 @@ export class ProduceOperation implements WriteWaiter {
   #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
     this.#manager.largeAppends.add(partition, async () => {
-      const result = first ?? this.#tryAppend(entry, this.#checkNow)
+      const result = first ?? this.#refuseIfReplaced(partition, entry) ?? this.#tryAppend(entry, this.#checkNow)
       const final = result instanceof UnfinishedCheck ? await this.#finishCheck(partition, entry, result) : result
       this.#setResult(final, entry, position)
       this.written()
@@ -164,7 +163,19 @@ export class ProduceOperation implements WriteWaiter {
     } catch (error) {
       return this.#fail(entry, errorCodeOf(error), partition, error)
     }
-    return this.#tryAppend(entry, () => checked) as ProduceResult
+    // The client has paid for a new producer id at the first attempt.
+    return this.#refuseIfReplaced(partition, entry) ?? (this.#tryAppend(entry, () => checked, null) as ProduceResult)
+  }
+
+  /**
+   * A topic that is created again has other configs, and a queue of its own, in which later batches may have overtaken
+   * this one.
+   */
+  #refuseIfReplaced(partition: Partition, entry: ProduceEntry): ProduceResult | undefined {
+    const current = this.#manager.find(entry)
+    if (current === partition || typeof current === 'number') return undefined
+    const isOtherTopic = entry.topicId !== ZERO_UUID && entry.topicId !== current.topicId
+    return this.#fail(entry, isOtherTopic ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
   #setResult(result: ProduceResult, entry: ProduceEntry, position: number): void {
@@ -184,8 +195,12 @@ export class ProduceOperation implements WriteWaiter {
     })
   }
 
-  #tryAppend(entry: ProduceEntry, runCheck: CheckRunner): ProduceResult | UnfinishedCheck {
-    const { acks, origin, apiVersion, client } = this.#request
+  #tryAppend(
+    entry: ProduceEntry,
+    runCheck: CheckRunner,
+    spender = this.#request.client ?? null,
+  ): ProduceResult | UnfinishedCheck {
+    const { acks, origin, apiVersion } = this.#request
     const malformed = origin === 'client' ? checkRecords(entry.records, apiVersion) : ErrorCode.NONE
     if (malformed !== ErrorCode.NONE) return resultOf(entry, malformed)
     if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) return resultOf(entry, ErrorCode.INVALID_REQUIRED_ACKS)
@@ -206,7 +221,7 @@ export class ProduceOperation implements WriteWaiter {
     }
     if (!hasRoom(partition, entry, origin)) return resultOf(entry, ErrorCode.KAFKA_STORAGE_ERROR, diskFull(partition))
     try {
-      const refusal = client && this.#manager.producerBudget.refusalOf(partition, entry.records, client)
+      const refusal = spender ? this.#manager.producerBudget.refusalOf(partition, entry.records, spender) : undefined
       if (refusal !== undefined) return resultOf(entry, ErrorCode.THROTTLING_QUOTA_EXCEEDED, refusal)
       return this.#appendTo(partition, entry, runCheck)
     } catch (error) {

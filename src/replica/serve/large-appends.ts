@@ -8,10 +8,12 @@ import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { SHARED_MS } from '../../base/scheduling/turn-times.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
-import type { CheckedRecords } from '../../log/operations/append/record-checks.ts'
+import { type CheckedRecords, checkRecords, type SentRecords } from '../../log/operations/append/record-checks.ts'
+import type { CodecThreads } from '../codec-threads/codec-threads.ts'
 import type { Partition } from '../partition.ts'
 
 type Check = Steps<CheckedRecords>
+type Threads = Pick<CodecThreads, 'wants' | 'check'>
 
 /**
  * A batch that is too large to validate in one go is validated in slices, one slice per turn of the event loop. These
@@ -34,28 +36,30 @@ export class RequestWork {
 
 /** Thrown when the validation of a batch has to continue in a later turn of the event loop. */
 export class UnfinishedCheck {
-  readonly start: () => Check
+  readonly records: SentRecords
   /**
-   * Why the validation was postponed: true if the batch is too large to validate in one go, false if the broker was
-   * just busy with other batches.
+   * - `busy`: the broker was just busy with other batches.
+   * - `large`: the batch is too large to validate in one go.
+   * - `thread`: a codec thread will validate it.
    */
-  readonly isLarge: boolean
+  readonly reason: 'busy' | 'large' | 'thread'
 
-  constructor(start: () => Check, isLarge: boolean) {
-    this.start = start
-    this.isLarge = isLarge
+  constructor(records: SentRecords, reason: UnfinishedCheck['reason']) {
+    this.records = records
+    this.reason = reason
   }
 }
 
 /**
  * Schedules the validation of produced batches, so that decompressing them does not block other clients. Each turn of
  * the event loop has a budget of bytes and time for validation. Batches that exceed the budget are validated in later
- * turns.
+ * turns. Batches that cost much go to codec threads, if there are any (ADR 12).
  */
 export class LargeAppends {
   readonly #clock: Clock
   readonly #timers: Pick<Timers, 'soon'>
   readonly #logger: Logger
+  readonly #threads: Threads
   readonly #appends = new OrderedTasks<Partition>()
   readonly #queues = new OrderedTasks<RequestWork | 'waiting' | 'large'>()
   /**
@@ -65,10 +69,11 @@ export class LargeAppends {
   #turn: { bytes: number; ms: number } | undefined
   #reportedPackages = 0
 
-  constructor(options: { clock: Clock; timers: Pick<Timers, 'soon'>; logger: Logger }) {
+  constructor(options: { clock: Clock; timers: Pick<Timers, 'soon'>; logger: Logger; threads: Threads }) {
     this.#clock = options.clock
     this.#timers = options.timers
     this.#logger = options.logger
+    this.#threads = options.threads
   }
 
   get isEmpty(): boolean {
@@ -90,21 +95,41 @@ export class LargeAppends {
    * @throws UnfinishedCheck if validating now would block the event loop for too long. Catch this exception and pass
    * it to `finish`, which validates the batch later.
    */
-  checkNow(start: () => Check, request: RequestWork): CheckedRecords {
-    if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)
-    const checked = this.#attempt(start, request)
-    if (checked === undefined) throw new UnfinishedCheck(start, true)
+  checkNow(records: SentRecords, request: RequestWork): CheckedRecords {
+    if (this.#threads.wants(records)) throw new UnfinishedCheck(records, 'thread')
+    if (this.#isTurnOver()) throw new UnfinishedCheck(records, 'busy')
+    const checked = this.#attempt(records, request)
+    if (checked === undefined) throw new UnfinishedCheck(records, 'large')
     return checked
   }
 
-  finish({ start, isLarge }: UnfinishedCheck, request: RequestWork): Promise<CheckedRecords> {
+  finish({ records, reason }: UnfinishedCheck, request: RequestWork): Promise<CheckedRecords> {
     // Validate the batches of each request one after another, so that a request with many batches cannot crowd out
     // other requests.
     return this.#queues.run(request, async () => {
-      const checked = isLarge ? undefined : await this.#queues.run('waiting', () => this.#attemptLater(start, request))
+      let state = reason === 'thread' ? await this.#attemptOnThread(records, request) : reason
+      if (state === 'busy')
+        state = (await this.#queues.run('waiting', () => this.#attemptLater(records, request))) ?? 'large'
       // Only one large batch is validated at a time, which bounds the memory for decompression.
-      return checked ?? this.#queues.run('large', () => this.#runInSlices(start(), request))
+      return state === 'large'
+        ? this.#queues.run('large', () => this.#runInSlices(checkRecords(records), request))
+        : state
     })
+  }
+
+  /**
+   * A thread can only accept a batch. The event loop validates every other batch again, so each error and each limit
+   * comes from the same code as without threads.
+   */
+  async #attemptOnThread(records: SentRecords, request: RequestWork): Promise<CheckedRecords | 'busy' | 'large'> {
+    ensureWithinLimit(request)
+    const outcome = await this.#threads.check(records)
+    if (outcome === undefined) return 'busy'
+    request.onLaterWork?.(outcome.ms)
+    if (outcome.result === 'refused') return 'busy'
+    request.bytes += outcome.bytes
+    ensureWithinLimit(request)
+    return outcome.result
   }
 
   #isTurnOver(): boolean {
@@ -120,11 +145,11 @@ export class LargeAppends {
    * Tries to validate a batch that was postponed because the broker was busy validating other batches. Returns
    * undefined if the batch proves too large to validate in one go.
    */
-  async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
+  async #attemptLater(records: SentRecords, request: RequestWork): Promise<CheckedRecords | undefined> {
     // If this turn of the event loop has no validation budget left, wait for the next turn. Wait only once, or new
     // requests could postpone this batch forever.
     if (this.#isTurnOver()) await this.#nextTurn()
-    return this.#later(request, () => this.#attempt(start, request))
+    return this.#later(request, () => this.#attempt(records, request))
   }
 
   #later<T>(request: RequestWork, work: () => T): T {
@@ -140,7 +165,7 @@ export class LargeAppends {
    * Tries to validate a batch synchronously. Gives up and returns undefined if that would block the event loop for too
    * long.
    */
-  #attempt(start: () => Check, request: RequestWork): CheckedRecords | undefined {
+  #attempt(records: SentRecords, request: RequestWork): CheckedRecords | undefined {
     if (this.#turn === undefined) {
       this.#turn = { bytes: 0, ms: 0 }
       this.#timers.soon(() => {
@@ -149,7 +174,7 @@ export class LargeAppends {
     }
     const startBytes = request.bytes
     const startMs = this.#clock.monotonicMs()
-    const check = start()
+    const check = checkRecords(records)
     try {
       return this.#advance(check, request, TURN)
     } finally {

@@ -4,6 +4,7 @@ import {
   BUDGETS,
   type Budget,
   budgetsOf,
+  CODEC_THREAD_BYTES,
   copiesOf,
   FEATURE_BYTES,
   PROGRAM_BYTES,
@@ -47,7 +48,7 @@ t.test('no budget of an empty node has less than its share, and from 4 GiB on no
     const { memory, names } = nodeWith(mib)
     const gainOf = (name: Budget) => memory.limitOf(name) - memory.shareOf(name)
     t.same(
-      names.filter((name) => (mib < 4096 ? gainOf(name) < 0 : gainOf(name) !== 0)),
+      names.filter((name) => (mib < 4096 ? gainOf(name) < 0 : gainOf(name) !== 0 && name !== 'codecThreads')),
       [],
       `${mib} MiB`,
     )
@@ -62,6 +63,18 @@ t.test('buffers give way to stored state, and take nothing from it', async (t) =
   t.ok(mibOf('tails') < tails)
   for (const name of ['groups', 'producerIds', 'transactionalIds', 'schemas', 'sessions', 'caches'] as const) fill(name)
   t.ok(mibOf('tails') >= 1 && mibOf('tails') < 1.2)
+})
+
+t.test('codec threads have memory only while stored state does not need it', async (t) => {
+  const { memory, fill, mibOf } = nodeWith(512)
+  const stored = ['groups', 'producerIds', 'transactionalIds', 'schemas', 'replicas'] as const
+  const before = stored.map(mibOf)
+  t.ok(memory.limitOf('codecThreads') >= 2 * CODEC_THREAD_BYTES)
+  fill('codecThreads')
+  t.same(stored.map(mibOf), before)
+  for (const name of stored) fill(name)
+  t.equal(mibOf('codecThreads'), 0)
+  t.ok(nodeWith(128).memory.limitOf('codecThreads') < CODEC_THREAD_BYTES)
 })
 
 t.test('a full budget leaves the others a least size, and those in use room to double', async (t) => {

@@ -1,5 +1,10 @@
 import t from 'tap'
-import { cgroupLimitBytes, cgroupSocketCharge, type ReadText } from '../../../src/base/system/cgroup.ts'
+import {
+  cgroupLimitBytes,
+  cgroupQuotaCores,
+  cgroupSocketCharge,
+  type ReadText,
+} from '../../../src/base/system/cgroup.ts'
 import { containerBytes } from '../../../src/base/system/memory.ts'
 
 // The files follow the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst, and proc(5).
@@ -74,4 +79,22 @@ t.test('the buffers of sockets are read from the cgroup of v2 that has the limit
   t.same([charge?.limitBytes, charge?.read()], [128, { socketBytes: 70, processBytes: 50 }])
   t.equal(cgroupSocketCharge(readerOf('0::/a/b\n', v2(), stats)), undefined)
   t.equal(cgroupSocketCharge(readerOf('4:memory:/\n', v1(), { 'memory/memory.limit_in_bytes': '128\n' })), undefined)
+})
+
+t.test('the lowest CPU quota of the process and its ancestors counts, in both versions', async (t) => {
+  const inV2 = (files: Record<string, string>) => cgroupQuotaCores(readerOf('0::/a/b\n', v2(), files))
+  t.equal(inV2({ 'a/b/cpu.max': 'max 100000\n' }), Infinity)
+  t.equal(inV2({ 'a/b/cpu.max': '400000 100000\n', 'a/cpu.max': '75000 50000\n' }), 1.5)
+  const inV1 = (quota: string) =>
+    cgroupQuotaCores(
+      readerOf('5:cpuset:/b\n3:cpu,cpuacct:/a\n0::/\n', v1(), {
+        'cpu/a/cpu.cfs_quota_us': quota,
+        'cpu/a/cpu.cfs_period_us': '100000\n',
+      }),
+    )
+  t.same(['100000\n', '-1\n'].map(inV1), [1, Infinity])
+  t.equal(
+    cgroupQuotaCores(() => ''),
+    Infinity,
+  )
 })

@@ -9,7 +9,6 @@ import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
-import { checkRecords } from '../../../src/log/operations/append/record-checks.ts'
 import { LargeAppends, RequestWork } from '../../../src/replica/serve/large-appends.ts'
 import { configWith } from '../../log/world.ts'
 import { batchOf, offsets, World } from '../world.ts'
@@ -126,9 +125,15 @@ t.test(
 
 function checker(warnings: string[] = [], config = configWith({})) {
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
-  const appends = new LargeAppends({ clock: { monotonicMs: () => 0, wallMs: () => 0 }, timers: { soon() {} }, logger })
+  const threads = { wants: () => false, check: async () => undefined }
+  const appends = new LargeAppends({
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    timers: { soon() {} },
+    logger,
+    threads,
+  })
   return (records: Buffer, work = new RequestWork()) =>
-    appends.checkNow(() => checkRecords([BatchView.at(records)], config, 1767225600000), work)
+    appends.checkNow({ sent: [BatchView.at(records)], config, nowMs: 1767225600000 }, work)
 }
 
 t.test(

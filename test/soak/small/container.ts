@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type MemoryCgroup, memoryCgroup, readOrNothing } from '../../../src/base/system/cgroup.ts'
+import { type Cgroup, memoryCgroup, readOrNothing } from '../../../src/base/system/cgroup.ts'
 import type { Checks } from '../outcome.ts'
 import { until } from '../waiting.ts'
 
@@ -13,7 +13,7 @@ const FILES = {
 }
 
 /** In v2, a cgroup that has processes cannot limit its children. So the nearest ancestor that does is the parent. */
-function parentIn({ version, dirs }: MemoryCgroup): string {
+function parentIn({ version, dirs }: Cgroup): string {
   const limitsChildren = (dir: string): boolean => readOrNothing(join(dir, 'cgroup.subtree_control')).includes('memory')
   const parent = version === 1 ? dirs[0] : dirs.find(limitsChildren)
   if (parent === undefined) throw new Error('no cgroup gives its children the memory controller')

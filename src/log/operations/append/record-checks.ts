@@ -28,6 +28,29 @@ export class RecordValidationError extends ProtocolError {
   }
 }
 
+/** The topic configs on which the check of records depends. */
+export const CHECK_KEYS = [
+  'cleanup.policy',
+  'compression.gzip.level',
+  'compression.type',
+  'compression.zstd.level',
+  'max.decompressed.message.bytes',
+  'max.message.bytes',
+  'message.timestamp.after.max.ms',
+  'message.timestamp.before.max.ms',
+  'message.timestamp.type',
+] as const
+
+export type CheckConfig = Pick<TopicConfig, (typeof CHECK_KEYS)[number]>
+
+/** What a producer has sent to one partition, with all that its check depends on. */
+export interface SentRecords {
+  /** One v2 batch or several legacy messages, which follow each other in one buffer. */
+  readonly sent: readonly BatchView[]
+  readonly config: CheckConfig
+  readonly nowMs: number
+}
+
 /** The result of validating a producer's records, if they are valid. */
 export interface CheckedRecords {
   readonly maxTimestamp: Int64
@@ -46,11 +69,11 @@ const NO_KEY = 'a compacted topic needs a key in every record'
  * Validates an uncompressed batch on a fast path. Returns the result if the batch is valid and can be stored unchanged,
  * and otherwise undefined.
  */
-export function checkPlainBatch(batch: BatchView, config: TopicConfig, nowMs: number): CheckedRecords | undefined {
+export function checkPlainBatch(batch: BatchView, config: CheckConfig, nowMs: number): CheckedRecords | undefined {
   return batch.isCompressed || !isStoredAsSent(batch, config) ? undefined : checkByScan(batch, undefined, config, nowMs)
 }
 
-const isStoredAsSent = (batch: BatchView, config: TopicConfig): boolean =>
+const isStoredAsSent = (batch: BatchView, config: CheckConfig): boolean =>
   targetCodec(batch.codec, config) === batch.codec && batch.timestampType === TimestampType.CREATE_TIME
 
 /**
@@ -60,7 +83,7 @@ const isStoredAsSent = (batch: BatchView, config: TopicConfig): boolean =>
 function checkByScan(
   batch: BatchView,
   body: Buffer | undefined,
-  config: TopicConfig,
+  config: CheckConfig,
   nowMs: number,
 ): CheckedRecords | undefined {
   const { minTimestamp, maxTimestamp, hasNullKey, isDense } = scanRecords(batch, body)
@@ -78,7 +101,7 @@ function checkByScan(
  * @throws ProtocolError if the records are refused. If individual records are invalid, the error is a
  *   RecordValidationError that lists them.
  */
-export function* checkRecords(sent: readonly BatchView[], config: TopicConfig, nowMs: number): Steps<CheckedRecords> {
+export function* checkRecords({ sent, config, nowMs }: SentRecords): Steps<CheckedRecords> {
   const first = sent[0]!
   if (first.magic === 2 && first.isCompressed && isStoredAsSent(first, config)) {
     // Try a fast path first, since nearly all compressed batches are small and valid.
@@ -123,7 +146,7 @@ class RecordCheck {
   #hasWrongTime = false
   #index = 0
 
-  constructor(config: TopicConfig, nowMs: number) {
+  constructor(config: CheckConfig, nowMs: number) {
     this.#needsKeys = isCompacted(config)
     this.#isCreateTime = config['message.timestamp.type'] === 'CreateTime'
     const [earliest, latest] = timestampBounds(config, nowMs)
@@ -177,7 +200,7 @@ class RecordCheck {
 }
 
 /** Returns the accepted range of timestamps, inclusive. */
-function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number, latest: number] {
+function timestampBounds(config: CheckConfig, nowMs: number): [earliest: number, latest: number] {
   return [nowMs - config['message.timestamp.before.max.ms'], nowMs + config['message.timestamp.after.max.ms']]
 }
 
@@ -185,12 +208,12 @@ function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number,
  * Returns the compression codec with which a batch is stored, according to the topic's compression.type. If that config
  * is set to `producer`, the batch keeps the codec that the producer used.
  */
-function targetCodec(sent: number, config: TopicConfig): Codec {
+export function targetCodec(sent: number, config: CheckConfig): Codec {
   const type = config['compression.type']
   return type === 'producer' ? (sent as Codec) : codecOf(type)
 }
 
-function levelOf(codec: Codec, config: TopicConfig): number | undefined {
+function levelOf(codec: Codec, config: CheckConfig): number | undefined {
   if (codec === Codec.GZIP) return config['compression.gzip.level']
   return codec === Codec.ZSTD ? config['compression.zstd.level'] : undefined
 }
@@ -199,7 +222,7 @@ function levelOf(codec: Codec, config: TopicConfig): number | undefined {
  * Rewrites a producer's records as one v2 batch with consecutive offsets. Gives up as soon as that batch becomes too
  * large.
  */
-function* rewrite(sent: readonly BatchView[], check: RecordCheck, codec: Codec, config: TopicConfig): Steps<Buffer> {
+function* rewrite(sent: readonly BatchView[], check: RecordCheck, codec: Codec, config: CheckConfig): Steps<Buffer> {
   checkTimestamp(check.minTimestamp)
   const first = sent[0]!
   const options = { codec, level: levelOf(codec, config), maxBytes: config['max.message.bytes'] }

@@ -3,17 +3,17 @@ import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import { BatchView, batches, TimestampType } from '../../../../protocol/records/batch.ts'
 import { invalidRecord } from '../../../../protocol/records/failures.ts'
 import type { Int64 } from '../../../../protocol/records/integers.ts'
-import { runSteps, type Steps } from '../../../../protocol/steps.ts'
+import { runSteps } from '../../../../protocol/steps.ts'
 import type { AppendOrigin } from '../../state/producers/producer-state.ts'
 import type { TopicConfig } from '../../topic-config.ts'
-import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-checks.ts'
+import { type CheckedRecords, checkPlainBatch, checkRecords, type SentRecords } from './record-checks.ts'
 
 /**
  * A callback that runs the record validation during an append. It exists because compressed batches can be slow to
  * validate. If validation takes too long, the callback may abort the append by throwing UnfinishedCheck. The Produce
  * handler then finishes validating in the background and retries the append.
  */
-export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
+export type CheckRunner = (records: SentRecords) => CheckedRecords
 
 export interface ValidationContext {
   config: TopicConfig
@@ -38,7 +38,7 @@ export interface ValidationContext {
 const BATCH_VERSION = 3
 /** First Produce version that may carry zstd (KIP-110). */
 const ZSTD_VERSION = 7
-const runAtOnce: CheckRunner = (start) => runSteps(start())
+export const checkAtOnce: CheckRunner = (records) => runSteps(checkRecords(records))
 
 /**
  * Validates records that are appended on the leader, and prepares them for storage. It assigns offsets and the leader
@@ -63,10 +63,9 @@ export function validateForLeader(records: Buffer, context: ValidationContext): 
   if (first.magic === 2) checkHeader(first)
   else if (sent.some(({ magic }) => magic === 2))
     throw invalidRecord('a record batch of magic 2 in a legacy message set')
-  const { config, nowMs, runCheck = runAtOnce } = context
+  const { config, nowMs, runCheck = checkAtOnce } = context
   const { maxTimestamp, rewritten } =
-    (first.magic === 2 ? checkPlainBatch(first, config, nowMs) : undefined) ??
-    runCheck(() => checkRecords(sent, config, nowMs))
+    (first.magic === 2 ? checkPlainBatch(first, config, nowMs) : undefined) ?? runCheck({ sent, config, nowMs })
   if (rewritten !== undefined) checkSize(rewritten.length, config)
   const batch = rewritten === undefined ? first : BatchView.at(rewritten)
   stamp(batch, maxTimestamp, context)
