@@ -30,6 +30,26 @@ test('kcat writes and reads five codecs, and no native package is missing', asyn
   assert.equal(await broker.stop(), '')
 })
 
+test('a codec thread compresses with each codec', async (t) => {
+  const broker = await start(t, [...FREE_PORTS, '--set=odradek.codec.threads=1'])
+  const value = LINES.repeat(35)
+  const threadBatches = async () =>
+    Number(/^odradek_codec_thread_batches_total\S* (\d+)/m.exec(await (await fetch(broker.metrics)).text())[1])
+  for (const codec of CODECS.slice(1)) {
+    const created = await run(['topics', 'create', codec, '-b', broker.bootstrap, `--config=compression.type=${codec}`])
+    assert.equal(created.code, 0, created.stderr)
+  }
+  for (const codec of CODECS.slice(1)) {
+    const before = await threadBatches()
+    for (let tries = 0; (await threadBatches()) === before; tries++) {
+      assert.ok(tries < 500, `no thread has compressed with ${codec}`)
+      await broker.control(`/topics/${codec}/messages`, { records: [{ value }] })
+    }
+    assert.ok(kcat(broker.bootstrap, ['-C', '-t', codec, '-c1', '-q']) === `${value}\n`, codec)
+  }
+  assert.equal(await broker.stop(), '')
+})
+
 test('ten rounds of writes, compaction, retention and reset give the right records', async (t) => {
   const broker = await start(t, [
     ...FREE_PORTS,

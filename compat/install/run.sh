@@ -88,6 +88,7 @@ install() {
   [ "$name" != npm-tarball ] || { check "$name: at most 15.5 MB and 25 packages" is_small && cat "$home/size"; }
   check "$name: has the docs, and the licences of what is bundled" has_documents
   check "$name: schemas, console and metrics" briefly node features.mjs
+  check "$name: codec threads" briefly node threads.mjs
   check "$name: import" briefly node import.mjs
   check "$name: require" briefly node require.cjs
   check "$name: the command" briefly node command.mjs node_modules/.bin/odradek
@@ -188,6 +189,7 @@ new_project yarn-4
 if check 'Yarn 4: installs' yarn4 add "odradek@file:$tarball"; then
   check "Yarn 4: uses Plug'n'Play" test -f .pnp.cjs -a ! -e node_modules
   check 'Yarn 4: schemas, console and metrics' yarn4 node features.mjs
+  check 'Yarn 4: codec threads' yarn4 node threads.mjs
   check 'Yarn 4: require' yarn4 node require.cjs
   check 'Yarn 4: the command' yarn4 node command.mjs node "$(yarn4 bin odradek)"
   npm pkg set --json dependenciesMeta.odradek.unplugged=false

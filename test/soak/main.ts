@@ -45,6 +45,7 @@ import { slowSyncsSoak } from './slow-syncs.ts'
 import { smallSoak } from './small/small.ts'
 import { stalledSoak } from './stalled.ts'
 import { takeoverSoak } from './takeover.ts'
+import { threadsSoak } from './threads/threads.ts'
 import { tightDiskSoak } from './tight-disk.ts'
 import { uncleanSoak } from './unclean.ts'
 import { upgradeSoak } from './upgrade.ts'
@@ -104,6 +105,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   'slow-syncs': () => slowSyncsSoak(count, syncMs),
   small: () => smallSoak(run(1), rest, values.short),
   stalled: () => stalledSoak(run(1)),
+  threads: () => threadsSoak(run(1), Number(values.count ?? 10), rest),
   'tight-disk': () => tightDiskSoak(run(1)),
   takeover: () => takeoverSoak(run(1), rest[0]),
   unclean: () => uncleanSoak(run(1)),
