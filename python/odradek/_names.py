@@ -6,12 +6,12 @@ from typing import Any
 _IN_MESSAGES = {
     "expectStop": "expect_stop",
     "ignoreTopics": "ignore_topics",
-    "quietMs": "quiet",
+    "raise quietMs": "raise quiet, which is in seconds",
     "waitForGroup": "wait_for_group",
     "waitForIdle": "wait_for_idle",
     "waitForMessages": "wait_for_messages",
 }
-# Only a word between blanks counts, so that a name inside JSON or inside the title of a test stays as it is.
+# Only a word between blanks counts, so that a name inside JSON or inside a test's id stays as it is.
 _WORD = re.compile(rf"(?<!\S)({'|'.join(_IN_MESSAGES)})(?=[.,;:]?(\s|$))")
 
 

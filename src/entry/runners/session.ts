@@ -180,7 +180,7 @@ export class Session {
       suspects.length > 0
         ? `If it belongs to service ${suspects.join(' or ')}, give that groups: ['${groupId}']`
         : `If it belongs to the application, list it in the option services, with groups: ['${groupId}']`
-    return this.#settler.judgeLeftovers(test, { declared, clears, howToDeclare })
+    return this.#settler.judgeLeftovers(test, { declared, howToDeclare })
   }
 
   #complete(report: Report, causes: readonly string[] = []): string {
@@ -210,14 +210,14 @@ export class Session {
   }
 
   async #renew(): Promise<void> {
-    const { between } = this.#options
+    const { between, strict } = this.#options
     for (const service of this.#services) {
       if (service.crash && !service.isSpent) this.run.warn(`${service.crash}, and is started again`)
       service.forgetCrash()
       if (service.hasExited) service.replace('crashed')
     }
     await this.#stopSpent()
-    if (between === 'reset' || (between === 'clear' && !(await this.#settler.clear(this.running)))) {
+    if (between === 'reset' || (between === 'clear' && !(await this.#settler.clear(this.running, strict)))) {
       await this.#stop(this.#services)
       await this.running.reset({ nodes: true })
     }

@@ -100,3 +100,13 @@ t.test('strict is refused where tests share their records, or if it is no boolea
   await t.rejects(openFixture(t, { strict: true, between: 'nothing' }), /strict needs between: 'clear' or 'reset'/)
   await t.rejects(openFixture(t, { strict: 'yes' as never }), /strict must be true or false/)
 })
+
+t.test("with between: 'reset', a group that stops with its service fails no strict test", async (t) => {
+  const services = { shop: billingAs({ groups: [] }) }
+  const { run } = await openFixture(t, { services, between: 'reset', strict: true, waitTimeoutMs })
+  for (const order of ['tea', 'milk'])
+    t.equal(
+      await run((broker) => broker.waitForGroup('billing').then(() => broker.produce('orders', [order]))),
+      undefined,
+    )
+})

@@ -161,19 +161,25 @@ export class GroupProgress {
     return undefined
   }
 
-  /** Counts how often the first uncommitted record of each topic was delivered, and says if one was too often. */
-  async repeats(): Promise<{ readonly repeats: number; readonly isUnusual: boolean }> {
+  /** Counts how often the first uncommitted record of each topic was delivered, and names one that was too often. */
+  async repeats(): Promise<{ readonly repeats: number; readonly unusual: Unread | undefined }> {
     const { deliveriesOf } = await import('./deliveries.ts')
-    const counts: number[] = []
+    let repeats = 0
+    let unusual: Unread | undefined
     for (const topic of this.topics) {
       const unread = await this.unread(topic)
       if (typeof unread !== 'object') continue
       const { partition, offset } = unread
       const reads = deliveriesOf(this.#sources.journals, this.#groupId, topic).received[partition] ?? []
-      counts.push(timesDelivered(reads, offset))
+      const count = timesDelivered(reads, offset)
+      repeats += Math.max(0, count - 1)
+      if (count > USUAL_DELIVERIES) unusual ??= unread
     }
-    const repeats = counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0)
-    return { repeats, isUnusual: counts.some((count) => count > USUAL_DELIVERIES) }
+    return { repeats, unusual }
+  }
+
+  hasCommitted({ topic, partition, offset }: Unread): boolean {
+    return this.#commitIn(topic, partition) > offset
   }
 
   /** In a topic that the group has left without a commit, the records from before its start do not count. */

@@ -127,7 +127,7 @@ export class RemoteTests {
     const quietMs = givenQuietMs ?? (hasApplication ? DEFAULT_QUIET_MS : 0)
     const test = { title, hasFailed, awaitsCommits: true, quietMs, isStrict }
     const { troubles, causes, doubts } = await this.#settle(groupIds, test)
-    const leftovers = { declared: new Set(groupIds), clears, howToDeclare }
+    const leftovers = { declared: new Set(groupIds), howToDeclare }
     if (hasApplication || isStrict) doubts.push(...(await this.#settler.judgeLeftovers(test, leftovers)))
     const having = (...kinds: Trouble[]): string[] =>
       troubles.flatMap(({ service, trouble }) => (kinds.includes(trouble) ? service.name : []))
@@ -218,7 +218,7 @@ export class RemoteTests {
       const { doubts } = await this.#settle(groupIds, before)
       if (doubts.length > 0) throw new RangeError(strictText(doubts).join('\n'))
     }
-    if (!(clears && (await this.#settler.clear(this.#controls)))) {
+    if (!(clears && (await this.#settler.clear(this.#controls, isStrict)))) {
       await this.#controls.reset({ nodes: true })
       await awaitAll()
     }

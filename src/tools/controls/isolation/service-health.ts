@@ -102,14 +102,15 @@ export async function healthOf(
 async function timeToWrite({ view, coming }: HealthSources, { clock, timers }: Time, quietMs: number): Promise<number> {
   const before = contentsOf(view)
   const quiet = { lookedMs: clock.monotonicMs(), leftMs: quietMs }
-  for (let isOver = false; !isOver; ) {
+  let [isOver, isWritten] = [false, false]
+  while (!isOver && !isWritten) {
     await pause(timers, Math.min(quiet.leftMs, QUIET_STEP_MS))
     isOver = hasPassed(quiet, clock.monotonicMs())
-    if (contentsOf(view) !== before) return quietMs - quiet.leftMs
+    isWritten = contentsOf(view) !== before
   }
   const withinMs = firstWriteWithin(quietMs)
   const isStarting = (): boolean => coming.startingClient(withinMs) !== undefined
-  if (!isStarting()) return Infinity
+  if (!isStarting()) return isWritten ? quietMs - quiet.leftMs : Infinity
   await view.waits.atMost(withinMs, () => !isStarting())
   return quietMs
 }
@@ -139,8 +140,8 @@ class GroupWatch {
   #counted: { readonly atMs: number; readonly repeats: number } | undefined
   /** When an uncommitted record was last delivered again. */
   #repeatedMs = -Infinity
-  /** The same, if that was more often than a pause or a rebalance explains. */
-  #stuckMs = -Infinity
+  /** A record that was delivered more often than a pause or a rebalance explains. */
+  #stuckAt: Unread | undefined
   #presentMs = 0
   #advice: string | undefined
 
@@ -195,9 +196,8 @@ class GroupWatch {
   async #whenBehind(progress: GroupProgress, open: Unread | string, atMs: number): Promise<GroupHealth | undefined> {
     const cause = async (): Promise<string> =>
       behindText(this.#groupId, typeof open === 'string' ? open : ((await progress.lag([open.topic])) ?? 'it is busy'))
-    // After a commit it is at another record.
-    const isStuck = this.#stuckMs > this.#commits.lastMs
-    if (isStuck) return atMs < this.#limitMs ? undefined : { state: 'crashed', cause: await cause() }
+    if (this.#stuckAt && !progress.hasCommitted(this.#stuckAt))
+      return atMs < this.#limitMs ? undefined : { state: 'crashed', cause: await cause() }
     const awaitedMs = this.#awaitsCommits ? this.#limitMs : Math.max(COMMIT_MS, this.#repeatedMs + RETRY_MS)
     if (atMs < Math.min(awaitedMs, this.#limitMs)) return undefined
     if (!this.#awaitsCommits) return { state: this.#repeatedMs > 0 ? 'spent' : 'behind' }
@@ -224,10 +224,10 @@ class GroupWatch {
   async #count(progress: GroupProgress, open: Unread | string, atMs: number): Promise<void> {
     const before = this.#counted
     if (atMs - (before?.atMs ?? 0) < COUNT_EVERY_MS) return
-    const { repeats, isUnusual } = await progress.repeats()
+    const { repeats, unusual } = await progress.repeats()
     this.#counted = { atMs, repeats }
     if (before !== undefined && repeats > before.repeats) this.#repeatedMs = atMs
-    if (isUnusual && this.#repeatedMs === atMs) this.#stuckMs = atMs
+    if (unusual && this.#repeatedMs === atMs) this.#stuckAt = unusual
     this.#writes.note(contentsOf(this.#sources.view), atMs)
     const isLate = atMs - Math.max(0, this.#writes.lastMs, this.#commits.lastMs) > LATE_MS
     this.#advice = isLate && typeof open === 'object' ? remedyFor('commitSoon', this.#clientAt(open)) : undefined

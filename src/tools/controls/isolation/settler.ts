@@ -1,6 +1,5 @@
 // The end of a test, for the fixtures of Node's runners and for the HTTP routes.
 import { listed } from '../../../base/words.ts'
-import { transactionsOf } from '../../local-cluster/cluster-view.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { TestControls } from '../controls.ts'
 import type { TestRun } from '../test-run.ts'
@@ -63,8 +62,6 @@ export interface Wording {
 export interface Leftovers {
   /** The groups that the fixture waits for. */
   readonly declared: ReadonlySet<string>
-  /** Whether the next test begins with `clear()`. */
-  readonly clears: boolean
   /** Says how to declare a group. */
   howToDeclare(groupId: string): string
 }
@@ -91,6 +88,8 @@ export class Settler {
   readonly #advised = new Set<string>()
   readonly #undeclared: UndeclaredGroups
   #hasWarnedOfUndeclared = false
+  #doubtsOfClear: string[] = []
+  #lastTitle: string | undefined
   #hasCleared = false
 
   constructor(run: TestRun, wording: Wording) {
@@ -159,42 +158,38 @@ export class Settler {
     return outcome
   }
 
-  /** Looks beyond the services for what may reach into the next test. Returns doubts as `Outcome` has them. */
-  async judgeLeftovers(test: EndedTest, { declared, clears, howToDeclare }: Leftovers): Promise<string[]> {
-    const { view } = this.#run.sources
+  /** Looks beyond the services for what may reach from one test into another. Returns doubts as `Outcome` has them. */
+  async judgeLeftovers(test: EndedTest, { declared, howToDeclare }: Leftovers): Promise<string[]> {
+    const { title, isStrict = false, stopsAll } = test
     const doubts: string[] = []
-    if (!view.hasBroker) return doubts
     const doubt = this.#doubting(test, doubts)
-    if (test.isStrict || !this.#hasWarnedOfUndeclared)
-      for (const { groupId, test: source } of await this.#undeclared.find(
-        testName(test.title),
-        declared,
-        !test.isStrict,
-      )) {
-        this.#hasWarnedOfUndeclared = true
-        doubt(
-          `group ${groupId} outlives tests and is not declared, so its work on the records of ${source} may reach into the next test. ${howToDeclare(groupId)}. If it is a consumer of the test, open and close it inside the test`,
-        )
-      }
-    if (!test.isStrict || test.hasFailed || !clears) return doubts
-    const open = await view.waits.obstacleAfter(
-      CLEAR_WITHIN_MS,
-      () => view.brokers.flatMap((broker) => transactionsOf(broker, ['Ongoing']))[0]?.transactionalId,
-    )
-    if (open !== undefined)
-      doubt(`transaction ${open} is still open, so the next test would begin with a reset: commit or abort it`)
+    for (const text of this.#doubtsOfClear.splice(0)) doubt(text)
+    this.#lastTitle = title
+    if (!this.#run.sources.view.hasBroker || (this.#hasWarnedOfUndeclared && !isStrict)) return doubts
+    // A group may end with a service that is about to be stopped.
+    const search = { test: testName(title), declared, isStrict, judgesAtOnce: isStrict && !stopsAll }
+    for (const { groupId, test: source } of await this.#undeclared.find(search)) {
+      this.#hasWarnedOfUndeclared = true
+      doubt(
+        `group ${groupId} outlives tests and is not among the services, so its work on the records of ${source} may reach into another test. ${howToDeclare(groupId)}. If it is a consumer of the test, open and close it inside the test`,
+      )
+    }
     return doubts
   }
 
-  /** Empties the topics. Returns false if that takes a reset. */
-  async clear(controls: Pick<TestControls, 'clear'>): Promise<boolean> {
+  /** Empties the topics. Returns false if that takes a reset, which fails the coming test if that is strict. */
+  async clear(controls: Pick<TestControls, 'clear'>, isStrict: boolean): Promise<boolean> {
     const { mend, warn, seededTopics } = this.#run
     await mend()
     try {
       await controls.clear({ timeoutMs: CLEAR_WITHIN_MS })
     } catch (error) {
       if (!(error instanceof WaitTimeout)) throw error
-      warn(`the fixture resets the broker, since ${error.message}`)
+      if (isStrict)
+        this.#doubtsOfClear = [
+          `the fixture has reset the broker after ${testName(this.#lastTitle)}, since ${error.message}`,
+        ]
+      else warn(`the fixture resets the broker, since ${error.message}`)
       return false
     }
     const seeded = this.#hasCleared ? [] : seededTopics()

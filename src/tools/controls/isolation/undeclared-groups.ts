@@ -15,12 +15,28 @@ export interface UndeclaredGroup {
 const presenceOf = ({ links }: KnownGroup): Presence =>
   new Set([...links].flatMap(([memberId, link]) => (typeof link === 'number' ? [] : [memberId, link])))
 
-/** A group outlives a test if one of its members is connected both at the beginning and at the end. */
+/** The end of a declaration excuses a group too, but nobody has said that it stops. */
+const isExcusedByTest = ({ withdrawal, stopping, stopExpectedAt, declaredAt }: KnownGroup): boolean =>
+  withdrawal !== undefined || (stopping !== undefined && stopExpectedAt > declaredAt)
+
+const overlap = (one: Presence, other: Presence | undefined): boolean => [...one].some((part) => other?.has(part))
+
+interface Search {
+  /** The test that ends, such as `the test "pays"`. */
+  readonly test: string
+  /** The groups that the fixture waits for. */
+  readonly declared: ReadonlySet<string>
+  /** If false, only a group that is still busy counts, which depends on timing. */
+  readonly isStrict: boolean
+  /** Whether a member counts that was there when this test began. Otherwise it must be there at the end of two tests. */
+  readonly judgesAtOnce: boolean
+}
+
 export class UndeclaredGroups {
   readonly #sources: HealthSources
   #atBeginning = new Map<string, Presence>()
-  /** The groups that joined during the last test, and had its records. A hook may have closed them after its end. */
-  #newcomers = new Map<string, string>()
+  /** The groups that had records of the last test. A hook may have closed them after its end. */
+  #suspects = new Map<string, { readonly test: string; readonly presence: Presence }>()
 
   constructor(sources: HealthSources) {
     this.#sources = sources
@@ -30,22 +46,19 @@ export class UndeclaredGroups {
     this.#atBeginning = new Map(this.#sources.known.all.map((group) => [group.groupId, presenceOf(group)]))
   }
 
-  /**
-   * To be called at the end of a test.
-   * @param onlyBusy whether to pass over a group that has committed its records, which depends on timing
-   */
-  async find(test: string, declared: ReadonlySet<string>, onlyBusy: boolean): Promise<UndeclaredGroup[]> {
-    const { known } = this.#sources
-    const [earlier, found] = [this.#newcomers, [] as UndeclaredGroup[]]
-    this.#newcomers = new Map()
-    for (const group of known.all) {
+  /** To be called at the end of a test. */
+  async find({ test, declared, isStrict, judgesAtOnce }: Search): Promise<UndeclaredGroup[]> {
+    const [earlier, found] = [this.#suspects, [] as UndeclaredGroup[]]
+    this.#suspects = new Map()
+    for (const group of this.#sources.known.all) {
       const { groupId } = group
-      if (declared.has(groupId) || group.withdrawal || known.isExcused(groupId) || !known.hasOpenLink(groupId)) continue
-      const before = this.#atBeginning.get(groupId)
-      const outlives = [...presenceOf(group)].some((one) => before?.has(one))
-      const source = (outlives && earlier.get(groupId)) || ((await this.#hadWork(groupId, onlyBusy)) && test)
-      if (source && outlives) found.push({ groupId, test: source })
-      else if (source) this.#newcomers.set(groupId, source)
+      const presence = presenceOf(group)
+      if (presence.size === 0 || declared.has(groupId) || isExcusedByTest(group)) continue
+      const suspect = earlier.get(groupId)
+      if (suspect && overlap(presence, suspect.presence)) found.push({ groupId, test: suspect.test })
+      else if (!(await this.#hadWork(groupId, !isStrict))) continue
+      else if (judgesAtOnce && overlap(presence, this.#atBeginning.get(groupId))) found.push({ groupId, test })
+      else this.#suspects.set(groupId, { test, presence })
     }
     return found
   }

@@ -103,7 +103,7 @@ async function laggingGroups(sources: ReportSources, except: readonly string[]):
       ? await progress.crash(progress.formerInputs)
       : ((await progress.unknownTopics()) ?? (await progress.lag(progress.topics)))
     if (cause === undefined) continue
-    if (hasLeft || (await progress.repeats()).isUnusual) found.causes.push(behindText(groupId, cause))
+    if (hasLeft || (await progress.repeats()).unusual) found.causes.push(behindText(groupId, cause))
     else found.others.push(await pendingText(groupId, progress, cause))
   }
   return found

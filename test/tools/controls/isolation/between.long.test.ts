@@ -1,4 +1,5 @@
 import t from 'tap'
+import { startCluster } from '../../../../src/index.ts'
 import { clientOf, valuesOf } from '../setup.ts'
 import { open, PASSED, services } from './setup.ts'
 
@@ -54,6 +55,16 @@ t.test('with a reset, a declared service has joined again when the test begins',
     t.same(await remote.produce('orders', [value]), [{ partition: 0, offset: 0 }])
     t.match(await remote.endTest(), { failure: null })
     t.same(valuesOf(await remote.messages('invoices')), [value])
+  }
+})
+
+t.test('an unasked reset brings back a cluster that has no running broker', async (t) => {
+  const { remote } = await open(t, (options) => startCluster({ ...options, brokers: 1, controllers: 1 }))
+  for (const strict of [false, true]) {
+    await remote.node(1).kill()
+    await remote.beginTest({ strict })
+    t.same(await remote.produce('orders', ['tea']), [{ partition: 0, offset: 0 }])
+    await remote.endTest()
   }
 })
 

@@ -2,7 +2,7 @@ import t from 'tap'
 import { healthOf } from '../../../../src/tools/controls/isolation/service-health.ts'
 
 /** Returns when the end of a test with a quiet time of a second is over, on a clock that only its pauses move. */
-async function endsAt(writesAtMs: readonly number[]): Promise<number> {
+async function endsAt(writesAtMs: readonly number[], clientWritesAtMs = 0): Promise<number> {
   let nowMs = 0
   const after = (ms: number, task: () => void) => {
     nowMs += ms
@@ -10,7 +10,9 @@ async function endsAt(writesAtMs: readonly number[]): Promise<number> {
   }
   const logEnd = () => ({ partition: { log: { logEndOffset: writesAtMs.filter((atMs) => atMs <= nowMs).length } } })
   const view = { hasBroker: true, topics: [{ name: 'orders', partitions: new Map([[0, 0]]) }], findLeader: logEnd }
-  const sources = { view, coming: { startingClient: () => undefined } }
+  const waits = { atMost: async () => after(clientWritesAtMs - nowMs, () => {}) }
+  const startingClient = () => (nowMs < clientWritesAtMs ? 'mailer' : undefined)
+  const sources = { view: { ...view, waits }, coming: { startingClient } }
   const time = { clock: { monotonicMs: () => nowMs }, timers: { after } }
   await healthOf(sources as never, time as never, [], { hasFailed: false, quietMs: 1000 })
   return nowMs
@@ -24,4 +26,5 @@ t.test('the quiet time at the end of a test begins again at each write, up to a 
   t.equal(await endsAt(every(100, 20)), 3000, 'a burst is covered, however many writes it has')
   t.equal(await endsAt(every(900, 3)), 3700)
   t.equal(await endsAt(every(50, 1000)), 3000, 'a heartbeat is given up')
+  t.ok((await endsAt(every(50, 1000), 3500)) > 3500, 'beside it, a new client gets the time for its first write')
 })

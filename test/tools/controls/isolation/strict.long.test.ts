@@ -60,17 +60,20 @@ t.test('an undeclared group fails only the strict tests that give it records', a
   t.equal(await failureAfter('orders', { services: ['mailer'] }), null)
 })
 
-t.test('an undeclared group that is busy at the end of a test gets one warning', async (t) => {
-  const { remote, startBilling } = await open(t)
-  await startBilling(undefined, { autoCommit: false })
-  await remote.waitForGroup('billing')
-  for (const count of [1, 0]) {
-    await remote.beginTest({ between: 'clear' })
-    await remote.produce('orders', ['tea'])
-    const { failure, warnings } = await remote.endTest()
-    t.same([failure, warnings.filter((text) => /^group billing outlives tests/.test(text)).length], [null, count])
-  }
-})
+t.test(
+  'an undeclared group that is busy at the end of a test, and is there after the next, gets one warning',
+  async (t) => {
+    const { remote, startBilling } = await open(t)
+    await startBilling(undefined, { autoCommit: false })
+    await remote.waitForGroup('billing')
+    for (const count of [0, 1, 0]) {
+      await remote.beginTest({ between: 'clear' })
+      await remote.produce('orders', ['tea'])
+      const { failure, warnings } = await remote.endTest()
+      t.same([failure, warnings.filter((text) => /^group billing outlives tests/.test(text)).length], [null, count])
+    }
+  },
+)
 
 t.test('a consumer of a test is no doubt, unless it is still there at the end of the next', async (t) => {
   const { broker, remote } = await open(t)
@@ -91,6 +94,31 @@ t.test('a consumer of a test is no doubt, unless it is still there at the end of
   await stop()
 })
 
+t.test('a consumer that is opened before each test and closed after it gets no warning', async (t) => {
+  const { remote, startBilling } = await open(t)
+  for (const title of ['first', 'second']) {
+    const stop = await startBilling(undefined, { autoCommit: false })
+    await remote.waitForGroup('billing')
+    await remote.beginTest({ title, between: 'clear' })
+    await remote.produce('orders', ['tea'])
+    t.same(await remote.endTest().finally(stop), PASSED)
+  }
+})
+
+t.test('a group that one test has declared is not exempt in later ones, unless its stop is expected', async (t) => {
+  const { broker, remote, stops } = await open(t)
+  await remote.beginTest(STRICT)
+  stops.push(await startReader(broker, 'mailer'))
+  await remote.waitForGroup('mailer', { service: true })
+  t.same(await remote.endTest(), PASSED)
+  for (const isExcused of [false, true]) {
+    await remote.beginTest(STRICT)
+    await remote.produce('orders', ['tea'])
+    if (isExcused) await remote.expectStop('mailer')
+    t.equal(/group mailer outlives tests/.test(`${(await remote.endTest()).failure}`), !isExcused)
+  }
+})
+
 t.test('a service that returns undeclared fails a strict test, unless that declares or excuses it', async (t) => {
   const { remote, startBilling } = await openWithdrawn(t)
   const failureAfter = async (act: () => unknown) => {
@@ -106,16 +134,18 @@ t.test('a service that returns undeclared fails a strict test, unless that decla
   t.same(await remote.endTest(), PASSED)
 })
 
-t.test('a transaction that stays open fails its strict test, and not the next', async (t) => {
+t.test('the reset for an open transaction fails the next strict test, and names the one before it', async (t) => {
   const { broker, remote, stops } = await open(t)
   const producer = clientOf(broker).producer({ transactionalId: 'till' })
   stops.push(producer.disconnect)
   await producer.connect()
-  await remote.beginTest(STRICT)
+  await remote.beginTest({ title: 'guilty', ...STRICT })
   await (await producer.transaction()).send({ topic: 'orders', messages: [{ value: 'tea' }] })
-  t.match((await remote.endTest()).failure, /^strict: transaction till is still open/)
+  t.equal((await remote.endTest()).failure, null, 'a late hook may still abort it')
   await remote.beginTest(STRICT)
-  t.match(await remote.endTest(), { failure: null })
+  t.match((await remote.endTest()).failure, /^strict: the fixture has reset .*"guilty".*transaction till is open/)
+  await remote.beginTest(STRICT)
+  t.equal((await remote.endTest()).failure, null)
 })
 
 t.test('a strict test that has failed keeps its own error, and gets the warning', async (t) => {
