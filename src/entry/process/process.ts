@@ -46,6 +46,8 @@ export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup'
   readonly clientDir?: string
 }
 
+const DAY_MS = 86_400_000
+
 /**
  * How long a single-node cluster gets to shut down cleanly before the process exits anyway. The limit is extended while
  * the node is making progress in flushing its logs.
@@ -207,6 +209,8 @@ export async function startClusterProcess(options: ProcessOptions & ClusterLayou
   const first = cluster.nodes[0]!.broker!
   if (options.owned) reportReady(first.clusterId, nodes, options)
   else announce(clusterBanner(first, nodes, data))
+  // The controls can start a node while all are down, but their port does not keep the process alive.
+  setInterval(() => {}, DAY_MS)
 }
 
 /** A cluster that has been set up to run inside this process, but has not been started yet. */

@@ -47,6 +47,13 @@ t.test(
   },
 )
 
+t.test('the process of a cluster outlives the death of all its nodes', async (t) => {
+  const { controls, stop } = await owned('--brokers', '2', '--controls', '0')
+  for (const step of ['kill-node', 'start-node'])
+    for (const id of ['1', '2']) t.match(await run(['control', step, id, '--at', controls]), { code: 0 }, step)
+  t.equal((await stop()).code, 0)
+})
+
 t.test('both "odradek help produce" and "odradek produce -h" print the help text of the produce command', async (t) => {
   for (const args of [
     ['help', 'produce'],
