@@ -56,21 +56,23 @@ export async function withBoth<T>(
   return work(contenders).finally(stop)
 }
 
-export async function startBoth({
-  count,
-  config = {},
-  hasTls = false,
-  configOf,
-  other,
-}: BothOptions): Promise<Started<BenchNodes>> {
+export const apacheKafkaOf = (count: number): ((id: number) => NodeProgram) =>
+  programsOf(Array.from({ length: count }, (_, index) => index + 1), JVM_FLAGS)
+
+let clusters = 0
+
+/** Starts a cluster whose nodes are brokers and controllers. */
+export async function startNodes(count: number, program: (id: number) => NodeProgram, { config, hasTls, configOf }: Omit<BothOptions, 'count' | 'other'>): Promise<BenchNodes> {
   const roles = Array.from({ length: count }, () => ['broker', 'controller'] as const)
-  const theirs =
-    other !== undefined
-      ? () => buildAt(other)
-      : programsOf(
-          roles.map((_, index) => index + 1),
-          JVM_FLAGS,
-        )
+  const random = new SeededRandom(Date.now() + clusters++)
+  const tlsBootstrap = hasTls ? `127.0.0.1:${(await freePorts(random, 1))[0]}` : undefined
+  const listener = tlsBootstrap && `SSL://${tlsBootstrap}`
+  const nodes = await Nodes.start({ random, roles, config: { ...CONFIG, ...config }, program, listener, configOf })
+  return Object.assign(nodes, { tlsBootstrap })
+}
+
+export async function startBoth({ count, other, ...options }: BothOptions): Promise<Started<BenchNodes>> {
+  const theirs = other === undefined ? apacheKafkaOf(count) : () => buildAt(other)
   const started: BenchNodes[] = []
   const stop = async () => {
     for (const nodes of started) {
@@ -79,13 +81,7 @@ export async function startBoth({
     }
   }
   try {
-    for (const program of [() => ODRADEK, theirs]) {
-      const random = new SeededRandom(Date.now() + started.length)
-      const tlsBootstrap = hasTls ? `127.0.0.1:${(await freePorts(random, 1))[0]}` : undefined
-      const listener = tlsBootstrap && `SSL://${tlsBootstrap}`
-      const nodes = await Nodes.start({ random, roles, config: { ...CONFIG, ...config }, program, listener, configOf })
-      started.push(Object.assign(nodes, { tlsBootstrap }))
-    }
+    for (const program of [() => ODRADEK, theirs]) started.push(await startNodes(count, program, options))
   } catch (error) {
     await stop()
     throw error

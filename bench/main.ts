@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util'
 import { background } from './background.ts'
 import { chaos } from './chaos.ts'
 import { compare } from './compare/compare.ts'
+import { LARGE_SIZES } from './compare/large/large.ts'
 import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
@@ -29,6 +30,8 @@ import { waits } from './waits/waits.ts'
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|go-subtests|registry|transactions|tls-crowd|console|trace|chaos|all [options]
        npm run bench -- figures [--resume]
                     measures the figures of docs/performance.md and README.md, and writes both; bench/README.md says what it needs
+       npm run bench -- figures large [--against COMMIT] [options]
+                    runs compare large, and writes only its tables in both pages
        npm run bench -- start --against COMMIT [options]
                     compares the start, the idle memory, startCluster and a small test, also under Jest, with another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -58,6 +61,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- compare apart [PART OF A NAME ...] [options]
                     compares with Apache Kafka on three brokers that are 20 ms apart (default: 3 rounds of 3 seconds);
                     exits with 1 if a row is below 0.9 of Apache Kafka's, or a request fails
+       npm run bench -- compare large [PART OF A NAME ...] [--against COMMIT] [options]
+                    compares large batches and compaction with Apache Kafka, with and without codec threads, and also with COMMIT
+                    (default: 3 rounds of 2 seconds, and 150 MB to compact)
 
   COMMIT may also be the path of a clone that is built. CASE may also be the name of a file in bench/*/cases.
 
@@ -122,7 +128,7 @@ const VERBS = {
   compare,
   waits,
 }
-const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks']
+const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks', 'figures']
 const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 60 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
@@ -154,14 +160,15 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
 }
 if (first === 'compare' || first === 'garbage' || first === 'figures') moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
+const sizes = (first === 'compare' || first === 'figures') && words[0] === 'large' ? LARGE_SIZES : undefined
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({
-    rounds: Number(values.rounds ?? (verb === 'start' ? 11 : verb === 'dump' || isApart ? 3 : 5)),
-    megabytes: Number(values.megabytes ?? MEGABYTES[verb] ?? 1000),
+    rounds: Number(values.rounds ?? sizes?.rounds ?? (verb === 'start' ? 11 : verb === 'dump' || isApart ? 3 : 5)),
+    megabytes: Number(values.megabytes ?? sizes?.megabytes ?? MEGABYTES[verb] ?? 1000),
     connections: Number(values.connections),
     inFlight: Number(values['in-flight']),
     perSecond: Number(values['per-second']),
-    seconds: Number(values.seconds ?? SECONDS[verb] ?? 5),
+    seconds: Number(values.seconds ?? sizes?.seconds ?? SECONDS[verb] ?? 5),
     heapMb: Number(values.heap),
     bootstrap: values.bootstrap ?? null,
     pid: values.pid === undefined ? null : Number(values.pid),

@@ -22,6 +22,7 @@ export async function createTopic(
   name: string,
   partitions: number,
   replicas: number | number[] = 1,
+  config: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const assignmentsOf = (brokerIds: number[]) =>
     Array.from({ length: partitions }, (_, partitionIndex) => ({ partitionIndex, brokerIds }))
@@ -31,7 +32,7 @@ export async function createTopic(
   const connection = await Connection.open(address)
   try {
     const { topics } = await connection.call(API_KEY.CREATE_TOPICS, CREATE_TOPICS_VERSION, {
-      topics: [{ name, ...layout, configs: [] }],
+      topics: [{ name, ...layout, configs: Object.entries(config).map(([key, value]) => ({ name: key, value })) }],
       timeoutMs: TIMEOUT_MS,
       validateOnly: false,
     })

@@ -1,6 +1,7 @@
 import { within } from '../../test/soak/waiting.ts'
 import type { Settings } from '../main.ts'
 import { apart } from './apart/apart.ts'
+import { large } from './large/large.ts'
 import { ROWS } from './rows.ts'
 import { type OnRow, summarize, tableRows } from './summary.ts'
 import { Testbed } from './testbed.ts'
@@ -18,6 +19,7 @@ const ROW_WITHIN_MS = 1_200_000
 export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads
   if (first === 'apart') return apart({ ...settings, workloads: parts })
+  if (first === 'large') return large({ ...settings, workloads: parts })
   const names = chosenNames(settings.workloads)
   const results: Record<string, unknown> = Object.fromEntries(names.map((name) => [name, 'failed']))
   await measureRows(names, settings, (name, summary) => {

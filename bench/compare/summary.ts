@@ -13,7 +13,7 @@ const shown = (value: number): string =>
   value.toLocaleString('en-US', value < 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 3 })
 
 /** Formats the median of the values, followed by their range in parentheses if there are several. */
-function withSpread(values: readonly number[]): string {
+export function withSpread(values: readonly number[]): string {
   const spread = values.length > 1 ? ` (${shown(Math.min(...values))} to ${shown(Math.max(...values))})` : ''
   return shown(median(values)) + spread
 }

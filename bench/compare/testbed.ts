@@ -24,7 +24,7 @@ export const CONFIG = {
 }
 
 /** Its weekly round begins five minutes after a start, and would pass for the cost of whichever row runs then. */
-const WITHOUT_SCRUBBER = { 'odradek.scrub.interval.ms': '0' }
+export const WITHOUT_SCRUBBER = { 'odradek.scrub.interval.ms': '0' }
 
 const REPLICATED_STATE = {
   'offsets.topic.replication.factor': '3',

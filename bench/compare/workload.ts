@@ -25,12 +25,12 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * How long to wait for followers to start replicating a new topic. In Apache Kafka, a follower starts to fetch a new
  * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
-const FOLLOWER_START_MS = 1500
+export const FOLLOWER_START_MS = 1500
 /**
  * How long the benchmark waits after deleting a topic. By then, Odradek and Apache Kafka have begun to remove the
  * topic's files.
  */
-const DELETION_MS = 150
+export const DELETION_MS = 150
 const SERVED_WITHIN_MS = 300_000
 
 export interface Clients {

@@ -1,0 +1,57 @@
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Codec } from '../../../protocol/compression/index.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { RESOURCE } from '../../../src/metadata/image.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { until } from '../../../test/soak/waiting.ts'
+import type { Settings } from '../../main.ts'
+import { setConfig } from '../../workload.ts'
+import { type Contender, cpuSecondsOf, type Figures, settle } from '../contender.ts'
+import { warmUp, withJitShare } from '../warm-up.ts'
+import { jsonBatch, recordsIn } from './batches.ts'
+import { PARTITIONS, withTopic } from './topic.ts'
+
+const BATCH_BYTES = 64_000
+const VALUE_BYTES = 100
+/** With 150 MB, a partition has 250,000 possible keys. */
+const KEYS_PER_RECORD = 0.8
+const SEGMENT_MS = 600_000
+const WITHIN_MS = 300_000
+/** A round of the warm-up compacts this part of the batches. */
+const WARM_UP_PART = 0.2
+
+/** Returns how many partitions of the topic the cleaner's checkpoint shows as compacted up to `end`. */
+function compactedPartitions({ dir }: Contender, topic: string, end: number): number {
+  const lines = readFileSync(join(dir!, 'node-1/cleaner-offset-checkpoint'), 'utf8').split('\n')
+  return lines.filter((line) => line.startsWith(`${topic} `) && Number(line.split(' ')[2]) >= end).length
+}
+
+function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figures> {
+  return withTopic(contender, PARTITIONS, { 'segment.ms': String(SEGMENT_MS) }, async (writers, topic) => {
+    // A later timestamp closes the segment.
+    const last = buildBatch({ records: [{ timestamp: Date.now() + 2 * SEGMENT_MS, key: Buffer.from('last'), value: null }] })
+    for (const batch of [...batches, last]) await Promise.all(writers.map((writer) => writer.write(batch)))
+    execFileSync('sync')
+    await settle(contender)
+    const [startMs, cpuBefore] = [performance.now(), cpuSecondsOf(contender)]
+    await setConfig(contender.bootstrap[0]!, RESOURCE.TOPIC, topic, 'cleanup.policy', 'compact')
+    const ask = async () => compactedPartitions(contender, topic, batches.length * recordsIn(BATCH_BYTES, VALUE_BYTES))
+    await until(WITHIN_MS, `${topic} was not compacted`, ask, (count) => count === PARTITIONS, 20)
+    return { s: (performance.now() - startMs) / 1000, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
+  })
+}
+
+/** Returns the function that measures one compaction of an idle broker. `warmsUp` runs small ones until a JVM has settled. */
+export function compacting(codec: Codec, { megabytes }: Settings) {
+  const random = new SeededRandom(1)
+  const [count, records] = [Math.ceil((megabytes * 1e6) / PARTITIONS / BATCH_BYTES), recordsIn(BATCH_BYTES, VALUE_BYTES)]
+  const key = () => random.below(Math.ceil(KEYS_PER_RECORD * count * records))
+  const batches = Array.from({ length: count }, (_, at) => jsonBatch(codec, VALUE_BYTES, Array.from({ length: records }, key), at * records))
+  const few = batches.slice(0, Math.ceil(WARM_UP_PART * count))
+  return async (contender: Contender, warmsUp: boolean): Promise<Figures> => {
+    if (!warmsUp) return compact(contender, batches)
+    return (await warmUp([contender], () => withJitShare(contender, () => compact(contender, few)))).at(-1)!.figures
+  }
+}

@@ -1,0 +1,116 @@
+// Large batches and compaction, with clients that cost little: this build with and without codec threads, another
+// build, and Apache Kafka.
+import { Codec } from '../../../protocol/compression/index.ts'
+import { type NodeProgram, type Nodes, ODRADEK } from '../../../test/soak/nodes.ts'
+import { apacheKafkaOf, buildAt, startNodes } from '../../both-brokers.ts'
+import { buildCommit } from '../../commit.ts'
+import type { Settings } from '../../main.ts'
+import { type Contender, type Figures, inTurns } from '../contender.ts'
+import { withSpread } from '../summary.ts'
+import { CONFIG, WITHOUT_SCRUBBER } from '../testbed.ts'
+import { compacting } from './compaction.ts'
+import { type ProduceLoad, producing } from './produce.ts'
+
+export const SIDES = { ours: 'Odradek', alone: 'Without threads', other: 'The other build', theirs: 'Apache Kafka' } as const
+type Side = keyof typeof SIDES
+
+/** The cells of one row, by unit and side. */
+export type LargeSummary = Record<string, Partial<Record<Side, string>>>
+
+export interface LargeRow {
+  readonly name: string
+  readonly kind: 'produce' | 'compaction'
+  readonly nodes: number
+  /** Encodes the batches, and returns the function that runs one round, or a JVM's warm-up. */
+  prepare(settings: Settings): (contender: Contender, warmsUp: boolean) => Promise<Figures>
+}
+
+const produce = (name: string, load: ProduceLoad, nodes = 1): LargeRow => ({ name, kind: 'produce', nodes, prepare: (settings) => producing(load, settings) })
+const compaction = (name: string, codec: Codec): LargeRow => ({ name, kind: 'compaction', nodes: 1, prepare: (settings) => compacting(codec, settings) })
+
+export const LARGE_ROWS: readonly LargeRow[] = [
+  produce('16 KiB, lz4', { batchBytes: 16 * 1024, codec: Codec.LZ4 }),
+  produce('900 kB, plain', { batchBytes: 900_000 }),
+  produce('900 kB, lz4', { batchBytes: 900_000, codec: Codec.LZ4 }),
+  produce('900 kB, zstd', { batchBytes: 900_000, codec: Codec.ZSTD }),
+  produce('900 kB, gzip', { batchBytes: 900_000, codec: Codec.GZIP }),
+  produce('200 kB, plain, values of 20 bytes', { batchBytes: 200_000, valueBytes: 20 }),
+  produce('One plain record of 8 MB', { batchBytes: 8_000_000, valueBytes: 8_000_000 }),
+  produce('200 kB, recompressed to lz4', { batchBytes: 200_000, stored: 'lz4' }),
+  produce('200 kB, recompressed to zstd', { batchBytes: 200_000, stored: 'zstd' }),
+  produce('200 kB, recompressed to gzip', { batchBytes: 200_000, stored: 'gzip' }),
+  compaction('Compaction, plain', Codec.NONE),
+  compaction('Compaction, lz4', Codec.LZ4),
+  compaction('Compaction, zstd', Codec.ZSTD),
+  produce('Three nodes, gzip of 900 kB', { batchBytes: 900_000, codec: Codec.GZIP }, 3),
+]
+
+export const LARGE_SIZES = { rounds: 3, seconds: 2, megabytes: 150 }
+const BROKER_CONFIG = { ...CONFIG, ...WITHOUT_SCRUBBER, 'log.cleaner.backoff.ms': '100' }
+
+export async function large(settings: Settings): Promise<object> {
+  const parts = settings.workloads
+  const unknown = parts.find((part) => !LARGE_ROWS.some(({ name }) => name.includes(part)))
+  if (unknown !== undefined) throw new Error(`no row has "${unknown}" in its name: ${LARGE_ROWS.map(({ name }) => name).join('; ')}`)
+  const rows = LARGE_ROWS.filter(({ name }) => parts.length === 0 || parts.some((part) => name.includes(part)))
+  const results: Record<string, unknown> = Object.fromEntries(rows.map(({ name }) => [name, 'failed']))
+  await measureLarge(rows, settings, (name, summary) => {
+    results[name] = summary
+  })
+  return results
+}
+
+/** Goes on after a row that fails, and then sets the exit code. */
+export async function measureLarge(rows: readonly LargeRow[], settings: Settings, onRow: (name: string, summary: LargeSummary) => void): Promise<void> {
+  const other = settings.commit === null ? undefined : buildCommit(settings.commit)
+  try {
+    for (const count of new Set(rows.map(({ nodes }) => nodes)))
+      await withSides(count, other?.binary, async (sides) => {
+        process.stderr.write(`| Row | Unit | ${[...sides.keys()].map((side) => SIDES[side]).join(' | ')} |\n`)
+        for (const row of rows.filter(({ nodes }) => nodes === count)) {
+          try {
+            onRow(row.name, await measureRow(row, sides, settings))
+          } catch (error) {
+            process.stderr.write(`${row.name} failed: ${(error as Error).stack}\n`)
+            process.exitCode = 1
+          }
+        }
+      })
+  } finally {
+    other?.remove()
+  }
+}
+
+async function withSides(count: number, other: string | undefined, work: (sides: ReadonlyMap<Side, Contender>) => Promise<void>): Promise<void> {
+  const sides = new Map<Side, Nodes>()
+  const start = async (side: Side, program: (id: number) => NodeProgram, config = {}) =>
+    sides.set(side, await startNodes(count, program, { config: { ...BROKER_CONFIG, ...config } }))
+  try {
+    await start('ours', () => ODRADEK)
+    await start('alone', () => ODRADEK, { 'odradek.codec.threads': '0' })
+    if (other !== undefined) await start('other', () => buildAt(other))
+    await start('theirs', apacheKafkaOf(count))
+    await work(sides)
+  } finally {
+    for (const nodes of sides.values()) {
+      nodes.end()
+      nodes.remove()
+    }
+  }
+}
+
+async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, settings: Settings): Promise<LargeSummary> {
+  const round = row.prepare(settings)
+  // Compaction uses no thread.
+  const sides = [...all.keys()].filter((side) => row.kind === 'produce' || side !== 'alone')
+  if (!settings.isTrial) await round(all.get('theirs')!, true)
+  const rounds = await inTurns(sides, settings.rounds, (side) => round(all.get(side)!, false))
+  const summary: LargeSummary = {}
+  for (const unit of Object.keys(rounds[0]![0]!)) {
+    summary[unit] = Object.fromEntries(sides.map((side, at) => [side, withSpread(rounds.map((each) => each[at]![unit]!))]))
+    const cells = [...all.keys()].map((side) => summary[unit]![side] ?? '')
+    process.stderr.write(`| ${[row.name, unit, ...cells].join(' | ')} |\n`)
+  }
+  process.stderr.write(`# after ${Math.round(process.uptime())} s\n`)
+  return summary
+}

@@ -1,0 +1,70 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Codec, decompress } from '../../../protocol/compression/index.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
+import type { Settings } from '../../main.ts'
+import { percentile } from '../../numbers.ts'
+import { touchPageCache } from '../../throughput.ts'
+import { type Contender, cpuSecondsOf, type Figures } from '../contender.ts'
+import { warmUp, withJitShare } from '../warm-up.ts'
+import { jsonBatch, recordsIn } from './batches.ts'
+import { PARTITIONS, type Writer, withTopic } from './topic.ts'
+
+export const BYSTANDER = 'p99 ms'
+const BYSTANDER_EVERY_MS = 10
+/** V8 drops optimized code while the other brokers have their turns, and codec threads end. */
+const LEAD_IN_SECONDS = 0.7
+const WARM_UP_SECONDS = 1
+
+export interface ProduceLoad {
+  readonly batchBytes: number
+  readonly codec?: Codec
+  readonly valueBytes?: number
+  /** The topic's compression.type. */
+  readonly stored?: string
+}
+
+/** Each writer sends the batch again and again, while the bystander sends small ones. */
+async function writeFor(seconds: number, contender: Contender, writers: readonly Writer[], bystander: Writer, batch: Buffer) {
+  const small = jsonBatch(Codec.NONE, 100, [0])
+  const { codec, recordBytes } = BatchView.at(batch)
+  const plainBytes = decompress(codec, recordBytes).length
+  const [startMs, cpuBefore] = [performance.now(), cpuSecondsOf(contender)]
+  const isOver = () => performance.now() > startMs + 1000 * seconds
+  const latenciesMs: number[] = []
+  let batches = 0
+  const write = async (writer: Writer) => {
+    for (; !isOver(); batches++) await writer.write(batch)
+  }
+  const standBy = async () => {
+    while (!isOver()) {
+      const sentMs = performance.now()
+      await bystander.write(small)
+      latenciesMs.push(performance.now() - sentMs)
+      await sleep(Math.max(0, BYSTANDER_EVERY_MS - latenciesMs.at(-1)!))
+    }
+  }
+  await Promise.all([...writers.map(write), standBy()])
+  const megabytes = (batches * plainBytes) / 1e6
+  const rates = {
+    'MB/s': (1000 * megabytes) / (performance.now() - startMs),
+    'CPU s/GB': (1000 * (cpuSecondsOf(contender) - cpuBefore)) / megabytes,
+  }
+  return { rates, p99Ms: percentile(latenciesMs, 99), sentBytes: batches * batch.length }
+}
+
+/** Returns the function that measures one round of a load. `warmsUp` first runs it until a JVM has settled. */
+export function producing({ batchBytes, codec = Codec.NONE, valueBytes = 500, stored = 'producer' }: ProduceLoad, { seconds }: Settings) {
+  const batch = jsonBatch(codec, valueBytes, [...Array(recordsIn(batchBytes, valueBytes)).keys()])
+  const configs = { 'compression.type': stored, 'max.message.bytes': '10000000' }
+  return (contender: Contender, warmsUp: boolean): Promise<Figures> =>
+    withTopic(contender, 1, {}, ([bystander]) =>
+      withTopic(contender, PARTITIONS, configs, async (writers) => {
+        const run = (forSeconds: number) => writeFor(forSeconds, contender, writers, bystander!, batch)
+        if (warmsUp) return (await warmUp([contender], () => withJitShare(contender, async () => (await run(WARM_UP_SECONDS)).rates))).at(-1)!.figures
+        const { sentBytes } = await run(LEAD_IN_SECONDS)
+        touchPageCache((1.5 * sentBytes * contender.all.length * seconds) / LEAD_IN_SECONDS)
+        const { rates, p99Ms } = await run(seconds)
+        return { ...rates, [BYSTANDER]: p99Ms }
+      }),
+    )
+}
