@@ -1,7 +1,8 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 import { Codec, createEncoder, type Encoder } from './index.ts'
 
-const FIRST_BUFFER_BYTES = 4096
+/** A loop copies this many bytes faster than a call of `Buffer.copy`. */
+const SHORT_BYTES = 64
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
@@ -10,6 +11,9 @@ const PART_BYTES = 256 * 1024
  * clients read only the first frame.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
+
+/** The input buffer of the last compressor that has finished. */
+let idleBuffer: Buffer | undefined
 
 export interface CompressorOptions {
   codec: Codec
@@ -28,12 +32,14 @@ export interface CompressorOptions {
 export class Compressor {
   #codec: Codec
   #encoder: Encoder
-  #buffer = Buffer.allocUnsafe(FIRST_BUFFER_BYTES)
+  readonly #firstBuffer = idleBuffer ?? Buffer.allocUnsafeSlow(PART_BYTES)
+  #buffer = this.#firstBuffer
   #filled = 0
   readonly #parts: Buffer[] = []
   #roomBytes: number
 
   constructor({ codec, level, maxBytes = Number.POSITIVE_INFINITY }: CompressorOptions) {
+    idleBuffer = undefined
     this.#roomBytes = maxBytes
     this.#codec = codec
     this.#encoder = createEncoder(codec, { level })
@@ -45,6 +51,13 @@ export class Compressor {
   }
 
   write(bytes: Buffer, start: number, end: number): void {
+    const buffer = this.#buffer
+    if (end - start <= SHORT_BYTES && this.#filled + SHORT_BYTES <= buffer.length) {
+      let filled = this.#filled
+      for (let at = start; at < end; at++) buffer[filled++] = bytes[at]!
+      this.#filled = filled
+      return
+    }
     for (let at = start; at < end; ) {
       if (this.#filled === this.#buffer.length) this.#makeRoom()
       const copied = bytes.copy(this.#buffer, this.#filled, at, end)
@@ -53,10 +66,11 @@ export class Compressor {
     }
   }
 
-  /** Compresses the remaining bytes, and returns the whole result as a list of buffers. */
-  finish(): Buffer[] {
-    this.#encode(true)
-    return this.#parts
+  /** Compresses the remaining bytes, and returns the whole result after `headerBytes` zeros. Call it only once. */
+  finish(headerBytes = 0): Buffer {
+    const whole = Buffer.concat([Buffer.alloc(headerBytes), ...this.#parts, ...this.#encode(true)])
+    idleBuffer = this.#firstBuffer
+    return whole
   }
 
   #makeRoom(): void {
@@ -71,18 +85,17 @@ export class Compressor {
       this.#codec = Codec.GZIP
       this.#encoder = createEncoder(Codec.GZIP, { level: 1 })
     }
-    this.#encode(false)
+    // `concat` copies the bytes, so that the compressor can reuse its input buffer.
+    this.#parts.push(Buffer.concat(this.#encode(false)))
     this.#buffer = this.#buffer.subarray(0, PART_BYTES)
   }
 
-  #encode(isLast: boolean): void {
+  #encode(isLast: boolean): Buffer[] {
     const parts = this.#encoder.encode(this.#buffer.subarray(0, this.#filled), isLast)
-    // `concat` copies the bytes, so that the compressor can reuse its input buffer.
-    const part = Buffer.concat(parts)
-    this.#parts.push(part)
     this.#filled = 0
-    this.#roomBytes -= part.length
+    for (const { length } of parts) this.#roomBytes -= length
     if (this.#roomBytes < 0)
       throw new ProtocolError(ErrorCode.MESSAGE_TOO_LARGE, 'the recompressed records are too large')
+    return parts
   }
 }

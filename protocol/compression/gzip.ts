@@ -16,6 +16,8 @@ const MAX_BYTES_AT_ONCE = 16 * 1024 * 1024
 const MAX_EXPANSION = 1032
 const MIN_CHUNK_BYTES = 64
 const PIECE_BYTES = 256 * 1024
+/** The size of the output buffer that is kept. Most producers put at most 1 MiB of records into a batch. */
+const REUSED_BYTES = 1024 * 1024 + 1
 /** The value of zlib's `windowBits` that selects the gzip format with a window of 32 KiB. */
 const GZIP_WINDOW_BITS = 31
 
@@ -71,7 +73,7 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
   // Take the shared buffer for exclusive use, so that another decompression cannot overwrite it while the caller is
   // still reading.
-  const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
+  const output = idleOutput ?? Buffer.allocUnsafeSlow(REUSED_BYTES)
   idleOutput = undefined
   try {
     const whole = inflateInto(output, data) ?? inflateAtOnce(data)

@@ -3,7 +3,7 @@ import { COMPRESSION_LEVELS, Codec, codecName, type Decoding, type Magic } from 
 import { MAX_DECOMPRESSED_BYTES, tooLarge, unsupported } from './failures.ts'
 import { GzipEncoder, gzipPieces } from './gzip.ts'
 import { Lz4Encoder, lz4Blocks } from './lz4.ts'
-import { Scratch } from './scratch.ts'
+import { type BlockDecoder, Scratch } from './scratch.ts'
 import { SnappyEncoder, snappyBlocks } from './snappy.ts'
 import { zstdPieces } from './zstd-decoder.ts'
 import { compressZstd } from './zstd-encoder.ts'
@@ -89,14 +89,30 @@ export function decompressInPieces(
   data: Buffer,
   { magic = 2, strict = false }: DecodingOptions = {},
 ): IterableIterator<Buffer> {
-  return piecesOf(codec, data, { magic, strict }, undefined)
+  return piecesOf(codec, data, { magic, strict }, COPYING_DECODER)
+}
+
+let scratch: Scratch | undefined
+
+function emptyScratch(): Scratch {
+  scratch ??= new Scratch()
+  scratch.clear()
+  return scratch
+}
+
+/** Copies each block out of the shared buffer, since other batches may be decoded while the caller reads it. */
+const COPYING_DECODER: BlockDecoder = {
+  decode(codec, block, maxBytes) {
+    const decoded = emptyScratch().decode(codec, block, maxBytes)
+    return decoded && Buffer.from(decoded)
+  },
 }
 
 function piecesOf(
   codec: number,
   data: Buffer,
   decoding: Decoding,
-  scratch: Scratch | undefined,
+  decoder: BlockDecoder | undefined,
 ): IterableIterator<Buffer> {
   const { magic, strict } = decoding
   switch (codec) {
@@ -105,9 +121,9 @@ function piecesOf(
     case Codec.GZIP:
       return gzipPieces(data, strict)
     case Codec.SNAPPY:
-      return snappyBlocks(data, strict, scratch)
+      return snappyBlocks(data, strict, decoder)
     case Codec.LZ4:
-      return lz4Blocks(data, decoding, scratch)
+      return lz4Blocks(data, decoding, decoder)
     case Codec.ZSTD:
       checkZstdMagic(magic)
       return zstdPieces(data, strict)
@@ -117,15 +133,15 @@ function piecesOf(
 }
 
 /**
- * Decompresses the records of a batch into one buffer.
+ * Decompresses the records of a batch into one buffer. It leaves all blocks of lz4 and snappy to their packages.
  * @throws ProtocolError MESSAGE_TOO_LARGE if the output exceeds `maxBytes`
  * @throws any error that `decompressInPieces` throws
  */
 export function decompress(codec: number, data: Buffer, options: DecompressOptions = {}): Buffer {
-  const { maxBytes = MAX_DECOMPRESSED_BYTES } = options
+  const { maxBytes = MAX_DECOMPRESSED_BYTES, magic = 2, strict = false } = options
   const copies: Buffer[] = []
   let bytes = 0
-  for (const piece of decompressInPieces(codec, data, options)) {
+  for (const piece of piecesOf(codec, data, { magic, strict }, undefined)) {
     bytes += piece.length
     if (bytes > maxBytes) throw tooLarge(codecName(codec), maxBytes)
     if (piece.length > 0) copies.push(Buffer.from(piece))
@@ -134,22 +150,20 @@ export function decompress(codec: number, data: Buffer, options: DecompressOptio
 }
 
 const MAX_SCRATCH_PIECES = 512
-let scratch: Scratch | undefined
 
 /**
- * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Returns
+ * Decompresses the records of a producer's v2 batch into a shared buffer, which any later decompression overwrites. Returns
  * undefined if the output exceeds 8 MiB, or if the decoder yields more than MAX_SCRATCH_PIECES pieces.
  *
  * @throws the same errors as `decompressInPieces` with the option `strict`
  */
 export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
-  scratch ??= new Scratch()
-  scratch.clear()
+  const output = emptyScratch()
   let pieces = 0
-  for (const piece of piecesOf(codec, data, { magic: 2, strict: true }, scratch)) {
-    if (++pieces > MAX_SCRATCH_PIECES || !scratch.add(piece)) return undefined
+  for (const piece of piecesOf(codec, data, { magic: 2, strict: true }, output)) {
+    if (++pieces > MAX_SCRATCH_PIECES || !output.add(piece)) return undefined
   }
-  return scratch.bytes
+  return output.bytes
 }
 
 function checkZstdMagic(magic: Magic): void {

@@ -1,7 +1,7 @@
 import type { Decoding, Magic } from './codec.ts'
 import { reasonOf, undecodable } from './failures.ts'
 import { asBuffer, loadPackage } from './packages.ts'
-import type { Scratch } from './scratch.ts'
+import type { BlockDecoder } from './scratch.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 /**
@@ -162,7 +162,7 @@ function headerChecksum(buffer: Buffer, start: number, end: number): number {
 export function* lz4Blocks(
   data: Buffer,
   { magic, strict }: Decoding,
-  scratch?: Scratch,
+  decoder?: BlockDecoder,
 ): Generator<Buffer, void, void> {
   const frame = readFrameHeader(data, magic)
   const { maxBlockBytes } = frame
@@ -179,7 +179,7 @@ export function* lz4Blocks(
     const block = data.subarray(at, at + length)
     const piece = stored
       ? block
-      : (scratch?.decode('lz4', block, maxBlockBytes) ?? decompressBlock(block, maxBlockBytes, strict))
+      : (decoder?.decode('lz4', block, maxBlockBytes) ?? decompressBlock(block, maxBlockBytes, strict))
     if (strict && hasEmptyBlock && piece.length > 0)
       throw undecodable('lz4', 'data follows an empty block, which the Java client takes for the end of the frame')
     hasEmptyBlock ||= piece.length === 0

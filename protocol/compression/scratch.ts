@@ -18,6 +18,9 @@ const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 /** The WebAssembly functions that decompress one LZ4 or snappy block. Their source is block-decoders.wat. */
 type Decoders = Record<'lz4' | 'snappy', (start: number, end: number, outStart: number, outEnd: number) => number>
 
+/** Decodes a block, or returns undefined to leave that to the codec's npm package. */
+export type BlockDecoder = Pick<Scratch, 'decode'>
+
 /** A buffer that collects the decompressed records of a batch, and is reused for the next batch. */
 export class Scratch {
   readonly #memory: Buffer

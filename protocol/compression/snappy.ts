@@ -1,6 +1,6 @@
 import { MAX_DECOMPRESSED_BYTES, reasonOf, tooLarge, undecodable } from './failures.ts'
 import { asBuffer, loadPackage } from './packages.ts'
-import type { Scratch } from './scratch.ts'
+import type { BlockDecoder } from './scratch.ts'
 
 interface SnappyPackage {
   compressSync(data: Buffer, options: { copyOutputData: boolean }): Buffer
@@ -71,16 +71,20 @@ function xerialHeader(): Buffer {
  * Decompresses data in the block format of the Java library snappy-java. The data may also be a single raw snappy
  * block, which some clients send.
  */
-export function* snappyBlocks(data: Buffer, strict: boolean, scratch?: Scratch): Generator<Buffer, void, void> {
-  if (isXerial(data)) yield* xerialBlocks(data, strict, scratch)
-  else yield decompressBlock(data, scratch)
+export function* snappyBlocks(data: Buffer, strict: boolean, decoder?: BlockDecoder): Generator<Buffer, void, void> {
+  if (isXerial(data)) yield* xerialBlocks(data, strict, decoder)
+  else yield decompressBlock(data, decoder)
 }
 
 function isXerial(data: Buffer): boolean {
   return data.length >= XERIAL_HEADER_BYTES && data.compare(XERIAL_MAGIC, 0, 8, 0, 8) === 0
 }
 
-function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefined): Generator<Buffer, void, void> {
+function* xerialBlocks(
+  data: Buffer,
+  strict: boolean,
+  decoder: BlockDecoder | undefined,
+): Generator<Buffer, void, void> {
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
@@ -95,16 +99,16 @@ function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefin
     const length = data.readInt32BE(at)
     at += 4
     if (length < 0 || length > data.length - at) throw undecodable('snappy', `truncated block of ${length} bytes`)
-    yield decompressBlock(data.subarray(at, at + length), scratch)
+    yield decompressBlock(data.subarray(at, at + length), decoder)
     at += length
   }
 }
 
-function decompressBlock(block: Buffer, scratch: Scratch | undefined): Buffer {
+function decompressBlock(block: Buffer, decoder: BlockDecoder | undefined): Buffer {
   const { length, elementsAt } = readPreamble(block)
   if (length > MAX_DECOMPRESSED_BYTES) throw tooLarge('snappy', MAX_DECOMPRESSED_BYTES)
   if (length > block.length * MAX_EXPANSION) throw undecodable('snappy', `impossible decompressed length ${length}`)
-  const decoded = scratch?.decode('snappy', block.subarray(elementsAt), length)
+  const decoded = decoder?.decode('snappy', block.subarray(elementsAt), length)
   if (decoded?.length === length) return decoded
   const { uncompressSync } = snappyPackage()
   try {

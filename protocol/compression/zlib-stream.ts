@@ -1,8 +1,8 @@
 import type { Transform } from 'node:stream'
 
 /**
- * The private API of a `node:zlib` stream. It allows synchronous decompression with a reused decoder (ADR 22). Node's
- * public synchronous functions create a new decoder and buffer on every call, which about doubles the time for a 16 KiB
+ * The private API of a `node:zlib` stream. It allows synchronous work with a reused decoder or encoder (ADR 22). Node's
+ * public synchronous functions create a new one and a buffer on every call, which about doubles the time for a 16 KiB
  * batch.
  */
 export interface ZlibStream {

@@ -75,7 +75,7 @@ export class BatchWriter {
 
   /** Returns the finished batch. Call it after `walkRecords` has ended. */
   finish(header: Omit<BatchHeader, keyof BatchWriterOptions | 'maxTimestamp'>): Buffer {
-    const bytes = afterEmptyHeader(this.#records)
+    const bytes = this.#records.finish(BATCH_OVERHEAD)
     const baseTimestamp = this.#baseTimestamp ?? NO_TIMESTAMP
     return finishBatch(bytes, {
       lastOffsetDelta: this.#lastOffsetDelta,
@@ -97,17 +97,18 @@ export function producerFields({ producerId, producerEpoch, baseSequence, isTran
 /**
  * Returns a v2 batch that has the same records, compressed with another codec. The result has the base offset 0 and the
  * timestamp type CreateTime.
+ * @param body the records of the batch, if the caller has decompressed them already
  */
-export function* recompress(batch: BatchView, options: CompressorOptions): Steps<Buffer> {
+export function* recompress(batch: BatchView, options: CompressorOptions, body?: Buffer): Steps<Buffer> {
   const records = new Compressor(options)
-  const input = new PieceInput(decompressInPieces(batch.codec, batch.recordBytes))
+  const input = new PieceInput(body ? [body].values() : decompressInPieces(batch.codec, batch.recordBytes))
   try {
     for (yield* input.fill(1); input.available > 0; yield* input.fill(1)) yield* input.skip(input.available, records)
   } finally {
     input.close()
   }
   const { lastOffsetDelta, recordCount, maxTimestamp } = batch
-  return finishBatch(afterEmptyHeader(records), {
+  return finishBatch(records.finish(BATCH_OVERHEAD), {
     ...producerFields(batch),
     codec: records.codec,
     baseTimestamp: batch.buffer.readBigInt64BE(batch.start + BatchField.BASE_TIMESTAMP),
@@ -116,6 +117,3 @@ export function* recompress(batch: BatchView, options: CompressorOptions): Steps
     recordCount,
   })
 }
-
-const afterEmptyHeader = (records: Compressor): Buffer =>
-  Buffer.concat([Buffer.alloc(BATCH_OVERHEAD), ...records.finish()])

@@ -281,7 +281,7 @@ for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
       const compressor = new Compressor({ codec, level: 1 })
       const row = Buffer.alloc(1_000_000, 'odradek')
       for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
-      const compressed = Buffer.concat(compressor.finish())
+      const compressed = compressor.finish()
       t.equal(compressor.codec, codec === Codec.ZSTD ? Codec.GZIP : codec, 'so much is not written as zstd')
       let crc = 0
       let largest = 0

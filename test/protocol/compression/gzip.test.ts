@@ -17,9 +17,9 @@ function verdictOf(decode: (data: Buffer) => Buffer, data: Buffer): string {
 }
 
 t.test(
-  "gzip data is decoded correctly whether it is smaller or larger than the decoder's 256 KiB output buffer",
+  "gzip data is decoded correctly whether it is smaller or larger than the decoder's 1 MiB output buffer",
   async (t) => {
-    for (const bytes of [0, 1, 16_384, 2 ** 18 - 1, 2 ** 18, 2 ** 18 + 1, 5]) {
+    for (const bytes of [0, 1, 16_384, 2 ** 20 - 1, 2 ** 20, 2 ** 20 + 1, 2 ** 20 + 2, 5]) {
       const text = textOf(bytes)
       t.ok(decoded(gzipSync(text)).equals(text), `${bytes} bytes`)
     }

@@ -2,7 +2,14 @@ import { execFileSync } from 'node:child_process'
 import fc from 'fast-check'
 import { uncompressSync as lz4Uncompress } from 'lz4-napi'
 import t from 'tap'
-import { Codec, compress, decompress, decompressToScratch } from '../../../protocol/compression/index.ts'
+import { Compressor } from '../../../protocol/compression/compressor.ts'
+import {
+  Codec,
+  compress,
+  decompress,
+  decompressInPieces,
+  decompressToScratch,
+} from '../../../protocol/compression/index.ts'
 import { withPackageLoader } from '../../../protocol/compression/packages.ts'
 import { Scratch } from '../../../protocol/compression/scratch.ts'
 
@@ -126,4 +133,20 @@ t.test('decompressToScratch also decodes snappy and lz4 in a runtime that has no
     console.log([${CODECS}].map((codec) => decompressToScratch(codec, compress(codec, Buffer.alloc(40, 'ab')))).join())`
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', code], { encoding: 'utf8' })
   t.equal(output.trim(), ['ab'.repeat(20), 'ab'.repeat(20)].join())
+})
+
+t.test('the pieces of one batch stay intact while other batches are decoded and compressed', async (t) => {
+  for (const codec of CODECS) {
+    const texts = ['first', 'second'].map((word) => Buffer.alloc(200_000, word))
+    const other = compress(codec, texts[1]!)
+    const compressor = new Compressor({ codec })
+    for (const piece of decompressInPieces(codec, compress(codec, texts[0]!))) {
+      decompressToScratch(codec, other)
+      const between = new Compressor({ codec })
+      for (const { length } of decompressInPieces(codec, other)) between.write(texts[1]!, 0, length)
+      between.finish()
+      compressor.write(piece, 0, piece.length)
+    }
+    t.ok(decompress(codec, compressor.finish()).equals(texts[0]!), `codec ${codec}`)
+  }
 })

@@ -1,8 +1,10 @@
 // These tests are skipped before Node 22.15, where node:zlib has no zstd. The CI script .ci/run therefore also runs
 // this file with Node 24.
+import { execFileSync } from 'node:child_process'
 import * as zlib from 'node:zlib'
 import t from 'tap'
 import { wasmPieces, zstdPieces } from '../../../protocol/compression/zstd-decoder.ts'
+import { compressZstd } from '../../../protocol/compression/zstd-encoder.ts'
 import { canDecodeNatively, nativePieces } from '../../../protocol/compression/zstd-native.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { ODD_ZSTD_FRAME } from './odd-zstd-frame.ts'
@@ -111,3 +113,29 @@ t.test(
     t.equal(verdictOf(zstdPieces(ODD_ZSTD_FRAME, false)), accepted)
   },
 )
+
+t.test('a kept encoder writes the same frames as a new one, whatever came before', options, async (t) => {
+  const inputs = [0, 1, 16_000, 2 ** 20, 2 ** 20 + 1, 300].flatMap((bytes) => [textOf(bytes), random.bytes(bytes)])
+  const cases = inputs.flatMap((data) => [3, -5, 1, 5].map((level) => ({ data, level })))
+  const frames = cases.map(({ data, level }) => compressZstd(data, level))
+  const differs = ({ data, level }: (typeof cases)[number], at: number) =>
+    !frames[at]!.equals(zlib.zstdCompressSync(data, { params: { [LEVEL]: level } }))
+  t.same(
+    cases.filter(differs).map(({ data, level }) => [data.length, level]),
+    [],
+  )
+})
+
+t.test('zstd is still written if the private function of a stream is gone or does nothing', options, async (t) => {
+  const encoder = new URL('../../../protocol/compression/zstd-encoder.js', import.meta.url)
+  for (const handle of ['undefined', '{ writeSync() {} }']) {
+    const program = `import zlib from 'node:zlib'
+      import { syncBuiltinESMExports } from 'node:module'
+      const stream = { _handle: ${handle}, _writeState: new Uint32Array(2), on: () => stream }
+      Object.defineProperty(zlib, 'createZstdCompress', { value: () => stream })
+      syncBuiltinESMExports()
+      const { compressZstd } = await import('${encoder}')
+      process.stdout.write(zlib.zstdDecompressSync(compressZstd(Buffer.from('text'), 3)))`
+    t.equal(execFileSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' }), 'text')
+  }
+})

@@ -5,7 +5,7 @@ import { BatchWriter, producerFields, recompress } from '../../../../protocol/re
 import { checkTimestamp } from '../../../../protocol/records/build.ts'
 import { RecordLimitError } from '../../../../protocol/records/failures.ts'
 import type { Int64 } from '../../../../protocol/records/integers.ts'
-import { scanRecords } from '../../../../protocol/records/record.ts'
+import { type RecordScan, scanRecords } from '../../../../protocol/records/record.ts'
 import { MAX_SMALL_TIMESTAMP, type RecordView } from '../../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../../protocol/records/walk.ts'
 import { REQUEST_LIMITS } from '../../../../protocol/request-limits.ts'
@@ -70,7 +70,9 @@ const NO_KEY = 'a compacted topic needs a key in every record'
  * and otherwise undefined.
  */
 export function checkPlainBatch(batch: BatchView, config: CheckConfig, nowMs: number): CheckedRecords | undefined {
-  return batch.isCompressed || !isStoredAsSent(batch, config) ? undefined : checkByScan(batch, undefined, config, nowMs)
+  if (batch.isCompressed || !isStoredAsSent(batch, config)) return undefined
+  const scan = checkByScan(batch, undefined, config, nowMs)
+  return scan && { maxTimestamp: scan.maxTimestamp, rewritten: undefined }
 }
 
 const isStoredAsSent = (batch: BatchView, config: CheckConfig): boolean =>
@@ -85,13 +87,32 @@ function checkByScan(
   body: Buffer | undefined,
   config: CheckConfig,
   nowMs: number,
-): CheckedRecords | undefined {
-  const { minTimestamp, maxTimestamp, hasNullKey, isDense } = scanRecords(batch, body)
+): RecordScan | undefined {
+  const scan = scanRecords(batch, body)
+  const { minTimestamp, maxTimestamp, hasNullKey, isDense } = scan
   if (body !== undefined && (!isDense || body.length > config['max.decompressed.message.bytes'])) return undefined
   const [earliest, latest] = timestampBounds(config, nowMs)
   if (minTimestamp < earliest || maxTimestamp > latest || (hasNullKey && isCompacted(config))) return undefined
   const isExact = Math.abs(batch.baseTimestamp) + maxTimestamp < MAX_SMALL_TIMESTAMP
-  return isExact ? { maxTimestamp, rewritten: undefined } : undefined
+  return isExact ? scan : undefined
+}
+
+/** The fast path for a v2 batch that is compressed or must be. Returns undefined if the full check must run. */
+function* checkQuickly(batch: BatchView, config: CheckConfig, nowMs: number): Steps<CheckedRecords | undefined> {
+  const codec = targetCodec(batch.codec, config)
+  const isRewritten = codec !== batch.codec
+  if (batch.timestampType !== TimestampType.CREATE_TIME) return undefined
+  if (isRewritten ? batch.hasDeleteHorizon : !batch.isCompressed) return undefined
+  const body = batch.isCompressed ? decompressToScratch(batch.codec, batch.recordBytes) : batch.recordBytes
+  if (body === undefined) return undefined
+  const scan = checkByScan(batch, body, config, nowMs)
+  // Other batches overwrite the shared buffer between the steps.
+  const lasting = scan && isRewritten && batch.isCompressed ? Buffer.from(body) : body
+  yield body.length
+  if (scan === undefined) return undefined
+  if (!isRewritten) return { maxTimestamp: scan.maxTimestamp, rewritten: undefined }
+  checkTimestamp(scan.minTimestamp)
+  return { maxTimestamp: scan.maxTimestamp, rewritten: yield* recompress(batch, optionsOf(codec, config), lasting) }
 }
 
 /**
@@ -103,13 +124,9 @@ function checkByScan(
  */
 export function* checkRecords({ sent, config, nowMs }: SentRecords): Steps<CheckedRecords> {
   const first = sent[0]!
-  if (first.magic === 2 && first.isCompressed && isStoredAsSent(first, config)) {
-    // Try a fast path first, since nearly all compressed batches are small and valid.
-    const body = decompressToScratch(first.codec, first.recordBytes)
-    const checked = body && checkByScan(first, body, config, nowMs)
-    if (body !== undefined) yield body.length
-    if (checked !== undefined) return checked
-  }
+  // Try a fast path first, since nearly all batches are small and valid.
+  const checked = first.magic === 2 ? yield* checkQuickly(first, config, nowMs) : undefined
+  if (checked !== undefined) return checked
   const check = new RecordCheck(config, nowMs)
   let sentCodec: number = Codec.NONE
   for (const entry of sent) {
@@ -218,6 +235,12 @@ function levelOf(codec: Codec, config: CheckConfig): number | undefined {
   return codec === Codec.ZSTD ? config['compression.zstd.level'] : undefined
 }
 
+const optionsOf = (codec: Codec, config: CheckConfig) => ({
+  codec,
+  level: levelOf(codec, config),
+  maxBytes: config['max.message.bytes'],
+})
+
 /**
  * Rewrites a producer's records as one v2 batch with consecutive offsets. Gives up as soon as that batch becomes too
  * large.
@@ -225,7 +248,7 @@ function levelOf(codec: Codec, config: CheckConfig): number | undefined {
 function* rewrite(sent: readonly BatchView[], check: RecordCheck, codec: Codec, config: CheckConfig): Steps<Buffer> {
   checkTimestamp(check.minTimestamp)
   const first = sent[0]!
-  const options = { codec, level: levelOf(codec, config), maxBytes: config['max.message.bytes'] }
+  const options = optionsOf(codec, config)
   const isUnchanged = first.timestampType === TimestampType.CREATE_TIME && !first.hasDeleteHorizon
   if (first.magic === 2 && check.isDense && isUnchanged) return yield* recompress(first, options)
   const writer = new BatchWriter(options)

@@ -8,6 +8,9 @@ import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
 import type { KeyOffsets } from './key-offsets.ts'
 import type { TransactionTracker } from './transaction-tracker.ts'
 
+/** The count of a batch's records remembers this many verdicts, so that the copy need not hash their keys again. */
+const MAX_VERDICTS = 64 * 1024
+
 export interface FilterOptions {
   readonly keys: KeyOffsets
   /** Compaction has built its key-to-offset map up to this offset. All records from here on are kept. */
@@ -48,10 +51,13 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
     if (batch.isControl || record.offset >= options.keysEnd) return true
     return isNewest(record, options.keys) && (record.hasValue || !isDue)
   }
+  const verdicts: boolean[] = []
   let kept = 0
   let keepsTombstone = false
   const count = (record: RecordView): void => {
-    if (!stays(record)) {
+    const verdict = stays(record)
+    if (verdicts.length < MAX_VERDICTS) verdicts.push(verdict)
+    if (!verdict) {
       if (!record.hasValue && isDue) options.onPurged(batch.nextOffset)
       return
     }
@@ -63,7 +69,8 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
   const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
   const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
   if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
-  return yield* filterRecords(batch, stays, { deleteHorizonMs })
+  let index = 0
+  return yield* filterRecords(batch, (record) => verdicts[index++] ?? stays(record), { deleteHorizonMs })
 }
 
 /**
