@@ -57,12 +57,19 @@ export async function withBoth<T>(
 }
 
 export const apacheKafkaOf = (count: number): ((id: number) => NodeProgram) =>
-  programsOf(Array.from({ length: count }, (_, index) => index + 1), JVM_FLAGS)
+  programsOf(
+    Array.from({ length: count }, (_, index) => index + 1),
+    JVM_FLAGS,
+  )
 
 let clusters = 0
 
 /** Starts a cluster whose nodes are brokers and controllers. */
-export async function startNodes(count: number, program: (id: number) => NodeProgram, { config, hasTls, configOf }: Omit<BothOptions, 'count' | 'other'>): Promise<BenchNodes> {
+export async function startNodes(
+  count: number,
+  program: (id: number) => NodeProgram,
+  { config, hasTls, configOf }: Omit<BothOptions, 'count' | 'other'>,
+): Promise<BenchNodes> {
   const roles = Array.from({ length: count }, () => ['broker', 'controller'] as const)
   const random = new SeededRandom(Date.now() + clusters++)
   const tlsBootstrap = hasTls ? `127.0.0.1:${(await freePorts(random, 1))[0]}` : undefined

@@ -175,6 +175,7 @@ export class ReplicaManager {
     this.codecThreads = new CodecThreads({
       system,
       memory: options.logs.environment.memory,
+      slabs: options.logs.environment.slabs,
       logger: options.logger,
       count: () => config['odradek.codec.threads'] ?? options.defaultCodecThreads?.() ?? 0,
     })

@@ -18,6 +18,8 @@ const VALUE_BYTES = 100
 /** With 150 MB, a partition has 250,000 possible keys. */
 const KEYS_PER_RECORD = 0.8
 const SEGMENT_MS = 600_000
+/** Odradek compacts at full speed only while it is more than a segment behind. */
+const TOPIC_CONFIG = { 'segment.ms': String(SEGMENT_MS), 'segment.bytes': String(4 * 1024 * 1024) }
 const WITHIN_MS = 300_000
 /** A round of the warm-up compacts this part of the batches. */
 const WARM_UP_PART = 0.2
@@ -29,9 +31,11 @@ function compactedPartitions({ dir }: Contender, topic: string, end: number): nu
 }
 
 function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figures> {
-  return withTopic(contender, PARTITIONS, { 'segment.ms': String(SEGMENT_MS) }, async (writers, topic) => {
+  return withTopic(contender, PARTITIONS, TOPIC_CONFIG, async (writers, topic) => {
     // A later timestamp closes the segment.
-    const last = buildBatch({ records: [{ timestamp: Date.now() + 2 * SEGMENT_MS, key: Buffer.from('last'), value: null }] })
+    const last = buildBatch({
+      records: [{ timestamp: Date.now() + 2 * SEGMENT_MS, key: Buffer.from('last'), value: null }],
+    })
     for (const batch of [...batches, last]) await Promise.all(writers.map((writer) => writer.write(batch)))
     execFileSync('sync')
     await settle(contender)
@@ -46,9 +50,14 @@ function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figu
 /** Returns the function that measures one compaction of an idle broker. `warmsUp` runs small ones until a JVM has settled. */
 export function compacting(codec: Codec, { megabytes }: Settings) {
   const random = new SeededRandom(1)
-  const [count, records] = [Math.ceil((megabytes * 1e6) / PARTITIONS / BATCH_BYTES), recordsIn(BATCH_BYTES, VALUE_BYTES)]
+  const [count, records] = [
+    Math.ceil((megabytes * 1e6) / PARTITIONS / BATCH_BYTES),
+    recordsIn(BATCH_BYTES, VALUE_BYTES),
+  ]
   const key = () => random.below(Math.ceil(KEYS_PER_RECORD * count * records))
-  const batches = Array.from({ length: count }, (_, at) => jsonBatch(codec, VALUE_BYTES, Array.from({ length: records }, key), at * records))
+  const batches = Array.from({ length: count }, (_, at) =>
+    jsonBatch(codec, VALUE_BYTES, Array.from({ length: records }, key), at * records),
+  )
   const few = batches.slice(0, Math.ceil(WARM_UP_PART * count))
   return async (contender: Contender, warmsUp: boolean): Promise<Figures> => {
     if (!warmsUp) return compact(contender, batches)

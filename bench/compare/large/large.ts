@@ -11,7 +11,12 @@ import { CONFIG, WITHOUT_SCRUBBER } from '../testbed.ts'
 import { compacting } from './compaction.ts'
 import { type ProduceLoad, producing } from './produce.ts'
 
-export const SIDES = { ours: 'Odradek', alone: 'Without threads', other: 'The other build', theirs: 'Apache Kafka' } as const
+export const SIDES = {
+  ours: 'Odradek',
+  alone: 'Without threads',
+  other: 'The other build',
+  theirs: 'Apache Kafka',
+} as const
 type Side = keyof typeof SIDES
 
 /** The cells of one row, by unit and side. */
@@ -25,8 +30,18 @@ export interface LargeRow {
   prepare(settings: Settings): (contender: Contender, warmsUp: boolean) => Promise<Figures>
 }
 
-const produce = (name: string, load: ProduceLoad, nodes = 1): LargeRow => ({ name, kind: 'produce', nodes, prepare: (settings) => producing(load, settings) })
-const compaction = (name: string, codec: Codec): LargeRow => ({ name, kind: 'compaction', nodes: 1, prepare: (settings) => compacting(codec, settings) })
+const produce = (name: string, load: ProduceLoad, nodes = 1): LargeRow => ({
+  name,
+  kind: 'produce',
+  nodes,
+  prepare: (settings) => producing(load, settings),
+})
+const compaction = (name: string, codec: Codec): LargeRow => ({
+  name,
+  kind: 'compaction',
+  nodes: 1,
+  prepare: (settings) => compacting(codec, settings),
+})
 
 export const LARGE_ROWS: readonly LargeRow[] = [
   produce('16 KiB, lz4', { batchBytes: 16 * 1024, codec: Codec.LZ4 }),
@@ -51,7 +66,8 @@ const BROKER_CONFIG = { ...CONFIG, ...WITHOUT_SCRUBBER, 'log.cleaner.backoff.ms'
 export async function large(settings: Settings): Promise<object> {
   const parts = settings.workloads
   const unknown = parts.find((part) => !LARGE_ROWS.some(({ name }) => name.includes(part)))
-  if (unknown !== undefined) throw new Error(`no row has "${unknown}" in its name: ${LARGE_ROWS.map(({ name }) => name).join('; ')}`)
+  if (unknown !== undefined)
+    throw new Error(`no row has "${unknown}" in its name: ${LARGE_ROWS.map(({ name }) => name).join('; ')}`)
   const rows = LARGE_ROWS.filter(({ name }) => parts.length === 0 || parts.some((part) => name.includes(part)))
   const results: Record<string, unknown> = Object.fromEntries(rows.map(({ name }) => [name, 'failed']))
   await measureLarge(rows, settings, (name, summary) => {
@@ -61,7 +77,11 @@ export async function large(settings: Settings): Promise<object> {
 }
 
 /** Goes on after a row that fails, and then sets the exit code. */
-export async function measureLarge(rows: readonly LargeRow[], settings: Settings, onRow: (name: string, summary: LargeSummary) => void): Promise<void> {
+export async function measureLarge(
+  rows: readonly LargeRow[],
+  settings: Settings,
+  onRow: (name: string, summary: LargeSummary) => void,
+): Promise<void> {
   const other = settings.commit === null ? undefined : buildCommit(settings.commit)
   try {
     for (const count of new Set(rows.map(({ nodes }) => nodes)))
@@ -81,7 +101,11 @@ export async function measureLarge(rows: readonly LargeRow[], settings: Settings
   }
 }
 
-async function withSides(count: number, other: string | undefined, work: (sides: ReadonlyMap<Side, Contender>) => Promise<void>): Promise<void> {
+async function withSides(
+  count: number,
+  other: string | undefined,
+  work: (sides: ReadonlyMap<Side, Contender>) => Promise<void>,
+): Promise<void> {
   const sides = new Map<Side, Nodes>()
   const start = async (side: Side, program: (id: number) => NodeProgram, config = {}) =>
     sides.set(side, await startNodes(count, program, { config: { ...BROKER_CONFIG, ...config } }))
@@ -107,7 +131,9 @@ async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, sett
   const rounds = await inTurns(sides, settings.rounds, (side) => round(all.get(side)!, false))
   const summary: LargeSummary = {}
   for (const unit of Object.keys(rounds[0]![0]!)) {
-    summary[unit] = Object.fromEntries(sides.map((side, at) => [side, withSpread(rounds.map((each) => each[at]![unit]!))]))
+    summary[unit] = Object.fromEntries(
+      sides.map((side, at) => [side, withSpread(rounds.map((each) => each[at]![unit]!))]),
+    )
     const cells = [...all.keys()].map((side) => summary[unit]![side] ?? '')
     process.stderr.write(`| ${[row.name, unit, ...cells].join(' | ')} |\n`)
   }

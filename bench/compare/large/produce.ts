@@ -24,7 +24,13 @@ export interface ProduceLoad {
 }
 
 /** Each writer sends the batch again and again, while the bystander sends small ones. */
-async function writeFor(seconds: number, contender: Contender, writers: readonly Writer[], bystander: Writer, batch: Buffer) {
+async function writeFor(
+  seconds: number,
+  contender: Contender,
+  writers: readonly Writer[],
+  bystander: Writer,
+  batch: Buffer,
+) {
   const small = jsonBatch(Codec.NONE, 100, [0])
   const { codec, recordBytes } = BatchView.at(batch)
   const plainBytes = decompress(codec, recordBytes).length
@@ -53,14 +59,20 @@ async function writeFor(seconds: number, contender: Contender, writers: readonly
 }
 
 /** Returns the function that measures one round of a load. `warmsUp` first runs it until a JVM has settled. */
-export function producing({ batchBytes, codec = Codec.NONE, valueBytes = 500, stored = 'producer' }: ProduceLoad, { seconds }: Settings) {
+export function producing(
+  { batchBytes, codec = Codec.NONE, valueBytes = 500, stored = 'producer' }: ProduceLoad,
+  { seconds }: Settings,
+) {
   const batch = jsonBatch(codec, valueBytes, [...Array(recordsIn(batchBytes, valueBytes)).keys()])
   const configs = { 'compression.type': stored, 'max.message.bytes': '10000000' }
   return (contender: Contender, warmsUp: boolean): Promise<Figures> =>
     withTopic(contender, 1, {}, ([bystander]) =>
       withTopic(contender, PARTITIONS, configs, async (writers) => {
         const run = (forSeconds: number) => writeFor(forSeconds, contender, writers, bystander!, batch)
-        if (warmsUp) return (await warmUp([contender], () => withJitShare(contender, async () => (await run(WARM_UP_SECONDS)).rates))).at(-1)!.figures
+        if (warmsUp)
+          return (
+            await warmUp([contender], () => withJitShare(contender, async () => (await run(WARM_UP_SECONDS)).rates))
+          ).at(-1)!.figures
         const { sentBytes } = await run(LEAD_IN_SECONDS)
         touchPageCache((1.5 * sentBytes * contender.all.length * seconds) / LEAD_IN_SECONDS)
         const { rates, p99Ms } = await run(seconds)

@@ -40,7 +40,8 @@ async function writersOf({ bootstrap }: Contender, name: string): Promise<Writer
   const { topics } = await connection.call(API_KEY.METADATA, 4, request).finally(() => connection.close())
   return Promise.all(
     topics[0]!.partitions.map(
-      async ({ leaderId, partitionIndex }) => new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
+      async ({ leaderId, partitionIndex }) =>
+        new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
     ),
   )
 }

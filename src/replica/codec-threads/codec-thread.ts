@@ -1,6 +1,6 @@
-import { asBuffer } from '../../../protocol/compression/packages.ts'
 import { MIB } from '../../base/byte-size.ts'
 import type { System, WorkerThread } from '../../base/ports.ts'
+import type { SlabPool } from '../../base/slabs.ts'
 import { CHECK_KEYS, type CheckConfig, type SentRecords } from '../../log/operations/append/record-checks.ts'
 import type { ThreadJob, ThreadOutcome } from './thread-check.ts'
 
@@ -23,7 +23,8 @@ export class CodecThread {
     await this.#thread.call(null)
   }
 
-  async check({ sent, config: all, nowMs }: SentRecords): Promise<ThreadOutcome> {
+  /** A rewritten batch comes from `slabs`, and the caller must release it. */
+  async check({ sent, config: all, nowMs }: SentRecords, slabs: SlabPool): Promise<ThreadOutcome> {
     const bytes = sent[0]!.buffer.subarray(sent[0]!.start, sent.at(-1)!.end)
     // V8 copies into shared memory byte by byte, unless both sides have the same alignment.
     const records = new Uint8Array(this.#shared, bytes.byteOffset % WORD_BYTES, bytes.length)
@@ -32,8 +33,9 @@ export class CodecThread {
     const outcome = (await this.#thread.call({ records, config, nowMs }))!
     const { result } = outcome
     if (typeof result === 'string' || result.rewritten === undefined) return outcome
-    // A Buffer arrives as a Uint8Array.
-    return { ...outcome, result: { ...result, rewritten: asBuffer(result.rewritten) } }
+    const rewritten = slabs.take(result.rewritten.length)
+    rewritten.set(result.rewritten)
+    return { ...outcome, result: { ...result, rewritten } }
   }
 
   end(): void {

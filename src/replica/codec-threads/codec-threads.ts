@@ -3,6 +3,7 @@ import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { CODEC_THREAD_BYTES } from '../../base/budgets/table.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
+import type { SlabPool } from '../../base/slabs.ts'
 import type { Timer } from '../../base/time.ts'
 import { type SentRecords, targetCodec } from '../../log/operations/append/record-checks.ts'
 import { CodecThread, MAX_JOB_BYTES } from './codec-thread.ts'
@@ -23,6 +24,7 @@ export const RETRY_MS = 10_000
 export interface CodecThreadsOptions {
   readonly system: Pick<System, 'clock' | 'timers' | 'openThread' | 'limits'>
   readonly memory: Pick<NodeMemory, 'limitOf' | 'meter'>
+  readonly slabs: SlabPool
   readonly logger: Logger
   /** Returns the most threads. It is called once, for the first batch that is worth a thread. */
   count(): number
@@ -47,7 +49,8 @@ function workOf({ sent, config }: SentRecords): number {
   if (bytes > MAX_JOB_BYTES) return 0
   if (target === codec) return codec === Codec.GZIP ? 4 * bytes : 0
   if (target === Codec.GZIP) return 16 * bytes
-  return target === Codec.ZSTD || codec !== Codec.NONE ? 4 * bytes : bytes
+  if (codec !== Codec.NONE) return 4 * bytes
+  return target === Codec.ZSTD ? 2 * bytes : bytes
 }
 
 /** The threads that check and recompress costly batches. They start under load, and end when they are idle (ADR 12). */
@@ -147,7 +150,7 @@ export class CodecThreads {
   #run(member: Member, { records, resolve }: Waiting): void {
     member.state = 'busy'
     member.wasUsed = true
-    member.thread.check(records).then(
+    member.thread.check(records, this.#options.slabs).then(
       (outcome) => {
         if (typeof outcome.result !== 'string') this.accepted++
         resolve(outcome)

@@ -32,7 +32,7 @@ export function answerJob(job: ThreadJob | null, clock: Pick<Clock, 'monotonicMs
   try {
     while (bytes < BROKER_LIMITS.turnBytes) {
       const step = steps.next()
-      if (step.done) return outcomeOf(step.value)
+      if (step.done) return outcomeOf(inSharedMemory(step.value, records.buffer))
       bytes += step.value
     }
     return outcomeOf('large')
@@ -42,4 +42,13 @@ export function answerJob(job: ThreadJob | null, clock: Pick<Clock, 'monotonicMs
   } finally {
     steps.return(undefined as never)
   }
+}
+
+/** Puts a rewritten batch in the place of the records, since a message would allocate a copy of it on the event loop. */
+function inSharedMemory(checked: CheckedRecords, shared: ArrayBufferLike): CheckedRecords {
+  const { maxTimestamp, rewritten } = checked
+  if (rewritten === undefined || rewritten.length > shared.byteLength) return checked
+  const copy = Buffer.from(shared, 0, rewritten.length)
+  copy.set(rewritten)
+  return { maxTimestamp, rewritten: copy }
 }

@@ -4,6 +4,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
 import { pushed } from '../../base/short-lists.ts'
+import { release } from '../../base/slabs.ts'
 import { type Mark, takeMark } from '../../log/changes.ts'
 import { type CheckedRecords, RecordValidationError } from '../../log/operations/append/record-checks.ts'
 import { type CheckRunner, checkAtOnce } from '../../log/operations/append/validator.ts'
@@ -164,7 +165,9 @@ export class ProduceOperation implements WriteWaiter {
       return this.#fail(entry, errorCodeOf(error), partition, error)
     }
     // The client has paid for a new producer id at the first attempt.
-    return this.#refuseIfReplaced(partition, entry) ?? (this.#tryAppend(entry, () => checked, null) as ProduceResult)
+    const result = this.#refuseIfReplaced(partition, entry) ?? this.#tryAppend(entry, () => checked, null)
+    if (checked.rewritten !== undefined) release(checked.rewritten)
+    return result as ProduceResult
   }
 
   /**

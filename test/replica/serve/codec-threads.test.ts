@@ -14,7 +14,7 @@ import { RequestWork, UnfinishedCheck } from '../../../src/replica/serve/large-a
 import { batch, World } from '../world.ts'
 
 const THREAD_MS = 7
-const large = (options?: Parameters<typeof batch>[1]) => batch(300_000, options)
+const large = (options?: Parameters<typeof batch>[1]) => batch(600_000, options)
 const small = () => batch(10)
 
 /** A thread that answers or dies when the test says so. */
