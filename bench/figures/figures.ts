@@ -5,29 +5,56 @@ import { join } from 'node:path'
 import { ROOT } from '../../test/node/broker-process.ts'
 import { canUnshare } from '../../test/soak/damage/machine.ts'
 import { measureRows } from '../compare/compare.ts'
+import { LARGE_ROWS, LARGE_SIZES, measureLarge } from '../compare/large/large.ts'
 import type { OnRow } from '../compare/summary.ts'
 import { ensureEquipped, measureBackfill } from '../disks/disks.ts'
 import type { Settings } from '../main.ts'
 import { measureWaits } from '../waits/waits.ts'
 import { costOf } from './failures.ts'
-import { type Results, writePages } from './pages.ts'
+import { type Results, writeLargeParts, writePages } from './pages.ts'
 import { FAILURES, FIGURES, type Figure } from './subjects.ts'
 
 const SAVED = join(ROOT, 'dist/figures.json')
 const SOURCES = ['src', 'protocol']
 const SIZES = { rounds: 3, megabytes: 300, seconds: 3 }
 const BACKFILL_SECONDS = 60
+const SOME_HAVE_FAILED = 'some rows have failed; --resume measures only those'
 
 /** Measures the figures of the manual. Writes the pages only when it has all of them, so that builds never mix. */
 export async function figures(settings: Settings): Promise<object> {
-  if (settings.isTrial || settings.commit !== null) throw new Error('figures takes neither --trial nor --against')
-  ensureEquipped()
-  if (!canUnshare()) throw new Error('the failures need root on Linux, iptables and strace')
+  const part = settings.workloads.join(' ')
+  if (part !== '' && part !== 'large') throw new Error(`figures has no part "${part}"; only large can be measured alone`)
+  if (settings.isTrial) throw new Error('figures does not take --trial')
   const build = thisBuild()
   const saved: Results | undefined =
     settings.resumes && existsSync(SAVED) ? JSON.parse(readFileSync(SAVED, 'utf8')) : undefined
-  const results: Results = saved?.build === build ? saved : { build, rows: {}, failures: {} }
+  const results: Results = saved?.build === build ? saved : { build, rows: {}, large: {}, failures: {} }
   const save = () => writeFileSync(SAVED, JSON.stringify(results))
+  if (part === 'large') {
+    const { rounds, seconds, megabytes } = settings
+    await measureLargeRows(results, settings, save)
+    writeLargeParts(results, `figures large --rounds ${rounds} --seconds ${seconds} --megabytes ${megabytes}`)
+  } else {
+    await measureAll(results, settings, save)
+    writePages(results)
+    writeLargeParts(results, 'figures')
+  }
+  return { build, minutes: Math.round(process.uptime() / 60) }
+}
+
+async function measureLargeRows(results: Results, settings: Settings, save: () => void): Promise<void> {
+  const missing = () => LARGE_ROWS.filter(({ name }) => !(name in results.large))
+  await measureLarge(missing(), settings, (name, summary) => {
+    results.large[name] = summary
+    save()
+  })
+  if (missing().length > 0) throw new Error(SOME_HAVE_FAILED)
+}
+
+async function measureAll(results: Results, settings: Settings, save: () => void): Promise<void> {
+  if (settings.commit !== null) throw new Error('only figures large takes --against')
+  ensureEquipped()
+  if (!canUnshare()) throw new Error('the failures need root on Linux, iptables and strace')
   const onRow: OnRow = (name, summary) => {
     results.rows[name] = summary
     save()
@@ -42,9 +69,8 @@ export async function figures(settings: Settings): Promise<object> {
     results.failures[name] ??= [await costOf(name), await costOf(name, '--apache-kafka')]
     save()
   }
-  if (missing('compare').length > 0) throw new Error('some rows have failed; --resume measures only those')
-  writePages(results)
-  return { build, minutes: Math.round(process.uptime() / 60) }
+  await measureLargeRows(results, { ...settings, ...LARGE_SIZES }, save)
+  if (missing('compare').length > 0) throw new Error(SOME_HAVE_FAILED)
 }
 
 /** Names the last commit that has changed the program. */

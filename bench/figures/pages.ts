@@ -2,18 +2,21 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../../test/node/broker-process.ts'
 import type { Cost } from '../../test/soak/damage/table.ts'
+import { LARGE_ROWS, type LargeSummary } from '../compare/large/large.ts'
 import type { Summary } from '../compare/summary.ts'
-import { FAILURES, FIGURES, type Figure, SUBJECTS } from './subjects.ts'
+import { FAILURES, FIGURES, type Figure, LARGE_HEADLINES, SUBJECTS } from './subjects.ts'
 
 export interface Results {
   /** The commit, Node's version and the machine. */
   readonly build: string
   readonly rows: Record<string, Summary>
+  readonly large: Record<string, LargeSummary>
   /** The costs for Odradek and for Apache Kafka. */
   readonly failures: Record<string, readonly Cost[]>
 }
 
-const WRITTEN = /(?<=<!-- Written by npm run bench\. -->).*(?=<!-- End of the written part\. -->)/s
+const WRITTEN = /(?<=<!-- Written by npm run bench\. -->).*?(?=<!-- End of the written part\. -->)/s
+const WRITTEN_LARGE = /(?<=<!-- Written by npm run bench: large\. -->).*?(?=<!-- End of the written part\. -->)/s
 /** Such a remark tells only where the soak has stopped waiting. */
 const OF_A_WAIT = /within \d+ s|before it was ready/
 const APACHE_KAFKA = 'Apache Kafka 4.4.0'
@@ -21,8 +24,8 @@ const APACHE_KAFKA = 'Apache Kafka 4.4.0'
 export function writePages(results: Results): void {
   const origin = `From \`npm run bench -- figures\`, on ${results.build}.`
   const headlines = FIGURES.filter(({ isInReadme }) => isInReadme)
-  replaceWritten('README.md', [figureTable(headlines, results), origin])
-  replaceWritten('docs/performance.md', [
+  replaceWritten('README.md', WRITTEN, [figureTable(headlines, results), origin])
+  replaceWritten('docs/performance.md', WRITTEN, [
     origin,
     ...SUBJECTS.flatMap(({ title, figures, other }) => [`## ${title}`, figureTable(figures, results, other)]),
     '## What failures cost',
@@ -30,8 +33,28 @@ export function writePages(results: Results): void {
   ])
 }
 
-function replaceWritten(page: string, blocks: readonly string[]): void {
-  const text = readFileSync(join(ROOT, page), 'utf8').replace(WRITTEN, () => `\n\n${blocks.join('\n\n')}\n\n`)
+/** Writes the tables of `compare large`. @param command has measured them */
+export function writeLargeParts({ build, large }: Results, command: string): void {
+  const origin = `From \`npm run bench -- ${command}\`, on ${build}.`
+  const cellOf = (row: string, unit: string, side: 'ours' | 'alone' | 'theirs') => large[row]![unit]![side]!.split(' ')[0]!
+  const rowsOf = (kind: string, units: readonly string[], sides: readonly Parameters<typeof cellOf>[2][]) =>
+    LARGE_ROWS.filter((row) => row.kind === kind).map(({ name }) => [
+      name,
+      ...units.map((unit) => sides.map((side) => cellOf(name, unit, side)).join(' / ')),
+    ])
+  const headlines = LARGE_HEADLINES.map(({ words, row, unit }) => [words, unit, cellOf(row, unit, 'ours'), cellOf(row, unit, 'theirs')])
+  replaceWritten('README.md', WRITTEN_LARGE, [table(['Work', 'Unit', 'Odradek', APACHE_KAFKA], headlines), origin])
+  replaceWritten('docs/performance.md', WRITTEN_LARGE, [
+    origin,
+    `Each cell has Odradek / Odradek without codec threads / ${APACHE_KAFKA}:`,
+    table(['Batches', 'MB/s', 'CPU s/GB', "The small write's p99, ms"], rowsOf('produce', ['MB/s', 'CPU s/GB', 'p99 ms'], ['ours', 'alone', 'theirs'])),
+    `Each cell has Odradek / ${APACHE_KAFKA}:`,
+    table(['Work', 'Seconds', 'CPU seconds'], rowsOf('compaction', ['s', 'CPU s'], ['ours', 'theirs'])),
+  ])
+}
+
+function replaceWritten(page: string, part: RegExp, blocks: readonly string[]): void {
+  const text = readFileSync(join(ROOT, page), 'utf8').replace(part, () => `\n\n${blocks.join('\n\n')}\n\n`)
   writeFileSync(join(ROOT, page), text)
 }
 

@@ -51,7 +51,7 @@ export const SUBJECTS: readonly Subject[] = [
       headline(compare('A Java producer writes', 'Java producer, defaults', 'MB/s')),
       compare('The same with TLS', 'TLS, Java producer', 'MB/s'),
       headline(compare('A Java consumer reads old records', 'Java consumer, old records', 'MB/s')),
-      headline(compare("The broker's CPU time for that", 'Java consumer, old records', 'CPU s/GB')),
+      compare("The broker's CPU time for that", 'Java consumer, old records', 'CPU s/GB'),
       compare('It reads from the disk, beside a producer', 'Catch-up beside a producer, Java, cold cache', 'MB/s'),
     ],
   },
@@ -78,6 +78,15 @@ export const SUBJECTS: readonly Subject[] = [
 ]
 
 export const FIGURES: readonly Figure[] = SUBJECTS.flatMap(({ figures }) => figures)
+
+/** The rows of `compare large` that README.md shows. */
+export const LARGE_HEADLINES: readonly Pick<Figure, 'words' | 'row' | 'unit'>[] = [
+  { words: 'Batches of 900 kB, with zstd', row: '900 kB, zstd', unit: 'MB/s' },
+  { words: 'The same with gzip', row: '900 kB, gzip', unit: 'MB/s' },
+  { words: 'A small write beside those', row: '900 kB, gzip', unit: 'p99 ms' },
+  { words: 'The broker recompresses to zstd', row: '200 kB, recompressed to zstd', unit: 'MB/s' },
+  { words: 'It compacts a backlog of lz4', row: 'Compaction, lz4', unit: 's' },
+]
 
 /** The cases of `npm run soak -- damage` that also run on Apache Kafka. */
 export const FAILURES: Readonly<Record<string, string>> = {

@@ -9,7 +9,6 @@ import { until } from '../../../test/soak/waiting.ts'
 import type { Settings } from '../../main.ts'
 import { setConfig } from '../../workload.ts'
 import { type Contender, cpuSecondsOf, type Figures, settle } from '../contender.ts'
-import { warmUp, withJitShare } from '../warm-up.ts'
 import { jsonBatch, recordsIn } from './batches.ts'
 import { PARTITIONS, withTopic } from './topic.ts'
 
@@ -31,7 +30,7 @@ function compactedPartitions({ dir }: Contender, topic: string, end: number): nu
 }
 
 function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figures> {
-  return withTopic(contender, PARTITIONS, TOPIC_CONFIG, async (writers, topic) => {
+  return withTopic(contender, TOPIC_CONFIG, async (writers, topic) => {
     // A later timestamp closes the segment.
     const last = buildBatch({
       records: [{ timestamp: Date.now() + 2 * SEGMENT_MS, key: Buffer.from('last'), value: null }],
@@ -47,7 +46,7 @@ function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figu
   })
 }
 
-/** Returns the function that measures one compaction of an idle broker. `warmsUp` runs small ones until a JVM has settled. */
+/** Returns the function that measures one compaction of an idle broker. */
 export function compacting(codec: Codec, { megabytes }: Settings) {
   const random = new SeededRandom(1)
   const [count, records] = [
@@ -59,8 +58,5 @@ export function compacting(codec: Codec, { megabytes }: Settings) {
     jsonBatch(codec, VALUE_BYTES, Array.from({ length: records }, key), at * records),
   )
   const few = batches.slice(0, Math.ceil(WARM_UP_PART * count))
-  return async (contender: Contender, warmsUp: boolean): Promise<Figures> => {
-    if (!warmsUp) return compact(contender, batches)
-    return (await warmUp([contender], () => withJitShare(contender, () => compact(contender, few)))).at(-1)!.figures
-  }
+  return (contender: Contender, isWarmUp: boolean): Promise<Figures> => compact(contender, isWarmUp ? few : batches)
 }

@@ -8,10 +8,11 @@ import type { Settings } from '../../main.ts'
 import { type Contender, type Figures, inTurns } from '../contender.ts'
 import { withSpread } from '../summary.ts'
 import { CONFIG, WITHOUT_SCRUBBER } from '../testbed.ts'
+import { warmUp, withJitShare } from '../warm-up.ts'
 import { compacting } from './compaction.ts'
 import { type ProduceLoad, producing } from './produce.ts'
 
-export const SIDES = {
+const SIDES = {
   ours: 'Odradek',
   alone: 'Without threads',
   other: 'The other build',
@@ -26,8 +27,8 @@ export interface LargeRow {
   readonly name: string
   readonly kind: 'produce' | 'compaction'
   readonly nodes: number
-  /** Encodes the batches, and returns the function that runs one round, or a JVM's warm-up. */
-  prepare(settings: Settings): (contender: Contender, warmsUp: boolean) => Promise<Figures>
+  /** Encodes the batches, and returns the function that runs one round. */
+  prepare(settings: Settings): (contender: Contender, isWarmUp: boolean) => Promise<Figures>
 }
 
 const produce = (name: string, load: ProduceLoad, nodes = 1): LargeRow => ({
@@ -127,7 +128,8 @@ async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, sett
   const round = row.prepare(settings)
   // Compaction uses no thread.
   const sides = [...all.keys()].filter((side) => row.kind === 'produce' || side !== 'alone')
-  if (!settings.isTrial) await round(all.get('theirs')!, true)
+  const warmUpRound = (jvm: Contender) => withJitShare(jvm, () => round(jvm, true))
+  const warmUps = settings.isTrial ? [] : await warmUp([all.get('theirs')!], warmUpRound)
   const rounds = await inTurns(sides, settings.rounds, (side) => round(all.get(side)!, false))
   const summary: LargeSummary = {}
   for (const unit of Object.keys(rounds[0]![0]!)) {
@@ -137,6 +139,7 @@ async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, sett
     const cells = [...all.keys()].map((side) => summary[unit]![side] ?? '')
     process.stderr.write(`| ${[row.name, unit, ...cells].join(' | ')} |\n`)
   }
-  process.stderr.write(`# after ${Math.round(process.uptime())} s\n`)
+  const shares = warmUps.map(({ jitShare }) => `${Math.round(100 * jitShare)} %`).join(', ')
+  process.stderr.write(`# after ${Math.round(process.uptime())} s; the JIT's share in each round of the warm-up: ${shares}\n`)
   return summary
 }

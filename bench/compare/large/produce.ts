@@ -5,15 +5,14 @@ import type { Settings } from '../../main.ts'
 import { percentile } from '../../numbers.ts'
 import { touchPageCache } from '../../throughput.ts'
 import { type Contender, cpuSecondsOf, type Figures } from '../contender.ts'
-import { warmUp, withJitShare } from '../warm-up.ts'
 import { jsonBatch, recordsIn } from './batches.ts'
-import { PARTITIONS, type Writer, withTopic } from './topic.ts'
+import { newTopic, type Writer, withTopic } from './topic.ts'
 
-export const BYSTANDER = 'p99 ms'
 const BYSTANDER_EVERY_MS = 10
 /** V8 drops optimized code while the other brokers have their turns, and codec threads end. */
-const LEAD_IN_SECONDS = 0.7
-const WARM_UP_SECONDS = 1
+const LEAD_IN_SECONDS = 1
+
+const bystanders = new WeakMap<Contender, Writer>()
 
 export interface ProduceLoad {
   readonly batchBytes: number
@@ -58,25 +57,22 @@ async function writeFor(
   return { rates, p99Ms: percentile(latenciesMs, 99), sentBytes: batches * batch.length }
 }
 
-/** Returns the function that measures one round of a load. `warmsUp` first runs it until a JVM has settled. */
+/** Returns the function that measures one round of a load. A round of the warm-up is only the lead-in. */
 export function producing(
   { batchBytes, codec = Codec.NONE, valueBytes = 500, stored = 'producer' }: ProduceLoad,
   { seconds }: Settings,
 ) {
   const batch = jsonBatch(codec, valueBytes, [...Array(recordsIn(batchBytes, valueBytes)).keys()])
   const configs = { 'compression.type': stored, 'max.message.bytes': '10000000' }
-  return (contender: Contender, warmsUp: boolean): Promise<Figures> =>
-    withTopic(contender, 1, {}, ([bystander]) =>
-      withTopic(contender, PARTITIONS, configs, async (writers) => {
-        const run = (forSeconds: number) => writeFor(forSeconds, contender, writers, bystander!, batch)
-        if (warmsUp)
-          return (
-            await warmUp([contender], () => withJitShare(contender, async () => (await run(WARM_UP_SECONDS)).rates))
-          ).at(-1)!.figures
-        const { sentBytes } = await run(LEAD_IN_SECONDS)
-        touchPageCache((1.5 * sentBytes * contender.all.length * seconds) / LEAD_IN_SECONDS)
-        const { rates, p99Ms } = await run(seconds)
-        return { ...rates, [BYSTANDER]: p99Ms }
-      }),
-    )
+  return async (contender: Contender, isWarmUp: boolean): Promise<Figures> => {
+    if (!bystanders.has(contender)) bystanders.set(contender, (await newTopic(contender, 1)).writers[0]!)
+    return withTopic(contender, configs, async (writers) => {
+      const run = (forSeconds: number) => writeFor(forSeconds, contender, writers, bystanders.get(contender)!, batch)
+      const leadIn = await run(LEAD_IN_SECONDS)
+      if (isWarmUp) return leadIn.rates
+      touchPageCache((1.2 * leadIn.sentBytes * contender.all.length * seconds) / LEAD_IN_SECONDS)
+      const { rates, p99Ms } = await run(seconds)
+      return { ...rates, 'p99 ms': p99Ms }
+    })
+  }
 }

@@ -34,35 +34,34 @@ export class Writer {
   }
 }
 
-async function writersOf({ bootstrap }: Contender, name: string): Promise<Writer[]> {
+/** Creates a topic with a replica on each node, and returns a writer for each partition. */
+export async function newTopic(contender: Contender, partitions: number, configs: Readonly<Record<string, string>> = {}) {
+  const { bootstrap, all } = contender
+  const name = `large-${names++}`
+  await createTopic(bootstrap[0]!, name, partitions, all.length, configs)
+  await untilServed(contender, name, partitions)
+  if (all.length > 1) await sleep(FOLLOWER_START_MS)
   const connection = await Connection.open(bootstrap[0]!)
   const request = { topics: [{ name }], allowAutoTopicCreation: false }
   const { topics } = await connection.call(API_KEY.METADATA, 4, request).finally(() => connection.close())
-  return Promise.all(
-    topics[0]!.partitions.map(
-      async ({ leaderId, partitionIndex }) =>
-        new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
-    ),
+  const writers = topics[0]!.partitions.map(
+    async ({ leaderId, partitionIndex }) => new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
   )
+  return { name, writers: await Promise.all(writers) }
 }
 
-/** Runs `work` on a new topic with a replica on each node, and deletes the topic before the kernel writes it to the disk. */
+/** Runs `work` on a new topic, and deletes that before the kernel writes it to the disk. */
 export async function withTopic<T>(
   contender: Contender,
-  partitions: number,
   configs: Readonly<Record<string, string>>,
   work: (writers: readonly Writer[], topic: string) => Promise<T>,
 ): Promise<T> {
-  const [address, topic, nodes] = [contender.bootstrap[0]!, `large-${names++}`, contender.all.length]
-  await createTopic(address, topic, partitions, nodes, configs)
-  await untilServed(contender, topic, partitions)
-  if (nodes > 1) await sleep(FOLLOWER_START_MS)
-  const writers = await writersOf(contender, topic)
+  const { name, writers } = await newTopic(contender, PARTITIONS, configs)
   try {
-    return await work(writers, topic)
+    return await work(writers, name)
   } finally {
     for (const writer of writers) writer.close()
-    await deleteTopic(address, topic)
+    await deleteTopic(contender.bootstrap[0]!, name)
     await sleep(DELETION_MS)
     await settle(contender)
   }
