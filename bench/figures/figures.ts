@@ -23,7 +23,8 @@ const SOME_HAVE_FAILED = 'some rows have failed; --resume measures only those'
 /** Measures the figures of the manual. Writes the pages only when it has all of them, so that builds never mix. */
 export async function figures(settings: Settings): Promise<object> {
   const part = settings.workloads.join(' ')
-  if (part !== '' && part !== 'large') throw new Error(`figures has no part "${part}"; only large can be measured alone`)
+  if (part !== '' && part !== 'large')
+    throw new Error(`figures has no part "${part}"; only large can be measured alone`)
   if (settings.isTrial) throw new Error('figures does not take --trial')
   const build = thisBuild()
   const saved: Results | undefined =

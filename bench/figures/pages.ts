@@ -36,18 +36,27 @@ export function writePages(results: Results): void {
 /** Writes the tables of `compare large`. @param command has measured them */
 export function writeLargeParts({ build, large }: Results, command: string): void {
   const origin = `From \`npm run bench -- ${command}\`, on ${build}.`
-  const cellOf = (row: string, unit: string, side: 'ours' | 'alone' | 'theirs') => large[row]![unit]![side]!.split(' ')[0]!
+  const cellOf = (row: string, unit: string, side: 'ours' | 'alone' | 'theirs') =>
+    large[row]![unit]![side]!.split(' ')[0]!
   const rowsOf = (kind: string, units: readonly string[], sides: readonly Parameters<typeof cellOf>[2][]) =>
     LARGE_ROWS.filter((row) => row.kind === kind).map(({ name }) => [
       name,
       ...units.map((unit) => sides.map((side) => cellOf(name, unit, side)).join(' / ')),
     ])
-  const headlines = LARGE_HEADLINES.map(({ words, row, unit }) => [words, unit, cellOf(row, unit, 'ours'), cellOf(row, unit, 'theirs')])
+  const headlines = LARGE_HEADLINES.map(({ words, row, unit }) => [
+    words,
+    unit,
+    cellOf(row, unit, 'ours'),
+    cellOf(row, unit, 'theirs'),
+  ])
   replaceWritten('README.md', WRITTEN_LARGE, [table(['Work', 'Unit', 'Odradek', APACHE_KAFKA], headlines), origin])
   replaceWritten('docs/performance.md', WRITTEN_LARGE, [
     origin,
     `Each cell has Odradek / Odradek without codec threads / ${APACHE_KAFKA}:`,
-    table(['Batches', 'MB/s', 'CPU s/GB', "The small write's p99, ms"], rowsOf('produce', ['MB/s', 'CPU s/GB', 'p99 ms'], ['ours', 'alone', 'theirs'])),
+    table(
+      ['Batches', 'MB/s', 'CPU s/GB', "The small write's p99, ms"],
+      rowsOf('produce', ['MB/s', 'CPU s/GB', 'p99 ms'], ['ours', 'alone', 'theirs']),
+    ),
     `Each cell has Odradek / ${APACHE_KAFKA}:`,
     table(['Work', 'Seconds', 'CPU seconds'], rowsOf('compaction', ['s', 'CPU s'], ['ours', 'theirs'])),
   ])

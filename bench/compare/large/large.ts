@@ -140,6 +140,8 @@ async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, sett
     process.stderr.write(`| ${[row.name, unit, ...cells].join(' | ')} |\n`)
   }
   const shares = warmUps.map(({ jitShare }) => `${Math.round(100 * jitShare)} %`).join(', ')
-  process.stderr.write(`# after ${Math.round(process.uptime())} s; the JIT's share in each round of the warm-up: ${shares}\n`)
+  process.stderr.write(
+    `# after ${Math.round(process.uptime())} s; the JIT's share in each round of the warm-up: ${shares}\n`,
+  )
   return summary
 }

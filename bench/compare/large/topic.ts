@@ -35,7 +35,11 @@ export class Writer {
 }
 
 /** Creates a topic with a replica on each node, and returns a writer for each partition. */
-export async function newTopic(contender: Contender, partitions: number, configs: Readonly<Record<string, string>> = {}) {
+export async function newTopic(
+  contender: Contender,
+  partitions: number,
+  configs: Readonly<Record<string, string>> = {},
+) {
   const { bootstrap, all } = contender
   const name = `large-${names++}`
   await createTopic(bootstrap[0]!, name, partitions, all.length, configs)
@@ -45,7 +49,8 @@ export async function newTopic(contender: Contender, partitions: number, configs
   const request = { topics: [{ name }], allowAutoTopicCreation: false }
   const { topics } = await connection.call(API_KEY.METADATA, 4, request).finally(() => connection.close())
   const writers = topics[0]!.partitions.map(
-    async ({ leaderId, partitionIndex }) => new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
+    async ({ leaderId, partitionIndex }) =>
+      new Writer(await Connection.open(bootstrap[leaderId - 1]!), name, partitionIndex),
   )
   return { name, writers: await Promise.all(writers) }
 }

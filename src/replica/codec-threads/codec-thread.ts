@@ -13,13 +13,14 @@ const PROGRAM = { name: 'codec', unbundled: 'node/broker/codec-thread-main.js' }
 export class CodecThread {
   readonly #thread: WorkerThread<ThreadJob | null, ThreadOutcome | null>
   /** Spares each batch an allocation. Its pages take memory only once they are used. */
-  readonly #shared = new SharedArrayBuffer(MAX_JOB_BYTES + WORD_BYTES)
+  #shared: SharedArrayBuffer | undefined
 
   constructor(openThread: NonNullable<System['openThread']>) {
     this.#thread = openThread(PROGRAM)
   }
 
   async start(): Promise<void> {
+    this.#shared = new SharedArrayBuffer(MAX_JOB_BYTES + WORD_BYTES)
     await this.#thread.call(null)
   }
 
@@ -27,7 +28,7 @@ export class CodecThread {
   async check({ sent, config: all, nowMs }: SentRecords, slabs: SlabPool): Promise<ThreadOutcome> {
     const bytes = sent[0]!.buffer.subarray(sent[0]!.start, sent.at(-1)!.end)
     // V8 copies into shared memory byte by byte, unless both sides have the same alignment.
-    const records = new Uint8Array(this.#shared, bytes.byteOffset % WORD_BYTES, bytes.length)
+    const records = new Uint8Array(this.#shared!, bytes.byteOffset % WORD_BYTES, bytes.length)
     records.set(bytes)
     const config = Object.fromEntries(CHECK_KEYS.map((key) => [key, all[key]])) as CheckConfig
     const outcome = (await this.#thread.call({ records, config, nowMs }))!
