@@ -12,6 +12,7 @@
 //   watches  refreshes its metadata every 2 s
 //   static   has the instance id pod-1
 //   asks     asks for the end offsets of its partitions after each poll
+//   ends     joins no group. It reads until the end of the partition, with fetches of 5 min, and prints `ID done`
 //   once     joins no group. It prints `ID waits`, makes one call that waits up to 5 min, and prints `ID done`.
 //            That is longer than any wait of the suite, so only the broker can end the call without its record
 import { spawnSync } from 'node:child_process'
@@ -50,7 +51,7 @@ export const CLIENTS = {
   streams: client(JAVA, 'classic', BASIC),
   'streams/streams': client(JAVA, 'streams', BASIC),
   // In the mode idle librdkafka misses heartbeats, and loses its partitions in production too.
-  confluent: client(PYTHON, 'classic', [...GROUP, 'once', 'asks']),
+  confluent: client(PYTHON, 'classic', [...GROUP, 'once', 'asks', 'ends']),
   'confluent/consumer': client(PYTHON, 'consumer', [...GROUP, 'static']),
   'confluent/share': client(PYTHON, 'share', BASIC),
   aiokafka: client(PYTHON, 'classic', [...GROUP, 'idle', 'once', 'asks']),

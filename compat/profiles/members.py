@@ -105,7 +105,14 @@ class Member:
             config["topic.metadata.refresh.interval.ms"] = 2000
         if self.mode == "static":
             config["group.instance.id"] = "pod-1"
+        if self.mode == "ends":
+            config |= {"enable.partition.eof": True, "fetch.wait.max.ms": ONCE_SECONDS * 1000}
         consumer = confluent_kafka.Consumer(config)
+        if self.mode == "ends":
+            consumer.assign([confluent_kafka.TopicPartition(self.name, 0, 0)])
+            while (message := consumer.poll()).error() is None:
+                self.handle(message.value())
+            return self.say("done")
         if self.mode == "once":
             consumer.assign([confluent_kafka.TopicPartition(self.name, 0, 0)])
             self.say("waits")

@@ -15,6 +15,7 @@ const CASES = [
   ['every answer is', 'confluent/consumer'],
   ['each commit takes', 'confluent/consumer'],
   ['one call waits', 'kafka-go', 'kafka-go/other', 'platformatic', 'sarama', 'franz-go'],
+  ['a reader until the end', 'confluent'],
   ['a new connection takes', 'kafka-go'],
   ['a member closes its idle', 'java'],
   ['an added partition leaves', 'aiokafka', 'kafka-go', 'java'],

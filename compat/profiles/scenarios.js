@@ -326,6 +326,21 @@ export const SCENARIOS = [
     expected: CLEAN,
   },
   {
+    name: 'a reader until the end gets the records that keep coming',
+    mode: 'ends',
+    async play(group) {
+      await group.createTopic(1)
+      const member = group.start('ends')
+      for (let round = 0; round < 5; round++) {
+        await group.write()
+        const isOver = () => group.outcome.unread.length === 0 || member.said('done').length > 0
+        await group.until('it has read the record, or has ended', isOver)
+        await sleep(150)
+      }
+    },
+    expected: CLEAN,
+  },
+  {
     name: 'kafkajs subscribes to a topic that does not exist',
     clients: ({ client }) => client === 'kafkajs',
     config: { 'odradek.auto.create.topics.answer': 'unknown' },

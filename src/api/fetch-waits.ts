@@ -1,7 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { type ClientConnection, hasSocket, isFromNode } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
-import { SHORTCUT, type Shortcuts } from '../clients/shortcuts.ts'
+import { ONLY_FOR_LIST_OFFSETS, SHORTCUT, type Shortcuts } from '../clients/shortcuts.ts'
 import type { FetchPartitionResult, FetchRequest } from '../replica/types.ts'
 
 const MIN_WAIT_KEY = SHORTCUT.EARLY_FETCH
@@ -37,7 +37,10 @@ export class FetchWaits {
     const minWaitMs = this.#config[MIN_WAIT_KEY]
     const isConsumer = request.replicaId === -1 && hasSocket(connection) && !isFromNode(connection)
     if (minWaitMs < 0 || !isConsumer || request.minBytes > 1) return fetch(request)
-    if (!this.#shortcuts(MIN_WAIT_KEY, connection.library)) return fetch(request)
+    const giveWay = (end: () => void) =>
+      connection.whenNextWaits?.((apiKey) => apiKey === API_KEY.LIST_OFFSETS && end())
+    if (!this.#shortcuts(MIN_WAIT_KEY, connection.library))
+      return fetch(ONLY_FOR_LIST_OFFSETS.includes(connection.library) ? { ...request, onParked: giveWay } : request)
     const nowMs = this.#clock.monotonicMs()
     const sinceMs = this.#quietSinceMs.get(connection) ?? nowMs
     this.#quietSinceMs.set(connection, sinceMs)

@@ -16,7 +16,7 @@ const { EARLY_REMOVAL, EARLY_FETCH, NEW_PARTITIONS, CONSUMER_HEARTBEAT, SHARE_HE
 /** ADR 29 has the reason for each entry and each gap. A new entry needs a scenario in compat/profiles. */
 export const GRANTED: Readonly<Record<Library, readonly Shortcut[]>> = {
   Java: [EARLY_REMOVAL, EARLY_FETCH, CONSUMER_HEARTBEAT, SHARE_HEARTBEAT, STREAMS_HEARTBEAT],
-  librdkafka: [EARLY_REMOVAL, EARLY_FETCH, NEW_PARTITIONS, SHARE_HEARTBEAT],
+  librdkafka: [EARLY_REMOVAL, NEW_PARTITIONS, SHARE_HEARTBEAT],
   kafkajs: [EARLY_REMOVAL, EARLY_FETCH, NEW_PARTITIONS],
   Platformatic: [EARLY_REMOVAL],
   'franz-go': [EARLY_REMOVAL, CONSUMER_HEARTBEAT, SHARE_HEARTBEAT],
@@ -26,6 +26,12 @@ export const GRANTED: Readonly<Record<Library, readonly Shortcut[]>> = {
   'kafka-python': [EARLY_REMOVAL, EARLY_FETCH],
   Odradek: [EARLY_REMOVAL, EARLY_FETCH, SHARE_HEARTBEAT],
 }
+
+/**
+ * These get one part of EARLY_FETCH: their Fetch ends when a ListOffsets waits behind it. librdkafka reports an empty
+ * answer as the end of the partition, at which an application may stop reading, and sends other requests unasked.
+ */
+export const ONLY_FOR_LIST_OFFSETS: readonly (Library | undefined)[] = ['librdkafka']
 
 /** Returns whether the value of a key holds for a client. If not, the client gets Apache Kafka's behaviour. */
 export type Shortcuts = (key: Shortcut, library: Library | undefined) => boolean

@@ -50,8 +50,8 @@ t.test('followers, nodes, a Fetch with min_bytes, and consumers in production wa
   t.equal(await consumer(-1).fetch(), 5000)
 })
 
-t.test('a library that may fetch only once waits as it asks, unless the key is set', async (t) => {
-  for (const library of ['kafka-go', 'Platformatic', 'Sarama', 'franz-go', undefined] as const) {
+t.test('a library that may take an empty answer as final waits as it asks, unless the key is set', async (t) => {
+  for (const library of ['librdkafka', 'kafka-go', 'Platformatic', 'Sarama', 'franz-go', undefined] as const) {
     t.equal(await consumer(20, { ...KAFKAJS, library }).fetch(), 5000, `${library}`)
     t.equal(await consumer(20, { ...KAFKAJS, library }, [KEY]).fetch(), 20, `${library}`)
   }
@@ -72,7 +72,7 @@ t.test('a rebalance ends a long wait, and the next wait is short', async (t) => 
 
 t.test('a broker in development answers the first empty Fetch without waiting for an hour', async (t) => {
   const broker = await TestBroker.start(t, { topics: ['orders'] })
-  await broker.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '1' })
+  await broker.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '1' })
   t.match(await broker.fetch('orders', 0, 0, { minBytes: 1, maxWaitMs: 3_600_000 }), { errorCode: 0, highWatermark: 0 })
 })
 
@@ -91,4 +91,17 @@ t.test('a request behind a parked Fetch ends its wait, unless it is another Fetc
   await roundTrip()
   await test.broker.produce('orders', [{ value: 'first' }])
   t.match(await both, [{ highWatermark: 1 }, { highWatermark: 1 }])
+})
+
+t.test('a Fetch of librdkafka ends early only for a ListOffsets that waits behind it', async (t) => {
+  const test = await TestBroker.start(t, { topics: ['orders'] })
+  await test.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '1' })
+  const fetch = () => test.fetch('orders', 0, 0, { minBytes: 1, maxWaitMs: 3_600_000 })
+  const metadata = () => test.send(API_KEY.METADATA, 9, { topics: [] })
+  const offsets = () => test.send(API_KEY.LIST_OFFSETS, 1, { replicaId: -1, topics: [] })
+  t.match(await Promise.all([fetch(), offsets()]), [{ highWatermark: 0 }, { topics: [] }])
+  const both = Promise.all([fetch(), metadata()])
+  await (await test.connect()).send(API_KEY.METADATA, 9, { topics: [] })
+  await test.broker.produce('orders', [{ value: 'first' }])
+  t.match(await both, [{ highWatermark: 1 }, { brokers: { length: 1 } }])
 })
