@@ -37,6 +37,12 @@ type Response = typeof FetchResponse.Input
 const CURRENT_LEADER_SINCE = 12
 const TOPIC_IDS_SINCE = 13
 const ENDPOINTS_SINCE = 16
+/** Apache Kafka finds these errors before it reads, and then sends an empty list of aborted transactions in place of null. */
+const UNREAD_ERRORS: readonly number[] = [
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+]
 
 export const fetch = (services: Services) =>
   handlerFor(FetchRequest, FetchResponse, {
@@ -139,7 +145,8 @@ function response(
         lastStableOffset: result.lastStableOffset,
         logStartOffset: result.logStartOffset,
         abortedTransactions:
-          result.abortedTransactions?.map((one) => ({ ...one, producerId: toBigInt64(one.producerId) })) ?? null,
+          result.abortedTransactions?.map((one) => ({ ...one, producerId: toBigInt64(one.producerId) })) ??
+          (UNREAD_ERRORS.includes(result.errorCode) ? [] : null),
         preferredReadReplica: result.preferredReadReplica,
         records: result.records,
         divergingEpoch: result.divergingEpoch,

@@ -161,10 +161,9 @@ export class EffectiveConfig {
     return shown(this.#static.topicTable, own).map(([name, key]) => {
       const keys = synonymsOf(key)
       const broker = this.#synonyms(image, api === 'CreateTopics' ? undefined : keys[0], keys)
-      const set = own.get(name)
-      const synonyms =
-        set === undefined ? broker : [{ name, value: set, source: CONFIG_SOURCE.DYNAMIC_TOPIC }, ...broker]
-      return entry(name, key, key.format(values[name]), synonyms, false)
+      const value = key.format(values[name])
+      const synonyms = own.has(name) ? [{ name, value, source: CONFIG_SOURCE.DYNAMIC_TOPIC }, ...broker] : broker
+      return entry(name, key, value, synonyms, false)
     })
   }
 

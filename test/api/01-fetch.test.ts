@@ -174,6 +174,7 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
 
   t.test('a fetch fails for an unknown topic name, topic id or partition', async (t) => {
     t.equal((await one(12, { topic: 'missing' }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    t.strictSame((await one(12, { topic: 'missing' }, {})).abortedTransactions, [], 'as in Apache Kafka')
     t.equal((await one(12, { topic: 't' }, { partition: 3 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(13, { topicId: UNKNOWN_ID }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_ID)
     t.equal((await one(13, { topicId: ZERO_UUID }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_ID)

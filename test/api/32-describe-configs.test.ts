@@ -177,3 +177,11 @@ t.test('DescribeConfigs shows the keys of a listener, and hides what may be a se
     },
   )
 })
+
+t.test("a topic's own synonym has the parsed value, as in Apache Kafka", async (t) => {
+  const broker = await TestBroker.start(t)
+  await broker.createTopic('t', 1, { preallocate: 'False' })
+  const resources = [{ resourceType: TOPIC, resourceName: 't', configurationKeys: ['preallocate'] }]
+  const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, 4, { resources, includeSynonyms: true })
+  t.match(results[0]!.configs[0]!.synonyms[0], { name: 'preallocate', value: /^false$/, source: 1 })
+})
