@@ -54,6 +54,8 @@ export class ClusterEvents {
   /** For each broker id, the partitions in which that broker has dropped out of the ISR. */
   readonly #leftIsr = new Map<number, Partitions>()
   readonly #joinedIsr = new Map<number, Partitions>()
+  /** The replicas that a reassignment has added, and that have caught up. */
+  readonly #addedToIsr = new Map<number, Partitions>()
   readonly #leaders = new LeaderChanges()
   /** The partitions that this node has come to lead by an unclean election. */
   readonly #ownUnclean: [topic: string, index: number][] = []
@@ -152,8 +154,8 @@ export class ClusterEvents {
       // since that is not a failure.
       for (const id of old.isr)
         if (!isr.includes(id) && replicas.includes(id)) this.#note(id, name, this.#leftIsr, this.#joinedIsr)
-      for (const id of isUnclean ? [] : isr)
-        if (!old.isr.includes(id)) this.#note(id, name, this.#joinedIsr, this.#leftIsr)
+      for (const id of isUnclean ? [] : isr.filter((one) => !old.isr.includes(one)))
+        this.#note(id, name, old.adding.includes(id) ? this.#addedToIsr : this.#joinedIsr, this.#leftIsr)
     }
     if (old.leader === leader) return
     this.#leaders.note(name, old, now, isUnclean)
@@ -181,6 +183,9 @@ export class ClusterEvents {
       if (partitions.size > 0) logger.warn(`broker ${id} has left the ISR of ${countedPartitions(partitions)}`)
     for (const [id, partitions] of this.#joinedIsr)
       if (partitions.size > 0) logger.info(`broker ${id} is back in the ISR of ${countedPartitions(partitions)}`)
+    for (const [id, partitions] of this.#addedToIsr)
+      logger.info(`broker ${id} has joined the ISR of ${countedPartitions(partitions)}, as a new replica`)
+    this.#addedToIsr.clear()
     this.#leftIsr.clear()
     this.#joinedIsr.clear()
     this.#leaders.write(logger)

@@ -179,3 +179,12 @@ t.test(
     t.equal(time.pending, 0)
   },
 )
+
+t.test('a replica that a reassignment adds joins the ISR, and is not back in it', async (t) => {
+  const { commit, written } = world(cluster(1))
+  const move = (to: object) => record('PartitionChangeRecord', 0, { topicId: TOPIC_ID, partitionId: 0, ...to })
+  commit(move({ replicas: [1, 2], isr: [1, 2] }))
+  commit(move({ replicas: [1, 2, 3], addingReplicas: [3] }))
+  commit(move({ isr: [1, 2, 3], addingReplicas: [] }))
+  t.strictSame(written(), ['info broker 3 has joined the ISR of 1 partition (t-0), as a new replica'])
+})
