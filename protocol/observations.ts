@@ -309,6 +309,17 @@ export interface Evidence {
   readonly judgesRepeats?: boolean
   /** They are kept only with `judgesRepeats`. */
   readonly transactors?: readonly TransactorEvidence[]
+  /** Those of the last 30 minutes. Older releases leave this field out. */
+  readonly oldVersions?: readonly OldVersionUse[]
+}
+
+/** A client's last request in a version that Apache Kafka 4 has removed (KIP-896). */
+export interface OldVersionUse {
+  readonly clientId: string
+  readonly host: string
+  readonly api: string
+  readonly version: number
+  readonly lastMs: number
 }
 
 /** How full one of a broker's memory budgets is, and who spends it. */

@@ -8,6 +8,9 @@ export const hostKey = (host: string): string => (isLoopback(host) ? 'localhost'
 export const clientKey = ({ host, clientId }: { readonly host: string; readonly clientId: string }): string =>
   `${hostKey(host)} ${clientId}`
 
+export const clientText = (clientId: string): string =>
+  clientId === '' ? 'a client without an id' : `client ${clientId}`
+
 /**
  * A tool only looks at the cluster. A service reads or writes for Odradek itself. Other nodes have no role, since they
  * are no clients: see `isFromNode`.
@@ -40,8 +43,12 @@ export const claimedRole = (clientId: string): Role => ROLES.get(clientId) ?? 'a
 /** The default ids of `odradek consume`, kafka-console-consumer and kcat, with which a developer looks at records. */
 const LOOKING_CLIENT_IDS: readonly string[] = [CLI_CLIENT_ID, 'console-consumer', 'rdkafka', 'kcat']
 
+/** Those of Kafdrop, kafka-ui, kafbat UI and Redpanda Console. */
+const WEB_UI_CLIENT_ID = /^(kafdrop-consumer|(kafka|kafbat)-ui-consumer-\d+|redpanda-console)$/
+
 /** An application may have such an id too, so this tells only about a reader outside of groups. */
-export const isLookingClient = (clientId: string): boolean => LOOKING_CLIENT_IDS.includes(clientId)
+export const isLookingClient = (clientId: string): boolean =>
+  LOOKING_CLIENT_IDS.includes(clientId) || WEB_UI_CLIENT_ID.test(clientId)
 
 const DEFAULT_CLIENT_ID = /^(|kafkajs|kgo|sarama|(aiokafka|kafka-python)-\d[\w.]*)$/
 

@@ -1,7 +1,7 @@
 import type { OfPartition } from '../../protocol/journal.ts'
 import type { Offsets } from '../../protocol/offsets.ts'
 import { count, listed } from '../base/words.ts'
-import { clientKey } from '../clients/identity.ts'
+import { clientKey, clientText } from '../clients/identity.ts'
 import type { ClusterEvent } from './events.ts'
 
 export interface PlacedRecord extends OfPartition {
@@ -163,7 +163,7 @@ export class Story {
     const read = this.reads.find(
       (one) => !one.groupIds.includes(groupId) && (this.#clients.mayBeOf(one, groupId) || this.#isOf(one, passedBy)),
     )
-    const question = doubt ?? (read && `client ${read.clientId} has received it, perhaps for this group`)
+    const question = doubt ?? (read && `${clientText(read.clientId)} has received it, perhaps for this group`)
     if (question !== undefined) return unsure(isPassed ? 'committed' : 'waiting', question)
     if (voided) return isPassed && voided.state === 'received' ? { ...voided, state: 'committed' } : voided
     if (skip?.state === 'skipped')
@@ -172,7 +172,7 @@ export class Story {
     if (!isWhole) return unsure('committed', null)
     if (passedBy === undefined) return sure('skipped', `it stands at ${commit}`)
     const when = passedBy.atMs < this.#write!.atMs ? ' before the record was written' : ''
-    return sure('skipped', `client ${passedBy.clientId} committed ${passedBy.offset}${when}`)
+    return sure('skipped', `${clientText(passedBy.clientId)} committed ${passedBy.offset}${when}`)
   }
 
   /** A reader whose group was not found may belong to the client that commits, which in a transaction is a producer. */
@@ -253,7 +253,9 @@ export class Story {
     if (delivery !== undefined) return
     progress.delivery = deliveryOf(event)
     const cause =
-      skip?.state === 'skipped' ? skip.note : passedBy && `client ${passedBy.clientId} committed ${passedBy.offset}`
+      skip?.state === 'skipped'
+        ? skip.note
+        : passedBy && `${clientText(passedBy.clientId)} committed ${passedBy.offset}`
     if (cause) progress.voided = unsure('skipped', `${cause}; then ${OF_FORMER_OWNER}, so a handler may have seen it`)
   }
 
@@ -300,7 +302,7 @@ export class Story {
     // An administrator may have the client id and host of a member that has gone.
     const isReset = memberId === '' && transactionalId === undefined && delivery!.hasMemberGone
     if (voided || isReset || delivery!.lastMs < ownedSinceMs)
-      progress.voided = abandoned(`client ${clientId} committed ${offset}`)
+      progress.voided = abandoned(`${clientText(clientId)} committed ${offset}`)
     else if (delivery!.isOfFormerOwner)
       progress.voided = unsure('received', `${OF_FORMER_OWNER}, so its handler may not have seen it`)
     else if (isSeek) progress.voided = soughtPast(offset)

@@ -2,18 +2,19 @@ import type { OfPartition } from '../../protocol/journal.ts'
 import { LOGIN, LOGIN_ERROR } from '../../protocol/observations.ts'
 import { clusterCommands } from '../base/advice.ts'
 import { count, listed, offsetRange } from '../base/words.ts'
+import { clientText } from '../clients/identity.ts'
 import { explainDenial } from './denial-text.ts'
 import type { ClusterEvent, EventKind } from './events.ts'
 
 const nameOf = ({ topic, partition }: OfPartition): string => `${topic}-${partition}`
 
-const clientOf = ({ clientId }: { clientId: string }): string => clientId || 'a client without an id'
+const clientOf = ({ clientId }: { clientId: string }): string => clientId || clientText('')
 
 export function readerOf(event: ClusterEvent<'began' | 'received' | 'repeated'>): string {
   const { groupIds } = event
-  if (groupIds.length === 0) return `client ${clientOf(event)}`
+  if (groupIds.length === 0) return clientText(event.clientId)
   const groups = groupIds.length === 1 ? groupIds[0]! : `one of ${listed(groupIds)}`
-  return event.isPresumed ? `client ${clientOf(event)}, perhaps for ${groups},` : groups
+  return event.isPresumed ? `${clientText(event.clientId)}, perhaps for ${groups},` : groups
 }
 
 function partitionsText({ assignment, omitted }: ClusterEvent<'assigned'>): string {
@@ -70,7 +71,7 @@ function departedText(event: ClusterEvent<'departed'>): string {
   const went = how === 'expelled' ? 'was removed from the group' : how
   const ranges = uncommitted.map((one) => `${offsetRange(one.start, one.end)} of ${nameOf(one)}`)
   const rest = ranges.length > 0 ? `, with ${listed(ranges)} not committed` : ''
-  return `${groupId}: client ${clientOf(event)} ${went}${rest}${reason ? `: ${reason}` : ''}`
+  return `${groupId}: ${clientText(event.clientId)} ${went}${rest}${reason ? `: ${reason}` : ''}`
 }
 
 function refusedText(event: ClusterEvent<'refused'>): string {
@@ -114,7 +115,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   cleared: ({ nodeId }) => `a test has called clear() on broker ${nodeId}`,
   replicas: replicasText,
   assigned: (event) =>
-    `${event.groupId}: client ${clientOf(event)} ` +
+    `${event.groupId}: ${clientText(event.clientId)} ` +
     `${{ joined: 'joined, and got', rebalanced: 'now has', returned: 'is connected, and has' }[event.cause]} ` +
     partitionsText(event) +
     shortageText(event),
@@ -126,7 +127,7 @@ const TEXTS: { readonly [Kind in EventKind]: (event: ClusterEvent<Kind>) => stri
   committed: (event) =>
     `${event.groupId} committed ${nameOf(event)} at ${event.offset}` +
     (event.memberId === '' && event.transactionalId === undefined
-      ? `, by client ${clientOf(event)}, which is no member`
+      ? `, by ${clientText(event.clientId)}, which is no member`
       : ''),
   acknowledged: (event) => `${event.groupId} ${event.outcome} ${nameOf(event)}, ${offsetRange(event.start, event.end)}`,
   transaction: ({ transactionalId, outcome, clientId }) =>

@@ -7,6 +7,7 @@ import {
 } from '../../../protocol/observations.ts'
 import { BoundedMap, MAX_TEXT, pushBounded, shortened } from '../../base/bounded.ts'
 import type { ClientConnection } from '../../base/request.ts'
+import { clientText } from '../../clients/identity.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { Right } from '../authorize.ts'
 import type { ClientHistory } from './clients.ts'
@@ -139,7 +140,7 @@ export class GroupHistories {
     const group = this.#left.get(connection)
     if (group?.groupId !== groupId) return
     this.#left.delete(connection)
-    addDropout(group, `client ${clientId} left and joined again without a restart`, nowMs)
+    addDropout(group, `${clientText(clientId)} left and joined again without a restart`, nowMs)
   }
 
   /** Notes the committed offset of a partition, which is -1 if the group has not committed one. */

@@ -32,6 +32,7 @@ import { ClientHistories, type ClientHistory, isLookOfTool } from './clients.ts'
 import { Consumers } from './consumers.ts'
 import { EarlyAcks } from './early-acks.ts'
 import { GroupHistories } from './groups.ts'
+import { OldVersions } from './old-versions.ts'
 import { PartitionHistories } from './partitions.ts'
 import { RefusalLog } from './refusal-log.ts'
 import { Transactors } from './transactors.ts'
@@ -58,6 +59,8 @@ export interface ObserverOptions {
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
   judgesRepeats(): boolean
+  /** Whether odradek.as.version is set. */
+  readonly isReleaseNamed?: boolean
   budgets(): readonly BudgetUse[]
   tiering(): readonly LedTieredPartition[]
   store?(task: StoreTask | undefined): Promise<StoreEvidence> | undefined
@@ -90,6 +93,7 @@ export class Observer implements Facts {
   #truncations = new Truncations()
   readonly #earlyAcks: EarlyAcks
   readonly #refusalLog: RefusalLog
+  readonly #oldVersions: OldVersions
   /**
    * The timer that periodically samples the offsets of the partitions. The timer starts when the first client request
    * arrives.
@@ -103,6 +107,7 @@ export class Observer implements Facts {
     this.#scheduler = new Scheduler(options.timers)
     this.#clients = new ClientHistories(options.clock)
     this.#refusalLog = new RefusalLog(options.logger)
+    this.#oldVersions = new OldVersions(options.logger, options.isReleaseNamed === true)
     this.#trends = new OffsetTrends(options.trends)
     this.#earlyAcks = options.earlyAcks ?? new EarlyAcks()
     const histories = {
@@ -117,10 +122,11 @@ export class Observer implements Facts {
   }
 
   answered(link: Link, { incoming, request, response, error, failure }: Exchange): void {
-    const { apiKey } = incoming.header
+    const { apiKey, apiVersion } = incoming.header
     const client = this.#clientOf(link)
     const nowMs = this.#options.clock.wallMs()
     client.count(incoming, failure, nowMs)
+    this.#oldVersions.served(client, apiKey, apiVersion, nowMs)
     if (failure !== undefined && error === ErrorCode.NONE) return
     if (failure !== undefined) this.#logRefusal(client, apiName(apiKey), error, failure, nowMs)
     // A wait for the coordinator is no error of the client, but it must end.
@@ -243,6 +249,7 @@ export class Observer implements Facts {
     this.#trends.clear()
     this.#autoCreated.clear()
     this.#refusalLog.clear()
+    this.#oldVersions.clear()
     this.#clients = new ClientHistories(this.#options.clock)
     this.#groups = new GroupHistories(this.#options.scale)
     this.#partitions = new PartitionHistories(this.#consumers.isOpen)
@@ -270,6 +277,7 @@ export class Observer implements Facts {
       transactors: this.#transactors.evidence(may),
       clients: clients.map((client) => client.evidence(may, this.#lastingRefusals(client, nowMs), nowMs)),
       refusals: visibleOf(this.#rechecked(this.#refusalLog.recent(nowMs)), may),
+      oldVersions: this.#oldVersions.recent(nowMs),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()

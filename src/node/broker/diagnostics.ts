@@ -82,6 +82,7 @@ function createObserver(
     store: (task) => broker.tiering?.ask(task),
     setAsideDirs: () => [...logs.environment.setAside.list(), ...logs.strays.reported].map(({ dir }) => dir),
     judgesRepeats: () => live.values['odradek.findings.repeats.enable'],
+    isReleaseNamed: Boolean(live.values['odradek.as.version']),
     isCleanerOn: () => live.values['log.cleaner.enable'],
     trends: { time: system, offsets: currentOffsets, isServing: () => !broker.lifecycle.isFenced },
   })

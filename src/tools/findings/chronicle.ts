@@ -45,6 +45,8 @@ export interface Member {
   readonly connectedMs: number
   /** The partitions in which its commit is the offset of the last record that its group had received. */
   readonly shortCommits: Set<string>
+  /** The number of the cluster's last move of a commit, when it joined. */
+  readonly firstMove: number
 }
 
 export interface Uncommitted extends OfPartition, Offsets {
@@ -56,6 +58,10 @@ export interface Departure extends Pick<ClusterEvent<'departed'>, 'atMs' | 'memb
   readonly host: string
   /** By `partitionKey`. */
   readonly uncommitted: ReadonlyMap<string, Uncommitted>
+  /** That of its `Member`. */
+  readonly firstMove: number
+  /** Whether it was working through a backlog: a commit has moved in one of the `uncommitted` partitions since it joined. */
+  readonly wasBusy: boolean
 }
 
 export interface GroupStory {
@@ -67,6 +73,8 @@ export interface GroupStory {
   departures: Departure[]
   /** The last commit that came from a former member. Its handler had finished, but too late. */
   lateCommit?: ClusterEvent<'refused'>
+  /** The number of the last move of one of its commits. Moves are numbered, since times can be equal. */
+  lastMove?: number
 }
 
 const readerKey = (event: ClusterEvent<'began' | 'received' | 'repeated'>): string =>
@@ -89,6 +97,11 @@ export class Chronicle {
   readonly #latest = new BoundedMap<string, Reading>(fitCache(MAX_READINGS))
   /** By partition and group. */
   readonly #lastReceived = new BoundedMap<string, ClusterEvent<'received'>>(fitCache(MAX_READINGS))
+  /** By partition and group. */
+  readonly #commits = new BoundedMap<string, { offset: number; move: number }>(fitCache(MAX_READINGS))
+  #moves = 0
+  /** By `partitionKey`. */
+  readonly #writtenMs = new BoundedMap<string, number>(fitCache(MAX_READINGS))
   readonly #connectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   readonly #disconnectedMs = new BoundedMap<string, number>(MAX_MEMBERS)
   #byPartition: Map<string, Reading[]> | undefined
@@ -103,7 +116,10 @@ export class Chronicle {
   /** Takes in what has happened since the last call, and returns these events. */
   async update(nodeIds?: Iterable<number>): Promise<ClusterEvent[]> {
     const events = await this.#reader.read(this.#follower === undefined, nodeIds)
-    for (const event of events) if (!('isTool' in event && event.isTool)) this.#take(event)
+    for (const event of events) {
+      if (event.kind === 'wrote') this.#wrote(event)
+      else if (!('isTool' in event && event.isTool)) this.#take(event)
+    }
     this.#follower?.(events)
     this.#byPartition = undefined
     this.#byPlace = undefined
@@ -131,6 +147,14 @@ export class Chronicle {
   /** Returns whether a member's client has closed a connection since. One that is only slow leaves, and stays connected. */
   hasEnded(departure: Departure): boolean {
     return (this.#disconnectedMs.get(clientKey(departure)) ?? 0) >= departure.atMs - TOGETHER_MS
+  }
+
+  isWrittenSince(partition: OfPartition, sinceMs: number): boolean {
+    return (this.#writtenMs.get(partitionKey(partition)) ?? 0) >= sinceMs
+  }
+
+  #wrote(event: ClusterEvent<'wrote'>): void {
+    if (!this.isWrittenSince(event, event.lastMs)) this.#writtenMs.set(partitionKey(event), event.lastMs)
   }
 
   #take(event: ClusterEvent): unknown {
@@ -232,7 +256,7 @@ export class Chronicle {
       joinedMs: cause === 'joined' ? atMs : undefined,
       connectedMs: this.#connectedMs.get(clientKey(event)) ?? 0,
     }
-    group.members.set(memberId, { memberId, clientId, host, ...times, shortCommits: new Set() })
+    group.members.set(memberId, { memberId, clientId, host, ...times, shortCommits: new Set(), firstMove: this.#moves })
   }
 
   #committed(event: ClusterEvent<'committed'>): void {
@@ -240,7 +264,11 @@ export class Chronicle {
     const key = partitionKey(event)
     const last = this.#lastReceived.get(placeKey(event, groupId))
     const isShort = last?.end === offset + 1 && last.lastMs <= atMs
-    this.groups.get(groupId)?.members.get(memberId)?.shortCommits[isShort ? 'add' : 'delete'](key)
+    const group = this.groups.get(groupId)
+    group?.members.get(memberId)?.shortCommits[isShort ? 'add' : 'delete'](key)
+    if (group === undefined || this.#commits.get(placeKey(event, groupId))?.offset === offset) return
+    group.lastMove = ++this.#moves
+    this.#commits.set(placeKey(event, groupId), { offset, move: this.#moves })
   }
 
   /** A member that disconnects and is expelled later has gone only once. */
@@ -254,7 +282,10 @@ export class Chronicle {
       const key = partitionKey(one)
       uncommitted.set(key, { ...one, isShort: one.end === one.start + 1 && member.shortCommits.has(key) })
     }
-    pushBounded(group.departures, { atMs, memberId, clientId, host: member.host, how, uncommitted }, MAX_DEPARTURES)
+    const { host, firstMove } = member
+    const wasBusy = event.uncommitted.some((one) => (this.#commits.get(placeKey(one, groupId))?.move ?? 0) > firstMove)
+    const departure = { atMs, memberId, clientId, host, how, uncommitted, firstMove, wasBusy }
+    pushBounded(group.departures, departure, MAX_DEPARTURES)
   }
 
   #deleted(topic: string): void {

@@ -59,6 +59,7 @@ export const FINDING_KINDS = [
   'too-few-replicas',
   'setting-overruled',
   'replication-throttled',
+  'old-api-version',
   'not-checked',
 ] as const
 

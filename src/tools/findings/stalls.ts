@@ -1,7 +1,7 @@
 import { CRASH_PAUSE_MS, type GroupEvidence, STALL_MS } from '../../../protocol/observations.ts'
 import { isLookingGroup } from '../../clients/identity.ts'
 import { partitionKey, type TopicPartition } from '../client/topic-partitions.ts'
-import type { GroupOffset } from './groups.ts'
+import { type GroupOffset, offsetKey } from './groups.ts'
 import type { Survey } from './survey.ts'
 
 /** The check for stuck groups reads unconsumed records from at most this many partitions. */
@@ -103,6 +103,25 @@ export const isBeginning = ({ spans }: Survey, stall: Stall, reader: ReaderPosit
 /** Returns whether a handler has finished during a stall, but could not commit. Its record must not be skipped. */
 export const isCommittingLate = ({ chronicle, nowMs }: Survey, { groupId, forMs }: Stall): boolean =>
   (chronicle.groups.get(groupId)?.lateCommit?.lastMs ?? 0) >= nowMs - forMs
+
+/**
+ * Returns whether the group's commit moves in another partition. A consumer may drain one partition after the other, so
+ * the record that waits may be a good one, and must not be skipped.
+ *
+ * @param stalls all the commits that have not moved
+ */
+export function movesElsewhere(
+  survey: Survey,
+  stall: Stall,
+  stalls: readonly Stall[],
+  commits: readonly GroupOffset[],
+): boolean {
+  const isOwn = ({ groupId }: GroupOffset) => groupId === stall.groupId
+  const still = new Set(stalls.filter(isOwn).map(offsetKey))
+  return commits.some(
+    (one) => isOwn(one) && !still.has(offsetKey(one)) && (one.topic === stall.topic || isReading(survey, one)),
+  )
+}
 
 export const skipCommand = ({ client }: Survey, stall: Omit<Stall, 'forMs' | 'end'>): string =>
   client.commands.skipRecord(stall.groupId, stall, stall.isFetched ? stall.offset : undefined)

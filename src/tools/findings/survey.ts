@@ -6,6 +6,7 @@ import type {
   FetchPosition,
   GroupEvidence,
   LoggedRefusal,
+  OldVersionUse,
   PartitionEvidence,
   TransactorEvidence,
   TruncationEvidence,
@@ -78,6 +79,7 @@ export class Survey {
   /** A producer has one entry for each broker that has seen it. */
   readonly transactors: TransactorEvidence[] = []
   readonly refusals: LoggedRefusal[] = []
+  readonly oldVersions: OldVersionUse[] = []
   readonly budgets: (BudgetUse & { readonly nodeId: number })[] = []
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
@@ -277,6 +279,7 @@ export class Survey {
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
     for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
     this.refusals.push(...(evidence.refusals ?? []))
+    this.oldVersions.push(...(evidence.oldVersions ?? []))
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)

@@ -1,7 +1,10 @@
+import { isUtf8 } from 'node:buffer'
 import type { Refusal } from '../../../protocol/observations.ts'
-import { count, withCommas } from '../../base/words.ts'
+import { count, listed, withCommas } from '../../base/words.ts'
+import { clientText } from '../../clients/identity.ts'
 
 export { count, listed, offsetRange, withCommas } from '../../base/words.ts'
+export { clientText } from '../../clients/identity.ts'
 
 const UNITS = [
   ['day', 86_400_000],
@@ -22,6 +25,17 @@ export function duration(ms: number): string {
 export const sentence = (message: string): string =>
   `${message.replace(/^[a-z]+(?= )/, (word) => word[0]!.toUpperCase() + word.slice(1))}${/[.?!]$/.test(message) ? '' : '.'}`
 
+/** Names a client at the start of a sentence. */
+export const clientSubject = (clientId: string): string =>
+  clientText(clientId).replace(/^./, (one) => one.toUpperCase())
+
+export function clientsText(clientIds: readonly string[]): string {
+  const named = clientIds.filter((id) => id !== '')
+  return [named.length > 0 && `client ${listed(named)}`, clientIds.includes('') && clientText('')]
+    .filter(Boolean)
+    .join(' and ')
+}
+
 export const mebibytes = (bytes: number): string => `${withCommas(Math.floor(bytes / 2 ** 20))} MiB`
 
 /** Names what a request was about, such as ` for topic orders and group billing`. The text may be empty. */
@@ -32,12 +46,17 @@ export function aboutSubjects(request: Pick<Refusal, 'topic' | 'groupId' | 'tran
 }
 
 const SHOWN_BYTES = 100
+const SHOWN_BINARY_BYTES = 16
 
-/** Quotes the start of a record's key and value. */
-export function contentsText({ key, value }: { readonly key: Buffer | null; readonly value: Buffer | null }): string {
-  const text = (bytes: Buffer | null) =>
-    bytes === null
-      ? 'null'
-      : JSON.stringify(bytes.toString('utf8', 0, SHOWN_BYTES)) + (bytes.length > SHOWN_BYTES ? '...' : '')
-  return `the key ${text(key)} and the value ${text(value)}`
+function bytesText(bytes: Buffer | null): string {
+  if (bytes === null) return 'null'
+  const text = bytes.toString('utf8', 0, SHOWN_BYTES)
+  if (isUtf8(bytes) && !/[^\P{Cc}\t\n\r]/u.test(text))
+    return JSON.stringify(text) + (bytes.length > SHOWN_BYTES ? '...' : '')
+  const rest = bytes.length > SHOWN_BINARY_BYTES ? '...' : ''
+  return `0x${bytes.toString('hex', 0, SHOWN_BINARY_BYTES)}${rest} (${count(bytes.length, 'byte')})`
 }
+
+/** Quotes the start of a record's key and value. What is no text is shown in hex, with its size. */
+export const contentsText = ({ key, value }: { readonly key: Buffer | null; readonly value: Buffer | null }): string =>
+  `the key ${bytesText(key)} and the value ${bytesText(value)}`

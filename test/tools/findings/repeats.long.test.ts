@@ -2,12 +2,13 @@ import kafkajs, { type Kafka } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { TestControls } from '../../../src/tools/controls/controls.ts'
+import type { ProducedRecord } from '../../../src/tools/local-cluster/types.ts'
 import { joined } from '../../api/group-harness.ts'
 import { TestBroker } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { start } from '../controls/setup.ts'
-import { consume, doctor, kindsOf, onlyFinding, producerOf, send, values } from './setup.ts'
+import { committer, consume, doctor, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send, values } from './setup.ts'
 
 const KEY = 'odradek.findings.repeats.enable'
 
@@ -165,6 +166,84 @@ t.test('a healthy consumer that is restarted often, and stopped while records co
   await until(() => handled === 2)
   t.equal((await doctor(broker.bootstrapServers)).stdout, 'No findings.\n', 'nor before its next commit')
 })
+
+/** Runs a consumer that commits each record, and stops after `count` of them. `meanwhile` runs before it leaves. */
+async function take(t: Test, kafka: Kafka, count: number, meanwhile = async () => {}): Promise<void> {
+  let left = count
+  const consumer = await consume(t, kafka, 'orders', {
+    autoCommit: false,
+    async eachMessage({ topic, partition, message }) {
+      if (left === 0) return
+      await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
+      left--
+    },
+  })
+  await until(() => left === 0)
+  await meanwhile()
+  await consumer.disconnect()
+}
+
+for (const partitions of [1, 3])
+  t.test(
+    `a consumer that takes a part of its backlog in each run is not named: ${partitions} partitions`,
+    async (t) => {
+      const { broker, kafka } = await start(t, { orders: partitions })
+      const value = 'x'.repeat(10_000)
+      // These batches are more than one fetch brings.
+      for (let at = 0; at < 15; at++)
+        await broker.produce('orders', Array(10).fill({ partition: at % partitions, value }))
+      const look = async () => void t.equal((await doctor(broker.bootstrapServers)).stdout, 'No findings.\n')
+      for (const _ of [1, 2, 3, 4, 5]) await take(t, kafka, 5, look).then(look)
+    },
+  )
+
+t.test('a crash loop that follows healthy runs is named with its own offset and count', async (t) => {
+  const { broker, kafka } = await start(t, { orders: { seed: ['1', '2', '3', 'oops', '5'] } })
+  for (const _ of [1, 2]) await take(t, kafka, 1)
+  for (const _ of [1, 2, 3]) await crash(t, kafka)
+  t.match(await onlyFinding(t, broker), { summary: /coming back to offset 3/, evidence: [/ 3 times/, /oops/] })
+})
+
+t.test('a crash loop is undecided while its group commits in another partition, and an error after that', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  await broker.produce(
+    'orders',
+    ['oops', '2'].map((value) => ({ partition: 0, value })),
+  )
+  for (const _ of [1, 2, 3]) {
+    const [{ offset }] = (await broker.produce('orders', [{ partition: 1, value: '1' }])) as [ProducedRecord]
+    const consumer = await consume(t, kafka, 'orders', { autoCommit: false })
+    await new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, resolve))
+    const commits = [0, offset + 1].map((at, partition) => ({ topic: 'orders', partition, offset: String(at) }))
+    await consumer.commitOffsets(commits)
+    await consumer.disconnect()
+  }
+  const { code, stdout } = await doctor(broker.bootstrapServers)
+  t.equal(code, 0)
+  t.match(stdout, /^Undecided:\n.*offset 0 of orders-0.*3 times.*"oops"/)
+  t.notMatch(stdout, 'reset-offsets')
+  for (const _ of [1, 2]) await crash(t, kafka)
+  t.match(await onlyFinding(t, broker), { advice: /--topic orders:0 --to-offset 1 / })
+})
+
+for (const profile of ['development', 'production'] as const)
+  t.test(`in ${profile}, a record that has waited for 10 minutes is skipped only if no commit moves`, async (t) => {
+    const { broker, kafka } = await start(t, { orders: 2 }, { profile })
+    await broker.produce(
+      'orders',
+      [0, 0, 1, 1].map((partition) => ({ partition, value: 'x' })),
+    )
+    const commit = await committer(t, broker, kafka)
+    await commit(1, 0)
+    await commit(1, 1)
+    await broker.clock.advance('6m', KEEP_SESSIONS)
+    await commit(2, 1)
+    await broker.clock.advance('6m', KEEP_SESSIONS)
+    const { advice } = await onlyFinding(t, broker)
+    t.match(advice, /^The group commits in other partitions.*shows the record\.$/)
+    await broker.clock.advance('6m', KEEP_SESSIONS)
+    t.match(await onlyFinding(t, broker), { advice: /To skip it.*reset-offsets/ })
+  })
 
 for (const [profile, config, kinds] of [
   ['production', {}, []],

@@ -41,6 +41,11 @@ for (const [clientId, summaries] of [
   ['archiver', []],
   ['kcat', [missed('billing')]],
   ['rdkafka', [missed('billing')]],
+  ['kafdrop-consumer', [missed('billing')]],
+  ['kafka-ui-consumer-1700000000000', [missed('billing')]],
+  ['kafbat-ui-consumer-1700000000000', [missed('billing')]],
+  ['redpanda-console', [missed('billing')]],
+  ['kafka-ui-consumer-archive', []],
 ] as const)
   t.test(`a reader outside of groups counts only if it is an application: ${clientId}`, async (t) => {
     const { broker, kafka } = await start(t, { orders: { seed: values(3) } })

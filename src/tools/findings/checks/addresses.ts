@@ -3,7 +3,7 @@ import { clientKey, hostKey } from '../../../clients/identity.ts'
 import { formatHostPort, PORT_MAPPING_ADVICE } from '../../../net/listener.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { duration, listed, sentence } from '../words.ts'
+import { clientSubject, duration, listed, sentence } from '../words.ts'
 
 /** How long a client may take to reach a broker's advertised address before this check reports a problem. */
 const ARRIVAL_MS = 10_000
@@ -38,7 +38,7 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
     return {
       kind: 'advertised-address',
       severity: 'error',
-      summary: `Client ${clientId} reaches the bootstrap server, but never comes to the advertised ${listed(addresses)}.`,
+      summary: `${clientSubject(clientId)} reaches the bootstrap server, but never comes to the advertised ${listed(addresses)}.`,
       evidence: [
         `It connected from ${host} to listener ${listener} ${duration(nowMs - sinceMs)} ago, and asked again and again where to go.`,
         'No client from that host has sent a request to a leader or a coordinator.',

@@ -11,7 +11,7 @@ import type { GroupOffset } from '../groups.ts'
 import { adviceOnDropouts, handlerLimitOf, libraryOf } from '../setting-for.ts'
 import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
-import { contentsText, count, duration, listed } from '../words.ts'
+import { clientSubject, contentsText, count, duration, listed } from '../words.ts'
 import { repeatedFetches } from './repeated-fetches.ts'
 
 /** A consumer that has failed at a record this often, and is back at it, is in a crash loop. */
@@ -72,10 +72,17 @@ function commitsTooFew({ isCommitted, failures }: Attempts): boolean {
   return isCommitted && failures.at(-1)!.isShort && failures.at(-1)!.followsShort
 }
 
-function isLoop({ chronicle }: Survey, one: Attempts): boolean {
+/** Returns the failures of the members that have joined since the group last moved a commit, in any partition. */
+function futileOf({ chronicle }: Survey, { groupId, failures }: Attempts): Failure[] {
+  const { lastMove = 0 } = chronicle.groups.get(groupId)!
+  return failures.filter(({ firstMove }) => firstMove >= lastMove)
+}
+
+function isLoop(survey: Survey, one: Attempts): boolean {
   const { failures, record } = one
-  if (failures.length !== FAILURES) return failures.length > FAILURES
-  return chronicle
+  if (failures.length > FAILURES) return true
+  if (futileOf(survey, one).length < FAILURES) return false
+  return survey.chronicle
     .readingsOf(one)
     .some(({ began, firstReceivedMs = 0 }) => began.offset <= record.offset && firstReceivedMs > failures.at(-1)!.atMs)
 }
@@ -85,22 +92,27 @@ const isSlow = ({ chronicle }: Survey, { groupId, failures }: Attempts): boolean
   (chronicle.groups.get(groupId)!.lateCommit?.lastMs ?? 0) >= failures.at(-FAILURES)!.atMs
 
 /** A group without a commit may need none, so it must also have stopped at the record. */
-const isCertain = ({ chronicle }: Survey, { isCommitted, hasStopped, failures }: Attempts): boolean =>
-  (isCommitted || hasStopped) &&
-  failures.filter((one) => one.how === 'left' && chronicle.hasEnded(one)).length >= FAILURES
+const isCertain = (survey: Survey, one: Attempts): boolean =>
+  (one.isCommitted || one.hasStopped) &&
+  futileOf(survey, one).filter((gone) => gone.how === 'left' && survey.chronicle.hasEnded(gone)).length >= FAILURES
 
 const isRunning = ({ groups, nowMs }: Survey, { groupId, failures }: Attempts): boolean =>
   groups.get(groupId)?.members.length !== 0 || nowMs - failures.at(-1)!.atMs <= RESTART_MS
 
 /** Returns whether the last member has gone with the record, and more records have come since, or it lacks a codec. */
-function isDead(survey: Survey, { groupId, span, failures, isCommitted, hasStopped, codecs }: Attempts): boolean {
+function isDead(survey: Survey, one: Attempts): boolean {
+  const { groupId, failures, isCommitted, hasStopped, codecs } = one
   const last = failures.at(-1)!
   const hasEnded = last.memberId === survey.chronicle.groups.get(groupId)!.departures.at(-1)!.memberId
   const isEmpty = survey.groups.get(groupId)?.members.length === 0
   // kafkajs asks for more only when it has handled what it got.
   const hasHandled = !isCommitted && !hasStopped && libraryOf(survey, last.clientId) === 'kafkajs'
-  return isEmpty && hasEnded && !hasHandled && (span.stable > last.end || codecs.length > 0)
+  return isEmpty && hasEnded && !hasHandled && (isLagGrowing(survey, one) || codecs.length > 0)
 }
+
+/** A backlog that is larger than a fetch also ends beyond what the member had received. */
+const isLagGrowing = ({ chronicle }: Survey, { span, failures }: Attempts): boolean =>
+  span.stable > failures.at(-1)!.end && chronicle.isWrittenSince(span, failures.at(-1)!.atMs)
 
 async function attemptsOf(survey: Survey): Promise<Attempts[]> {
   const all: Attempts[] = []
@@ -140,15 +152,20 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
   })
 }
 
-/** Returns the departures of members that had received an offset, oldest first. */
+/**
+ * Returns the departures of members that had received an offset, oldest first. Clients fetch far ahead of their
+ * handlers, so those at an earlier commit do not count, nor those before a member that has worked on a backlog.
+ */
 function failuresAt({ chronicle }: Survey, place: GroupOffset, offset: number): Failure[] {
-  const all = chronicle.groups.get(place.groupId)!.departures.flatMap((departure) => {
+  const { departures } = chronicle.groups.get(place.groupId)!
+  const lastBusy = departures.findLastIndex(({ wasBusy }) => wasBusy)
+  const all = departures.flatMap((departure, at) => {
     const range = departure.uncommitted.get(partitionKey(place))
-    return range ? { ...departure, ...range } : []
+    return range ? { ...departure, ...range, counts: at >= lastBusy } : []
   })
   return all
     .map((one, at) => ({ ...one, followsShort: all[at - 1]?.isShort === true }))
-    .filter(({ start, end }) => start <= offset && offset < end)
+    .filter(({ counts, start, end }) => counts && place.offset <= start && start <= offset && offset < end)
 }
 
 /** kafkajs decodes a whole response before it hands out a record. A commit within a batch shows that it can. */
@@ -197,7 +214,7 @@ function findingOfSlowness(survey: Survey, one: Attempts): Finding {
     summary: `Group ${groupId} keeps rebalancing, and so does not get past ${placeText(one)}.`,
     evidence: [
       `Its consumer ${loopText(one)}.`,
-      `Client ${clientId} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
+      `${clientSubject(clientId)} committed when it was no longer a member, and got ${error}. So its handler had finished.`,
     ],
     advice: adviceOnDropouts(
       survey,
@@ -242,12 +259,12 @@ function doubtOfLoop(survey: Survey, one: Attempts): Finding {
   )
 }
 
-function doubtOfEnd({ nowMs }: Survey, one: Attempts): Finding {
-  const { atMs, how, end, isShort } = one.failures.at(-1)!
+function doubtOfEnd(survey: Survey, one: Attempts): Finding {
+  const { atMs, how, isShort } = one.failures.at(-1)!
   return doubtAt(
     one,
-    `The last member of group ${one.groupId} ${how === 'expelled' ? 'was removed' : 'left'} ${duration(nowMs - atMs)} ago ` +
-      `without committing ${placeText(one)}, which it had received${one.span.stable > end ? ', and the lag grows' : ''}.`,
+    `The last member of group ${one.groupId} ${how === 'expelled' ? 'was removed' : 'left'} ${duration(survey.nowMs - atMs)} ago ` +
+      `without committing ${placeText(one)}, which it had received${isLagGrowing(survey, one) ? ', and the lag grows' : ''}.`,
     'Either the consumer has failed at this record, or it was stopped: see its log.' +
       (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : ''),
   )

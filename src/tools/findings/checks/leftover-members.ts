@@ -29,7 +29,7 @@ export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: 
   const series = [...groupBy(joined, clientKey).values()].find(isSeries)
   if (series === undefined) return undefined
   const { clientId, host } = series[0]!
-  return `${series.length} members with the client id ${clientId} on ${host} joined one after another, and none left.`
+  return `${series.length} members ${clientId === '' ? 'without a client id' : `with the client id ${clientId}`} on ${host} joined one after another, and none left.`
 }
 
 /** Describes such groups in which all members have work. Instances that were started on purpose look the same. */

@@ -4,7 +4,7 @@ import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { settingFor } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, offsetRange } from '../words.ts'
+import { clientSubject, clientText, count, duration, offsetRange } from '../words.ts'
 
 type Truncation = Survey['truncations'][number]
 
@@ -62,9 +62,9 @@ function describe(
   acksOneClient?: string,
 ): string {
   const reasons: Record<TruncationEvidence['reason'], string> = {
-    'acks=1': `Client ${clientId} had written there with acks=1, and was told that it had succeeded.`,
+    'acks=1': `${clientSubject(clientId ?? '')} had written there with acks=1, and was told that it had succeeded.`,
     replicated: 'The high watermark had passed these offsets, so consumers may have read the records.',
-    unknown: `The broker had restarted and cannot know what it had acknowledged, but client ${acksOneClient} writes to the partition with acks=1.`,
+    unknown: `The broker had restarted and cannot know what it had acknowledged, but ${clientText(acksOneClient ?? '')} writes to the partition with acks=1.`,
   }
   return `Broker ${nodeId} removed ${offsetRange(from, to)} ${duration(nowMs - atMs)} ago, since the new leader did not have these records. ${reasons[reason]}`
 }

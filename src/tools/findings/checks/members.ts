@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import { adviceOnDropouts } from '../setting-for.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed } from '../words.ts'
+import { clientsText, count, duration, listed } from '../words.ts'
 import { LEFTOVER_ADVICE, leftoversOf } from './leftover-members.ts'
 
 const MIN_DROPOUTS = 3
@@ -69,7 +69,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
       severity: 'warning',
       summary: `Group ${groupId} has ${members.length} members for ${count(partitions, 'partition')}.`,
       evidence: [
-        `${count(idle.length, 'member')} without a partition: client ${listed(idle.map(({ clientId }) => clientId))}.`,
+        `${count(idle.length, 'member')} without a partition: ${clientsText(idle.map(({ clientId }) => clientId))}.`,
         `The group subscribes to ${listed(topics)}.`,
         ...(leftovers === undefined ? [] : [leftovers]),
       ],
@@ -105,7 +105,7 @@ export const unreadPartitions = (survey: Survey): Finding[] =>
         .slice(0, 3)
         .map(
           ([, same]) =>
-            `${same.length === 1 ? 'A member' : `${same.length} members`} (client ${listed(same.map(({ clientId }) => clientId))}) ${same.length === 1 ? 'subscribes' : 'subscribe'} to ${listed(same[0]!.topics)}.`,
+            `${same.length === 1 ? 'A member' : `${same.length} members`} (${clientsText(same.map(({ clientId }) => clientId))}) ${same.length === 1 ? 'subscribes' : 'subscribe'} to ${listed(same[0]!.topics)}.`,
         ),
       advice: 'Give each application its own group id, or subscribe all members of the group to the same topics.',
       groupId,

@@ -9,7 +9,7 @@ import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import { settingFor } from '../setting-for.ts'
 import type { Span, Survey } from '../survey.ts'
-import { count, duration, listed, offsetRange } from '../words.ts'
+import { clientText, count, duration, listed, offsetRange } from '../words.ts'
 
 /**
  * Records that a new consumer skips are reported only if they were at most this old when skipped. A consumer that skips
@@ -147,11 +147,11 @@ function findingOf(survey: Survey, skips: readonly Skip[], { ageMs, records, unr
     summary: `${who} began at the end of topic ${topic}${isAgain ? ' again' : ''}, and missed ${missed}.`,
     evidence: isAgain
       ? [
-          `The group has never committed an offset there, so client ${clientId} asks for the latest offset at each start.`,
+          `The group has never committed an offset there, so ${clientText(clientId)} asks for the latest offset at each start.`,
           `It skipped ${listed(skips.map((one) => `${offsetRange(one.start, one.end)} of ${partitionKey(one.span)}`))}.`,
         ]
       : [
-          `The group had no committed offsets, and client ${clientId} asked for the latest offset.`,
+          `The group had no committed offsets, and ${clientText(clientId)} asked for the latest offset.`,
           `It began at ${listed(skips.map((one) => `${one.end} in partition ${one.span.partition}`))}, ${duration(ageMs)} after the first record was written.`,
           'No other group has read these records.',
           ...(groupId === undefined

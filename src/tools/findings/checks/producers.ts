@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { duration } from '../words.ts'
+import { clientSubject, duration } from '../words.ts'
 
 /** Finds clients that open a new connection for each Produce request. */
 export function singleUseProducers({ clients, nowMs }: Survey): Finding[] {
@@ -15,7 +15,7 @@ export function singleUseProducers({ clients, nowMs }: Survey): Finding[] {
       return {
         kind: 'producer-per-record',
         severity: 'warning',
-        summary: `Client ${clientId} creates a new producer for each send.`,
+        summary: `${clientSubject(clientId)} creates a new producer for each send.`,
         evidence: [
           `It sent ${connections} Produce requests in a row within ${duration(Math.max(withinMs, 1000))}, each on a new connection.`,
           `The last of them came from ${client!.host} ${duration(nowMs - atMs)} ago.`,
@@ -40,7 +40,7 @@ export function timestampsInSeconds({ clients, topics }: Survey): Finding[] {
     return {
       kind: 'timestamps-in-seconds',
       severity: 'warning',
-      summary: `Client ${clientId} writes records to topic ${topic} with timestamps in seconds.`,
+      summary: `${clientSubject(clientId)} writes records to topic ${topic} with timestamps in seconds.`,
       evidence: [
         `The timestamp ${inSeconds} is ${dayOf(inSeconds)} for Kafka, which counts milliseconds. In seconds it is ${dayOf(1000 * inSeconds)}.`,
         'Retention by time takes such records for decades old, and can delete them at its next check.',

@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts'
 import { libraryOf } from '../setting-for.ts'
 import { isReading } from '../stalls.ts'
 import type { Survey } from '../survey.ts'
-import { count } from '../words.ts'
+import { clientSubject, count } from '../words.ts'
 
 /** The retries of a failing handler stay far below this: kafkajs makes 5, and Spring 9. */
 const MIN_REPEATS = 100
@@ -38,7 +38,7 @@ function findingOf(survey: Survey, groupId: string, { began, repeats }: Reading)
     severity: 'error',
     summary: `Group ${groupId} keeps fetching offset ${repeats!.offset} of ${partitionKey(began)}.`,
     evidence: [
-      `Client ${clientId} has received it again ${count(repeats!.count, 'time')}, and asked for no later offset.`,
+      `${clientSubject(clientId)} has received it again ${count(repeats!.count, 'time')}, and asked for no later offset.`,
     ],
     advice: `${libraryOf(survey, clientId) === 'kafkajs' ? ofKafkajs : ''}A handler that retries the record without end causes this: see its log.`,
     groupId,

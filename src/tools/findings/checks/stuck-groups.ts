@@ -11,6 +11,7 @@ import {
   isReading,
   isRestarting,
   MAX_READ,
+  movesElsewhere,
   readerOf,
   recordedStalls,
   type Stall,
@@ -32,7 +33,8 @@ interface Watch {
 /** Finds stuck groups: they have members and records left to read, but their committed offset does not advance. */
 export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
   const recorded = recordedStalls(survey, survey.groupHistory.values())
-  const stalls = [...(watch ? await watchedStalls(watch) : []), ...recorded].filter(
+  const all = [...(watch ? await watchedStalls(watch) : []), ...recorded]
+  const stalls = all.filter(
     (stall) => Math.max(0, stall.offset) < stall.end && (isReading(survey, stall) || isRestarting(survey, stall)),
   )
   if (stalls.length === 0) return []
@@ -56,7 +58,10 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
       span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
     if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset })
   }
-  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => findingOf(survey, ofGroup))
+  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => {
+    const first = ofGroup[0]!
+    return findingOf(survey, ofGroup, movesElsewhere(survey, first, all, byGroup.get(first.groupId) ?? []))
+  })
 }
 
 /**
@@ -81,7 +86,7 @@ const watchedStalls = async ({ earlier, forMs }: Watch): Promise<Stall[]> =>
     .filter((one) => isReading(earlier, one))
     .map((one) => ({ ...one, forMs, end: earlier.spans.get(partitionKey(one))?.stable ?? 0 }))
 
-function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: number })[]): Finding {
+function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: number })[], isMoving: boolean): Finding {
   const { groupId, topic, partition, offset, isFetched, mayBeAhead } = stalls[0]!
   const others = stalls.length > 1 ? `, and in ${count(stalls.length - 1, 'more partition')}` : ''
   const look = survey.client.commands.showRecord({ topic, partition }, offset)
@@ -105,6 +110,11 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
     command: mayBeAhead
       ? undefined
       : `"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
+    ...(isMoving && {
+      advice:
+        'The group commits in other partitions. Either a consumer fails or hangs here, or it is still busy with those: see its log.',
+      command: mayBeAhead ? undefined : `"${look}" shows the record.`,
+    }),
     ...(isCommittingLate(survey, stalls[0]!) && { advice: lateAdvice(survey, groupId), command: undefined }),
     groupId,
     topic,

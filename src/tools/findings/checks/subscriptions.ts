@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
-import { duration, listed } from '../words.ts'
+import { clientSubject, clientsText, duration } from '../words.ts'
 
 /**
  * A missing topic is reported only after this delay, because a producer or a setup script may be about to create the
@@ -47,10 +47,7 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       kind: 'missing-topic',
       severity: 'error',
       summary: `Group ${groupId} subscribes to topic ${topic}, which does not exist.`,
-      evidence: [
-        `The subscription is that of client ${listed(clientIds)}.`,
-        ...(twin ? [`Topic ${twin} exists.`] : []),
-      ],
+      evidence: [`The subscription is that of ${clientsText(clientIds)}.`, ...(twin ? [`Topic ${twin} exists.`] : [])],
       advice: twin ? `Subscribe to ${twin}, if that is the topic you mean.` : '',
       command: twin ? undefined : `Correct the name, or create the topic: ${survey.client.commands.createTopic(topic)}`,
       groupId,
@@ -71,7 +68,7 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
         kind: 'missing-topic',
         key: [topic],
         severity: 'warning',
-        summary: `Client ${clientId} has asked for topic ${topic}, which does not exist.`,
+        summary: `${clientSubject(clientId)} has asked for topic ${topic}, which does not exist.`,
         evidence: [`It first asked ${duration(nowMs - sinceMs)} ago.`, `Topic ${twin} exists.`],
         advice: `Use ${twin}, if that is the topic you mean.`,
         clientId,

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { duration } from '../words.ts'
+import { clientText, duration } from '../words.ts'
 
 /** A quota is meant to smooth bursts. It is reported when it takes this share of a client's time for this long. */
 const ALWAYS = { share: 0.5, forMs: 60_000 }
@@ -21,7 +21,7 @@ export function throttledClients({ client, clients, nowMs }: Survey): Finding[] 
       return {
         kind: 'client-throttled',
         severity: 'warning',
-        summary: `A quota keeps holding back client ${clientId}.`,
+        summary: `A quota keeps holding back ${clientText(clientId)}.`,
         evidence: [
           `For ${duration(forMs)} it has had to wait ${Math.round(100 * share)}% of the time, last after a ${api} request.`,
           `The client's user is ${user}.`,

@@ -4,7 +4,7 @@ import { partitionKey } from '../../client/topic-partitions.ts'
 import { listTransactions, transactionInfo } from '../../client/transaction-info.ts'
 import type { Finding } from '../finding.ts'
 import type { Span, Survey } from '../survey.ts'
-import { count, duration, listed } from '../words.ts'
+import { clientSubject, clientText, count, duration, listed } from '../words.ts'
 
 /**
  * A transaction counts as long-running once it has been open for this long. The value is twice the default of
@@ -85,7 +85,7 @@ async function inPartitions(survey: Survey, gone: ReadonlyMap<string, Gone>): Pr
  */
 function readersOf(survey: Survey, span: Span): string[] {
   const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader
-  if (reader !== undefined) return [`client ${reader}`]
+  if (reader !== undefined) return [clientText(reader)]
   return survey.hasAllHistory ? [] : survey.groupsOf(span.topic).map((groupId) => `group ${groupId}`)
 }
 
@@ -144,7 +144,7 @@ function abandoned(
     severity: 'error',
     summary: `The producer of ${transactionalId} has gone, and its open transaction holds up ${waiting}.`,
     evidence: [
-      `Client ${clientId} disconnected ${duration(survey.nowMs - goneMs)} ago, without a commit or an abort.`,
+      `${clientSubject(clientId)} disconnected ${duration(survey.nowMs - goneMs)} ago, without a commit or an abort.`,
       ...heldUpText(survey, parts),
       ...(groupId === undefined
         ? []

@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration } from '../words.ts'
+import { clientSubject, count, duration } from '../words.ts'
 import { CREATION_MS, MAX_COMPARED, subscriptions } from './subscriptions.ts'
 
 const ADVICE =
@@ -83,7 +83,7 @@ async function writingToTwin(survey: Survey, named: ReadonlySet<string>): Promis
     return {
       kind: 'twin-topic',
       severity: 'warning',
-      summary: `Client ${clientId} has created topic ${topic}, which no consumer reads, beside topic ${twin}.`,
+      summary: `${clientSubject(clientId)} has created topic ${topic}, which no consumer reads, beside topic ${twin}.`,
       evidence: [
         `The topic was created automatically ${duration(nowMs - atMs)} ago, when the client asked for it.`,
         `It has had ${count(written(survey, topic), 'record')}.`,

@@ -10,6 +10,7 @@ import {
   isReading,
   isRestarting,
   MAX_READ,
+  movesElsewhere,
   readerOf,
   recordedStalls,
   type Stall,
@@ -38,9 +39,8 @@ export async function undecidedGroups(
 ): Promise<Finding[]> {
   const stuck = new Set(findings.filter(({ kind }) => kind === 'group-stuck').map(({ groupId }) => groupId))
   const named = new Set([...stuck, ...byRepeats.map(({ groupId }) => groupId)])
-  const stalls = recordedStalls(survey, new Map([...survey.deserted, ...survey.groupHistory]).values()).filter(
-    (stall) => !named.has(stall.groupId) && isOpenCase(survey, stall),
-  )
+  const all = recordedStalls(survey, new Map([...survey.deserted, ...survey.groupHistory]).values())
+  const stalls = all.filter((stall) => !named.has(stall.groupId) && isOpenCase(survey, stall))
   const failing = byRepeats.filter(({ groupId }) => !stuck.has(groupId))
   if (stalls.length + failing.length === 0) return []
   const stalled = new Set(stalls.map(({ groupId }) => groupId))
@@ -55,7 +55,8 @@ export async function undecidedGroups(
   const described = failing.splice(0, MAX_DESCRIBED)
   for (let reads = 0; reads < MAX_READ && groups.length > 0 && described.length < MAX_DESCRIBED; reads++) {
     const ofGroup = groups.shift()!
-    if (await mayHaveRecords(survey, ofGroup[0]!)) described.push(describe(survey, ofGroup))
+    if (await mayHaveRecords(survey, ofGroup[0]!))
+      described.push(describe(survey, ofGroup, movesElsewhere(survey, ofGroup[0]!, all, offsets)))
   }
   const others = [...failing.map(({ groupId }) => groupId!), ...groups.map(([first]) => first!.groupId)]
   if (others.length === 0) return described
@@ -94,7 +95,7 @@ async function mayHaveRecords(survey: Survey, doubt: Doubt): Promise<boolean> {
   return records?.length !== 0
 }
 
-function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
+function describe(survey: Survey, doubts: readonly Doubt[], isMoving: boolean): Finding {
   const first = doubts[0]!
   const { groupId, offset, forMs, isFetched, mayBeAhead } = first
   const total = doubts.reduce((sum, one) => sum + one.to - one.offset, 0)
@@ -112,7 +113,7 @@ function describe(survey: Survey, doubts: readonly Doubt[]): Finding {
     ...DOUBT,
     summary,
     advice,
-    command: isFetched && !mayBeAhead && !isCommittingLate(survey, first) ? skip : undefined,
+    command: isFetched && !mayBeAhead && !isMoving && !isCommittingLate(survey, first) ? skip : undefined,
     groupId,
   }
 }
