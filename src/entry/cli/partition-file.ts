@@ -1,4 +1,6 @@
+import { nearestName } from '../../base/nearest-name.ts'
 import { CommandError } from './common/command-error.ts'
+import { warn } from './common/progress.ts'
 import { readJsonFile } from './common/text-input.ts'
 
 /** Validates one field of a partition's entry in a JSON file that lists partitions, such as a reassignment plan. */
@@ -50,5 +52,13 @@ export function readPartitionFile<Extra>(
     if (seen.has(key)) throw new CommandError(`${where}: entry ${seen.get(key)} has the same partition; remove one.`)
     seen.set(key, index + 1)
   }
+  const known = fields.map(([name]) => name)
+  for (const key of new Set(partitions.flatMap(Object.keys))) if (!known.includes(key)) warnOfKey(path, key, known)
   return partitions
+}
+
+function warnOfKey(path: string, key: string, known: readonly string[]): void {
+  const meant = nearestName(known, key)
+  const advice = meant === undefined ? `The keys are ${known.join(', ')}.` : `Did you mean "${meant}"?`
+  warn(`${path}: the key ${JSON.stringify(key)} is unknown, and has no effect. ${advice}`)
 }

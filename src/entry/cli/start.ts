@@ -15,6 +15,7 @@ import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { keyValue } from './common/options.ts'
 import { warn } from './common/progress.ts'
+import { mayBeFile } from './common/usage-error.ts'
 import { formatsOption, statedFormatsOf } from './formats-option.ts'
 
 /**
@@ -47,7 +48,8 @@ export const START_OPTIONS = {
   'as-version': {
     type: 'string',
     choices: brokerConfig['odradek.as.version'].values,
-    describe: 'release of Apache Kafka whose APIs, features and defaults clients get [default: the newest one]',
+    describe:
+      'release of Apache Kafka whose APIs, features and defaults clients get [default: the newest one, plus the old request versions that 4.0 removed]',
   },
   set: {
     alias: 'c',
@@ -327,6 +329,8 @@ function checkRange(option: string, value: number | undefined, least: number, mo
 function settings(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     pairs.map((pair) => {
+      if (!pair.includes('=') && mayBeFile(pair))
+        throw new CommandError(`--set ${pair}: write it as key=value. For a file, write --config ${pair}.`)
       const [key, value] = keyValue('set', pair)
       return [key.trim(), value.trim()]
     }),

@@ -6,6 +6,7 @@ import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../../t
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { bootstrapServer, table } from './common/options.ts'
+import { warn } from './common/progress.ts'
 import { withClient } from './common/with-client.ts'
 
 const OPEN_CONNECTIONS =
@@ -42,6 +43,10 @@ async function set(args: ArgumentsOf<typeof setOptions>): Promise<void> {
     throw new CommandError(`--iterations ${iterations}: expected ${min} to ${max}.`)
   const password = args.password ?? (await passwordFromInput())
   if (password === '') throw new CommandError('Missing: --password, or a password on standard input.')
+  if (password.includes('\r'))
+    warn('the password contains a carriage return, which does not end a line. If that is a mistake, set it again.')
+  else if (/\s$/.test(password))
+    warn('the password ends with white space, which is part of it. If that is a mistake, set it again.')
   await withClient(args.bootstrapServer, async (client) => {
     // A user may be allowed to change passwords, and denied to list them.
     const known = await credentialsOf(client).catch((error) =>

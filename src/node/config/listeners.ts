@@ -45,6 +45,12 @@ export function controllerListeners(config: BrokerConfig): ListenerSpec[] {
 export function nodeListeners(config: BrokerConfig): NodeListeners {
   const controllerNames = controllerNamesOf(config)
   const { listeners, errors } = parseListeners(config, controllerNames)
+  if (
+    isController(config) &&
+    controllerNames.length === 0 &&
+    errors.some((one) => one.includes('has no security protocol'))
+  )
+    errors.push('controller.listener.names is not set: if one of the listeners is for controllers, give its name there')
   if (errors.length > 0) throw new ConfigError(`${errors.join('.\n')}.`)
   const clients = listeners.filter(({ name }) => !controllerNames.includes(name))
   const controllers = listeners.filter(({ name }) => controllerNames.includes(name))
@@ -71,7 +77,7 @@ function problemOf(
   if (isBroker(config) && clients.length === 0)
     return 'listeners has no listener for clients: add one, such as PLAINTEXT://:9092.'
   if (!isBroker(config) && clients.length > 0)
-    return `listeners: ${clients[0]!.name} is for clients, but process.roles lacks broker.`
+    return `listeners: ${clients[0]!.name} is for clients, but process.roles lacks broker.${controllerNames.length === 0 ? ' If it is for controllers, name it in controller.listener.names.' : ''}`
   if (!isController(config)) return problemWithoutController(config, controllers, controllerNames)
   if (voters.length > 0 && !voters.includes(nodeId))
     return `controller.quorum.voters lacks node ${nodeId}, whose process.roles include controller.`

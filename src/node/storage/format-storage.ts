@@ -156,7 +156,9 @@ export function controllerEndpoints(config: BrokerConfig, purpose: string): Vote
     isGuessed: isWildcard(host) && !advertised,
   }))
   if (listeners.length === 0 || listeners.some(({ port }) => port === 0))
-    throw new ConfigError(`${purpose} needs a controller listener with a fixed port: set it in listeners.`)
+    throw new ConfigError(
+      `${purpose} needs a controller listener with a fixed port: set it in listeners, and name it in controller.listener.names.`,
+    )
   return ownEndpoints(config['node.id'], listeners, addressesOf(config))
 }
 

@@ -74,6 +74,12 @@ t.test('commands for a single broker', async (t) => {
       await odradek(['reassign', 'start', '--file', join(home, 'null.json')]),
       /null\.json is not a plan: write/,
     )
+    const partitions = [{ topic: 'lonely', partition: 0, replicas: [1], logDirs: ['any'] }]
+    writeFileSync(join(home, 'plan.json'), JSON.stringify({ version: 1, partitions }))
+    t.match(await odradek(['reassign', 'start', '--file', join(home, 'plan.json')]), {
+      code: 0,
+      stderr: /the key "logDirs" is unknown, and has no effect. Did you mean "log_dirs"\?/,
+    })
     refused(t, await odradek(['reassign', 'plan', '--topic', 'missing']), /There is no topic missing/)
     refused(t, await odradek(['reassign', 'plan', '--drain', '9']), /Broker 9 is not registered, and has no replicas/)
     refused(t, await odradek(['topics', 'alter', 'lonely', '--replication-factor', '2']), /fewer than 2 brokers/)

@@ -19,12 +19,21 @@ t.test(
       }),
       'admin',
     )
-    const users = (line: string) =>
-      runCommand(['users', ...line.split(' '), '-b', broker.bootstrapServers, '--command-config', file])
+    const users = (line: string, input = '') =>
+      runCommand(['users', ...line.split(' '), '-b', broker.bootstrapServers, '--command-config', file], input)
     const login = () => logIn(t, broker.port, withPassword('SCRAM-SHA-512', 'alice', '007'))
     t.equal((await users('set alice --password 007')).stdout, 'The password of alice is set.\n')
     await t.resolves(login())
     t.match((await users('list')).stdout, /\nalice +SCRAM-SHA-256 +4096\nalice +SCRAM-SHA-512 +4096\n$/)
+    for (const [input, password, stderr] of [
+      ['007\r\n', '007', /^$/],
+      ['007 \n', '007 ', /ends with white space/],
+      ['007\r', '007\r', /contains a carriage return/],
+    ] as const) {
+      t.match(await users('set bob', input), { code: 0, stderr })
+      await t.resolves(logIn(t, broker.port, withPassword('SCRAM-SHA-512', 'bob', password)))
+      await users('remove bob')
+    }
     await users('remove alice')
     await t.rejects(login(), /invalid credentials/)
     t.match(await users('remove alice'), { code: 1, stderr: /User alice does not exist/ })

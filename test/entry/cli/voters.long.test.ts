@@ -67,3 +67,13 @@ t.test(
     for (const program of programs) await program.kill()
   },
 )
+
+t.test('add-controller names controller.listener.names if that key is missing or empty', async (t) => {
+  const file = join(t.testdir(), 'controller.properties')
+  const lines = ['node.id=2', 'process.roles=controller', 'listeners=CONTROLLER://127.0.0.1:1', 'log.dirs=unused']
+  for (const extra of ['', 'controller.listener.names=', 'listener.security.protocol.map=CONTROLLER:PLAINTEXT']) {
+    writeFileSync(file, [...lines, extra].join('\n'))
+    const result = await runCommand(['quorum', 'add-controller', '-c', file, '-b', '127.0.0.1:1'])
+    t.match(result, { code: 1, stderr: /controller\.listener\.names/ }, extra)
+  }
+})

@@ -80,3 +80,9 @@ t.test('elect refuses --partition together with --all', async (t) => {
     '--partition cannot be combined with --all: name its topic with --topic.',
   ])
 })
+
+t.test('a file of settings in the wrong place gets a hint at --config', async (t) => {
+  for (const line of ['start server.properties', 'server.properties', 'start -c server.properties'])
+    t.match((await refusal(line))[0], /write --config server\.properties\.$/, line)
+  t.equal((await refusal('start -c num.partitions'))[0], '--set num.partitions: write it as key=value.')
+})
