@@ -15,7 +15,7 @@ const LENT_PART = { inAll: 1 / 2, toReplicas: 1 / 4 }
 export const REPLICA_BYTES: number = 17 * 1024
 /** The part of that on the heap. */
 const REPLICA_HEAP_BYTES = 13 * 1024
-/** A busy codec thread, with its buffers and its garbage. `npm run soak -- threads memory` measures it. */
+/** A busy codec thread. Like other buffers, it may take twice that with its garbage (`npm run soak -- threads memory`). */
 export const CODEC_THREAD_BYTES: number = 48 * MIB
 /** A broker accepts this many replicas in any memory. */
 export const FEW_REPLICAS = 500

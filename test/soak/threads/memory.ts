@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { Codec } from '../../../protocol/compression/index.ts'
@@ -67,6 +68,8 @@ function loadIn(mib: number, flags: readonly string[], hasThreads: boolean): Pro
       'idle threads end',
       async () => void (await until(60_000, 'they ran on', ask, (bytes) => bytes === 0, 1000)),
     )
+    const status = readFileSync(`/proc/${node.program.child.pid}/status`, 'utf8')
+    say(`the process then has ${Math.round(Number(/^RssAnon:\s+(\d+)/m.exec(status)![1]) / 1024)} MiB`)
     await checks.run('the node still takes writes', () =>
       node.produce('load-4', [0], { records: [{ timestamp: Date.now(), key: null, value: null }] }),
     )
