@@ -62,6 +62,7 @@ export const LARGE_ROWS: readonly LargeRow[] = [
 ]
 
 export const LARGE_SIZES = { rounds: 3, seconds: 2, megabytes: 150 }
+const BUILD_WARM_UP_SECONDS = 3
 const BROKER_CONFIG = { ...CONFIG, ...WITHOUT_SCRUBBER, 'log.cleaner.backoff.ms': '100' }
 
 export async function large(settings: Settings): Promise<object> {
@@ -87,6 +88,7 @@ export async function measureLarge(
   try {
     for (const count of new Set(rows.map(({ nodes }) => nodes)))
       await withSides(count, other?.binary, async (sides) => {
+        if (!settings.isTrial) await warmUpBuilds(sides, settings)
         process.stderr.write(`| Row | Unit | ${[...sides.keys()].map((side) => SIDES[side]).join(' | ')} |\n`)
         for (const row of rows.filter(({ nodes }) => nodes === count)) {
           try {
@@ -122,6 +124,12 @@ async function withSides(
       nodes.remove()
     }
   }
+}
+
+/** The lead-in of a round is too short for V8 to optimize the path of a request. */
+async function warmUpBuilds(sides: ReadonlyMap<Side, Contender>, settings: Settings): Promise<void> {
+  const round = producing({ batchBytes: 4096, codec: Codec.LZ4 }, { ...settings, seconds: BUILD_WARM_UP_SECONDS })
+  for (const [side, contender] of sides) if (side !== 'theirs') await round(contender, false)
 }
 
 async function measureRow(row: LargeRow, all: ReadonlyMap<Side, Contender>, settings: Settings): Promise<LargeSummary> {
