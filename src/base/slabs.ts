@@ -13,9 +13,9 @@ import { poisoning } from './poison.ts'
 
 /**
  * Buffers below this size are not taken from the pool of reusable buffers (slabs), because Node already allocates them
- * cheaply.
+ * cheaply. A full batch of the Java producer is above it also when it is compressed.
  */
-export const MIN_SLAB_BYTES = 8 * 1024
+export const MIN_SLAB_BYTES: number = 4 * 1024 + 1
 /**
  * The size of the largest pooled buffer. This size is enough to hold a follower's Fetch response when
  * replica.fetch.response.max.bytes has its default value. Larger buffers are too rare to be worth keeping.
